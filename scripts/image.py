@@ -26,7 +26,9 @@ KERNEL, COMMAND_LINE, RAM_DISK, DESCRIPTION = 1, 2, 3, 5
 HEADER = ">4sHHQQHH32Q32QI"
 SECTION = ">HHQ"
 # If the kernel or the enclave fails, the machine restarts, which ends a Nitro enclave. Debug mode shows the console.
-WORDS = ["reboot=k", "panic=-1", "console=ttyS0", "quiet", "random.trust_cpu=on"]
+# It restarts by a triple fault, which every hypervisor notices. The other ways need devices that QEMU's machines lack:
+# the kernel would then jump into the firmware, and the machine could hang there.
+WORDS = ["reboot=t", "panic=-1", "console=ttyS0", "quiet", "random.trust_cpu=on"]
 PORT = 5000
 X86_64 = 62  # the machine in the header of an executable (ELF)
 SETTINGS = {"ENCLAVE_SOCKET": f"vsock:{PORT}", "ENCLAVE_USER": "10001"}

@@ -20,7 +20,7 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-from image import PORT, SETTINGS, ram_disk
+from image import PORT, SETTINGS, command_line, ram_disk
 from instances import ROOT, Failure, wait_until
 
 PARTS = ROOT / ".build/machine"
@@ -76,9 +76,7 @@ class Machine:
         self._disk = disk
         self._kernel = kernel
         self._accelerator, words = processor(emulated)
-        words += ["console=ttyS0", "quiet", "panic=-1", f"rdinit=/{program}"]
-        words += [f"{name}={value}" for name, value in (SETTINGS | (settings or {})).items()]
-        self._command_line = " ".join(words)
+        self._command_line = " ".join([*words, command_line(program, SETTINGS | (settings or {}))])
         self._processes = []
 
     def start(self):

@@ -49,7 +49,7 @@ class NitroMachine(Machine):
                 "-action", "reboot=shutdown,shutdown=pause", "-qmp", f"unix:{self._control},server=on,wait=off"]
 
     def memory(self):
-        """Pause the machine, and return its memory."""
+        """Wait until the machine has ended, and return its memory."""
         with socket.socket(socket.AF_UNIX) as connection:
             connection.connect(str(self._control))
             lines = connection.makefile("rw")
@@ -62,7 +62,7 @@ class NitroMachine(Machine):
                 return answer["return"]
 
             ask("qmp_capabilities")
-            ask("stop")
+            wait_until("the machine ends", lambda: ask("query-status")["status"] == "shutdown", 0.05)
             file = self.folder / "memory"
             ask("pmemsave", val=0, size=MEGABYTES << 20, filename=str(file))
             return file.read_bytes()
