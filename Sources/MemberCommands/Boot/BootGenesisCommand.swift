@@ -144,8 +144,8 @@ extension BootGenesisCommand {
             throw .failed(
                 "\(path) already exists. Nothing was written.",
                 hint:
-                    "To load its key again: renclave boot standard --directory \(output.shellWord)\(trial.words). To "
-                    + "create another key, choose another directory.")
+                    "To load its key again: renclave unlock \(output.shellWord), or renclave boot standard "
+                    + "--directory \(output.shellWord)\(trial.words). To create another key, choose another directory.")
         }
         try Directory.make(output)
         try BootAnswerFile.demandWritable(CeremonyDirectory(path: output).genesisPath)

@@ -33,7 +33,7 @@ struct TrialKey: Sendable {
                 let alias = members.set.members[index].alias
                 throw .failed(
                     "The key of \(alias.quoted) in \(directory.quoted) is not the one that they had at the genesis.",
-                    hint: "An earlier key may be in \(alias).secret.old.")
+                    hint: "That key may be in \(KeptFile.name(for: name, .key(members.keys[index].fingerprint))).")
             }
             keys[index] = pair
         }

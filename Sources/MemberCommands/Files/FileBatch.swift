@@ -88,37 +88,3 @@ final class FileBatch {
         }
     }
 }
-
-/// An existing file that is renamed to make room for a new one.
-struct KeptFile {
-    private let path: String
-    /// The new name: the path and `.old`, with a number if that name is taken.
-    let name: String
-
-    /// Renames the file.
-    ///
-    /// - Returns: nil if there is no file.
-    /// - Throws: ``CommandFailure``, also if it is not a regular file.
-    init?(_ path: String) throws(CommandFailure) {
-        guard MemberFiles.exists(path) else { return nil }
-        guard !MemberFiles.isDirectory(path) else { throw .failed("\(path) is a directory. Nothing was written.") }
-        try MemberFiles.demandReplaceable(path)
-        self.path = path
-        for number in 1...999 {
-            let name = "\(path).old\(number == 1 ? "" : "\(number)")"
-            // The paths are copied for the call. Some file systems, as on USB sticks, have no hard links.
-            if unsafe link(path, name) == 0 || errno != EEXIST && StagedFile.move(path, toFree: name) {
-                self.name = name
-                return
-            }
-            guard errno == EEXIST else { break }
-        }
-        throw .system("\(path) cannot be renamed, so nothing was written", errno)
-    }
-
-    /// Gives the file its original name back.
-    func restore() {
-        // rename(2) does nothing if both names are links to one file, so the second name is removed separately.
-        if unsafe rename(name, path) == 0 { unsafe unlink(name) }
-    }
-}

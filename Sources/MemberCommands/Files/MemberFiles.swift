@@ -123,6 +123,11 @@ enum MemberFiles {
         status(of: path).map { $0.st_mode & S_IFMT == S_IFDIR } ?? false
     }
 
+    /// Whether it is a regular file, or a link to one.
+    static func isRegular(_ path: String) -> Bool {
+        status(of: path).map { $0.st_mode & S_IFMT == S_IFREG } ?? false
+    }
+
     /// Whether it is a directory of this user, and no other user has any permission on it.
     static func isPrivate(_ path: String) -> Bool {
         status(of: path).map { $0.st_mode & S_IFMT == S_IFDIR && $0.st_mode & 0o077 == 0 && $0.st_uid == geteuid() }

@@ -11,7 +11,7 @@ struct OutputOptions: ParsableArguments {
     )
     var output: String?
 
-    @Flag(help: "Write even if the file exists, and keep the existing one as FILE.old.")
+    @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
     var force = false
 
     func validate() throws {

@@ -175,12 +175,3 @@ extension StagedFile {
         close(number)
     }
 }
-
-extension CommandFailure {
-    /// The file exists, and may not be replaced.
-    static func alreadyThere(_ path: String) -> Self {
-        .failed(
-            "\(path) already exists. Nothing was written.",
-            hint: "Choose another name, or add --force. It keeps the existing file as \(path).old.")
-    }
-}

@@ -17,7 +17,7 @@ struct NewSecretOptions: ParsableArguments {
     @Flag(help: "Ask for a passphrase, twice, without showing it.")
     var passphrasePrompt = false
 
-    @Flag(help: "Write even if the file exists, and keep the existing one as FILE.old.")
+    @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
     var force = false
 
     func validate() throws {

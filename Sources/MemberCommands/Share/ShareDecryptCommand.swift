@@ -47,7 +47,7 @@ struct ShareDecryptCommand: MemberCommand {
     @Option(help: ArgumentHelp("Where to write the share.", valueName: "file"), completion: .file())
     var output: String?
 
-    @Flag(help: "Write even if the file exists, and keep the existing one as FILE.old.")
+    @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
     var force = false
 
     @Option(

@@ -141,7 +141,8 @@ struct ManifestVerifyTests {
         let again = await RecordedSession.run(
             ["manifest", "join", file, "--output", output, "--approval"] + approvals)
         #expect(again.status == .failed)
-        #expect(again.errors.hasSuffix("It keeps the existing file as \(output).old.\n"))
+        #expect(
+            again.errors.firstMatch(of: #/keeps the existing file as (.+)\.[0-9a-f]{8}\.old\.\n$/#)?.1 == output[...])
     }
 
     @Test("join refuses an approval of another manifest, and a file that is not an approval")
