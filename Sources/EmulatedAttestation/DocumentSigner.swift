@@ -41,7 +41,7 @@ package struct DocumentSigner {
             named: .instance(of: module), pathLength: 0, validity: first...second + Self.day
         )
         lastSecond = second + Self.lifetime
-        key = P384.Signing.PrivateKey()
+        key = P384.Signing.PrivateKey(compactRepresentable: false)
         certificate = try instance.issuer.certificate(
             for: .enclave(of: module),
             key: key.publicKey,
@@ -81,7 +81,7 @@ extension CertificateIssuer {
         pathLength: Int,
         validity: ClosedRange<Int64>
     ) throws -> (issuer: CertificateIssuer, certificate: [UInt8]) {
-        let below = CertificateIssuer(name: name, key: P384.Signing.PrivateKey())
+        let below = CertificateIssuer(name: name, key: P384.Signing.PrivateKey(compactRepresentable: false))
         let certificate = try certificate(
             for: name,
             key: below.key.publicKey,

@@ -30,25 +30,20 @@ package final class EmulatedSecurityModule: SecurityModule {
     ///
     /// - Parameters:
     ///   - root: the root of the certificates.
-    ///   - registers: PCR0 to PCR3; 4 to 15 are zero.
+    ///   - registers: PCR0 to PCR3; 4 to 15 are zero. They are needed last, so they can be measured meanwhile.
     ///   - now: the host's clock, milliseconds since 1970, UTC.
     /// - Throws: `failed` if the root cannot sign.
     package init(
         root: AttestationRoot,
-        registers: EmulatedRegisters,
+        registers: @autoclosure () -> EmulatedRegisters,
         now: @escaping @Sendable () -> Int64
     ) throws(SecurityModuleError) {
         self.root = root
         self.now = now
         // The form of a document does not allow earlier times.
         let instant = max(1, now())
-        state = Mutex(
-            State(
-                registers: RegisterBank(measured: registers.values),
-                signer: try Self.signer(under: root, of: name, at: instant),
-                instant: instant
-            )
-        )
+        let signer = try Self.signer(under: root, of: name, at: instant)
+        state = Mutex(State(registers: RegisterBank(measured: registers().values), signer: signer, instant: instant))
     }
 
     package var rootCertificate: [UInt8] { root.certificate }

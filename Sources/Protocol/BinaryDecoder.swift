@@ -82,7 +82,10 @@ package final class BinaryDecoder {
     }
 
     func readString() throws(FrameError) -> String {
-        guard let text = String(validating: try readBytes(), as: UTF8.self) else { throw .malformed }
+        let bytes = try readBytes()
+        // Validation copies byte by byte, and ASCII needs none.
+        if bytes.allSatisfy({ $0 < 0x80 }) { return String(decoding: bytes, as: UTF8.self) }
+        guard let text = String(validating: bytes, as: UTF8.self) else { throw .malformed }
         return text
     }
 
@@ -93,7 +96,7 @@ package final class BinaryDecoder {
         return count
     }
 
-    private func readSecretField() throws(FrameError) -> SecretField {
+    func readSecretField() throws(FrameError) -> SecretField {
         let offset = layout == .open ? Int(try readInteger(UInt32.self)) : secretPosition
         let count = Int(try readInteger(UInt32.self))
         // The secret of a skipped field may lie between two fields.
@@ -137,7 +140,7 @@ package final class BinaryDecoder {
     }
 
     /// Whether an optional field has a value; absent ones at the end may be left out.
-    fileprivate func readPresence() throws(FrameError) -> Bool {
+    func readPresence() throws(FrameError) -> Bool {
         if layout == .open, position == end { return false }
         return try readBool()
     }
@@ -309,4 +312,13 @@ private struct Single: SingleValueDecodingContainer {
     func decode(_ type: UInt32.Type) throws -> UInt32 { try decoder.readInteger(type) }
     func decode(_ type: UInt64.Type) throws -> UInt64 { try decoder.readInteger(type) }
     func decode<T: Decodable>(_ type: T.Type) throws -> T { try decoder.read(type) }
+}
+
+extension FlatMessage {
+    /// Works only with ``BinaryDecoder``.
+    package init(from decoder: any Decoder) throws {
+        guard let decoder = (decoder as? Form)?.decoder else { throw FrameError.malformed }
+        try decoder.beginStruct()
+        try self.init(fields: decoder)
+    }
 }

@@ -47,6 +47,18 @@ package final class BinaryEncoder {
         }
     }
 
+    func append(_ field: SecretField) {
+        if layout == .open { append(UInt32(secretCount)) }
+        append(UInt32(field.count))
+        secretCount += field.count
+    }
+
+    func append<Value>(optional value: Value?, _ write: (Value) throws -> Void) rethrows {
+        guard let value else { return appendAbsence() }
+        append(presence: true)
+        try write(value)
+    }
+
     func append(_ text: String) {
         append(UInt32(text.utf8.count))
         bytes.append(contentsOf: text.utf8)
@@ -65,9 +77,7 @@ package final class BinaryEncoder {
     func write<T: Encodable>(_ value: T) throws {
         // The types are compared first: a dynamic cast alone costs more than writing most values.
         if T.self == SecretField.self, let field = value as? SecretField {
-            if layout == .open { append(UInt32(secretCount)) }
-            append(UInt32(field.count))
-            secretCount += field.count
+            append(field)
         } else if T.self == [UInt8].self, let raw = value as? [UInt8] {
             append(UInt32(raw.count))
             bytes.append(contentsOf: raw)
@@ -185,9 +195,7 @@ private struct Fields<Key: CodingKey>: KeyedEncodingContainerProtocol {
             if value != nil { throw unsupported(key) }
             return
         }
-        guard let value else { return encoder.appendAbsence() }
-        encoder.append(presence: true)
-        try write(value)
+        try encoder.append(optional: value, write)
     }
 
     func nestedContainer<Nested: CodingKey>(
@@ -271,4 +279,13 @@ private struct Single: SingleValueEncodingContainer {
     func encode(_ value: UInt32) { encoder.append(value) }
     func encode(_ value: UInt64) { encoder.append(value) }
     func encode<T: Encodable>(_ value: T) throws { try encoder.write(value) }
+}
+
+extension FlatMessage {
+    /// Works only with ``BinaryEncoder``.
+    package func encode(to encoder: any Encoder) throws {
+        guard let encoder = (encoder as? Form)?.encoder else { throw FrameError.malformed }
+        encoder.beginStruct()
+        write(fields: encoder)
+    }
 }

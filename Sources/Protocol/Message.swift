@@ -95,7 +95,7 @@ package enum Message: Equatable, Sendable {
             try encoder.encode(welcome)
         case .request(let head, let payload):
             encoder.append(Tag.request.rawValue)
-            try encoder.encode(head)
+            head.write(fields: encoder)
             try payload.write(to: encoder, version: version)
         case .cancel(let identifier):
             encoder.append(Tag.cancel.rawValue)
@@ -136,7 +136,7 @@ package enum Message: Equatable, Sendable {
                 identifier: identifier, try Payload(from: decoder, secretCount: secretCount, version: version))
             return
         case .request:
-            let head = try decoder.decode(RequestHead.self)
+            let head = try RequestHead(fields: decoder)
             guard Limits.requestIdentifierBytes.contains(head.requestIdentifier.utf8.count) else { throw .malformed }
             self = .request(head, try Payload(from: decoder, secretCount: secretCount, version: version))
             return
@@ -149,6 +149,6 @@ package enum Message: Equatable, Sendable {
     package static func requestHead(ofPlainPrefix plain: [UInt8]) -> RequestHead? {
         let decoder = BinaryDecoder(plain, secretCount: 0)
         guard let tag = try? decoder.readInteger(UInt8.self), Tag(rawValue: tag) == .request else { return nil }
-        return try? decoder.decode(RequestHead.self)
+        return try? RequestHead(fields: decoder)
     }
 }

@@ -42,7 +42,9 @@ package struct Payload: Sendable {
     /// The result that answers a request.
     package init<Request, Result>(_ operation: EnclaveOperation<Request, Result>, result: Result) {
         self.init(operation.resultTag, result)
-        refusalInVersionOne = (result as? InjectSharesResult)?.refusalInVersionOne
+        if Result.self == InjectSharesResult.self {
+            refusalInVersionOne = (result as? InjectSharesResult)?.refusalInVersionOne
+        }
     }
 
     /// The refusal that answers a request.

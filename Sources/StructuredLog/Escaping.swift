@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import TextFormats
+
 extension [UInt8] {
     /// Appends a text so that it stays on its line. Backslashes, control characters, line and paragraph separators and
     /// invisible characters that change the reading direction are escaped as in JSON (RFC 8259, section 7).
@@ -10,7 +12,7 @@ extension [UInt8] {
     ///   - limit: the maximum length of the escaped text in bytes; a longer one is cut between two characters and ends
     ///     with `…`.
     mutating func appendEscaped(_ text: String, quotes: Bool, limit: Int) {
-        if text.utf8.count <= limit && text.utf8.allSatisfy({ Self.isPlain($0, quotes: quotes) }) {
+        if text.utf8.count <= limit && text.allBytes({ Self.isPlain($0, quotes: quotes) }) {
             append(contentsOf: text.utf8)
             return
         }

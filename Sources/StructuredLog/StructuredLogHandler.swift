@@ -45,7 +45,7 @@ package struct StructuredLogHandler: LogHandler {
     private func merged(with event: LogEvent) -> Logger.Metadata {
         var merged = metadata
         if let metadataProvider { merged.merge(metadataProvider.get()) { $1 } }
-        if let metadata = event.metadata { merged.merge(metadata) { $1 } }
+        if let metadata = event.metadata { merged = merged.isEmpty ? metadata : merged.merging(metadata) { $1 } }
         if let error = event.error {
             merged["error.message"] = "\(error)"
             merged["error.type"] = "\(String(reflecting: type(of: error)))"

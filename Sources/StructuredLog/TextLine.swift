@@ -19,9 +19,9 @@ enum TextLine {
         line.append(UInt8(ascii: " "))
         line.appendEscaped(record.message, quotes: false, limit: limits.message)
         for (key, value) in record.metadata.sorted(by: { $0.key < $1.key }) {
-            let pair = pair(key, value, limit: limits.value)
-            guard pair.count <= limits.line - line.count - ending.utf8.count else { continue }
-            line.append(contentsOf: pair)
+            let start = line.count
+            append(key, value, limit: limits.value, to: &line)
+            if line.count > limits.line - ending.utf8.count { line.removeLast(line.count - start) }
         }
         line.append(contentsOf: ending.utf8)
         return line
@@ -40,19 +40,18 @@ enum TextLine {
         }
     }
 
-    private static func pair(_ key: String, _ value: Logger.MetadataValue, limit: Int) -> [UInt8] {
-        var pair = [UInt8(ascii: " ")]
+    private static func append(_ key: String, _ value: Logger.MetadataValue, limit: Int, to line: inout [UInt8]) {
+        line.append(UInt8(ascii: " "))
         for byte in key.utf8 {
-            pair.append(isKeyByte(byte) ? byte : UInt8(ascii: "_"))
+            line.append(isKeyByte(byte) ? byte : UInt8(ascii: "_"))
         }
-        pair.append(UInt8(ascii: "="))
+        line.append(UInt8(ascii: "="))
         let text = text(of: value)
-        if !text.isEmpty && text.utf8.count <= limit && text.utf8.allSatisfy(isBareByte) {
-            pair.append(contentsOf: text.utf8)
+        if !text.isEmpty && text.utf8.count <= limit && text.allBytes(isBareByte) {
+            line.append(contentsOf: text.utf8)
         } else {
-            pair.appendQuoted(text, limit: limit)
+            line.appendQuoted(text, limit: limit)
         }
-        return pair
     }
 
     private static func text(of value: Logger.MetadataValue) -> String {

@@ -8,10 +8,14 @@
 package enum Hex {
     /// The text for public bytes.
     package static func encode(_ bytes: [UInt8]) -> String {
-        var text = [UInt8](repeating: 0, count: bytes.count * 2)
-        var span = text.mutableSpan
-        encode(bytes.span, into: &span)
-        return String(decoding: text, as: UTF8.self)
+        // Exactly as many bytes are written as were asked for.
+        unsafe String(unsafeUninitializedCapacity: 2 * bytes.count) { text in
+            for index in bytes.indices {
+                unsafe text[2 * index] = digit(bytes[index] >> 4)
+                unsafe text[2 * index + 1] = digit(bytes[index] & 15)
+            }
+            return 2 * bytes.count
+        }
     }
 
     /// Writes the text of `bytes`.

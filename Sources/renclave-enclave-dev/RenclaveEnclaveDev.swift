@@ -15,12 +15,12 @@ enum RenclaveEnclaveDev {
     static func main() {
         EnclaveProcess.run(policy: .development) { executable, policy, rootFile throws(StartFailure) in
             let root = try root(rootFile)
-            guard let digest = executable.sha256() else { throw .executableUnreadable }
             do {
                 return try EmulatedSecurityModule(
                     root: root,
                     registers: EmulatedRegisters(
-                        executableDigest: digest,
+                        // Without a digest, the start fails right after this.
+                        executableDigest: executable.sha256() ?? [UInt8](repeating: 0, count: 32),
                         policy: policy.canonicalJSON,
                         version: Version.product
                     ),

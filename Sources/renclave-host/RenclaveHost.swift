@@ -47,7 +47,9 @@ enum RenclaveHost {
     }
 
     private static func run(_ settings: GatewaySettings, _ logger: Logger) async {
-        let eventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: min(System.coreCount, Gateway.mostEventLoops))
+        // One core is left for the enclave.
+        let threads = min(max(1, System.coreCount - 1), Gateway.mostEventLoops)
+        let eventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: threads)
         do {
             var configuration = ServiceGroupConfiguration(
                 services: Gateway.services(settings, eventLoopGroup: eventLoopGroup, logger: logger),

@@ -23,7 +23,7 @@ struct BodyCollectorTests {
     func announced(length: String, isRefused: Bool) {
         var collector = BodyCollector(limit: 100, budget: BodyBudget())
         do {
-            try collector.checkAnnounced([.contentLength: length])
+            try collector.checkAnnounced(Int(length))
             #expect(!isRefused)
         } catch {
             #expect(isRefused)

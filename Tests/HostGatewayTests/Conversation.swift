@@ -6,7 +6,7 @@ import HTTPTypes
 import Logging
 import NIOCore
 import NIOEmbedded
-import NIOHTTPTypes
+import NIOHTTP1
 import Protocol
 import Settings
 import Testing
@@ -98,16 +98,16 @@ struct Conversation {
         _ fields: HTTPFields = [:],
         authority: String? = "localhost"
     ) throws {
-        let head = HTTPRequest(method: method, scheme: "http", authority: authority, path: path, headerFields: fields)
-        try channel.writeInbound(HTTPRequestPart.head(head))
+        let head = HTTPRequestHead(method, path, host: authority, fields)
+        try channel.writeInbound(HTTPServerRequestPart.head(head))
     }
 
     func body(_ count: Int) throws {
-        try channel.writeInbound(HTTPRequestPart.body(ByteBuffer(repeating: UInt8(ascii: "x"), count: count)))
+        try channel.writeInbound(HTTPServerRequestPart.body(ByteBuffer(repeating: UInt8(ascii: "x"), count: count)))
     }
 
     func end() throws {
-        try channel.writeInbound(HTTPRequestPart.end(nil))
+        try channel.writeInbound(HTTPServerRequestPart.end(nil))
     }
 
     func request(_ path: String = "/now", _ method: HTTPRequest.Method = .get, _ fields: HTTPFields = [:]) throws {

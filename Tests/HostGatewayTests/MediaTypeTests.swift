@@ -2,14 +2,15 @@
 // Copyright (c) the renclave authors
 
 import HTTPTypes
+import NIOHTTP1
 import Testing
 
 @testable import HostGateway
 
 @Suite("media types")
 struct MediaTypeTests {
-    private func fields(_ name: HTTPField.Name, _ values: [String]) -> HTTPFields {
-        HTTPFields(values.map { HTTPField(name: name, value: $0) })
+    private func fields(_ name: HTTPField.Name, _ values: [String]) -> ClientHead.Fields {
+        ClientHead.Fields(HTTPHeaders(values.map { (name.rawName, $0) }))
     }
 
     @Test(

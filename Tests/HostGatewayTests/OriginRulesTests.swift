@@ -65,14 +65,14 @@ struct OriginRulesTests {
         _ authority: String?,
         origin: [String] = [],
         site: String? = nil
-    ) throws -> HTTPRequest {
-        var request = HTTPRequest(method: .post, scheme: "http", authority: authority, path: "/generate-seed")
-        for origin in origin { request.headerFields.append(HTTPField(name: .origin, value: origin)) }
-        if let site { request.headerFields[try #require(HTTPField.Name("Sec-Fetch-Site"))] = site }
-        return request
+    ) throws -> ClientHead {
+        var fields = HTTPFields()
+        for origin in origin { fields.append(HTTPField(name: .origin, value: origin)) }
+        if let site { fields[try #require(HTTPField.Name("Sec-Fetch-Site"))] = site }
+        return ClientHead(.init(.post, "/generate-seed", host: authority, fields))
     }
 
-    private func isRefused(_ rules: OriginRules, _ request: HTTPRequest) -> Bool {
+    private func isRefused(_ rules: OriginRules, _ request: ClientHead) -> Bool {
         do {
             try rules.check(request)
             return false

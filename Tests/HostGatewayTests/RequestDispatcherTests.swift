@@ -28,11 +28,11 @@ struct RequestDispatcherTests {
         _ path: String? = "/info",
         authority: String? = "localhost",
         _ fields: HTTPFields = [:]
-    ) -> HTTPRequest {
-        HTTPRequest(method: method, scheme: "http", authority: authority, path: path, headerFields: fields)
+    ) -> ClientHead {
+        ClientHead(.init(method, path ?? "", host: authority, fields))
     }
 
-    private func refusal(_ head: HTTPRequest) -> Refusal? {
+    private func refusal(_ head: ClientHead) -> Refusal? {
         do {
             _ = try dispatcher.receive(head)
             return nil
@@ -50,7 +50,7 @@ struct RequestDispatcherTests {
         }
     }
 
-    private func head(_ fields: HTTPFields) -> HTTPRequest {
+    private func head(_ fields: HTTPFields) -> ClientHead {
         head(.get, "/info", authority: "localhost", fields)
     }
 

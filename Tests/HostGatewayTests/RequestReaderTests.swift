@@ -24,7 +24,7 @@ struct RequestReaderTests {
                 gateway: Conversation.context(loop, timeout: timeout, budget: budget))
             let reader = RequestReader(conversation: conversation, budget: budget)
             channel = EmbeddedChannel(
-                handlers: [reader, HeadReader(reader: reader), conversation], loop: loop)
+                handlers: [reader, conversation], loop: loop)
             channel.allowRemoteHalfClosure = true
             try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
         }

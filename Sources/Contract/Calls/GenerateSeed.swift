@@ -114,6 +114,25 @@ package struct SeedRequest: Sendable {
 }
 
 extension SeedRequest {
+    /// The answer in JSON. It is written in this module, where the compiler can specialise each field.
+    ///
+    /// - Parameter secret: gives the bytes of a secret field.
+    package func answer(_ result: SeedResult, secret: (SecretField) -> ByteBuffer) -> ByteBuffer {
+        var object = JSONObject()
+        var keys: GenerateSeed.Answer { GenerateSeed.answer }
+        object.write(keys.phrase, words: secret(result.phrase))
+        object.write(keys.entropy, secret(result.entropy))
+        object.write(keys.strength, result.strength)
+        object.write(keys.wordCount, result.strength.wordCount)
+        if let seed = result.seed { object.write(keys.seed, secret(seed)) }
+        if language != nil { object.write(keys.language, result.language) }
+        object.write(keys.seedType, origin?.type)
+        object.write(keys.seedData, origin?.data)
+        object.write(keys.isDeterministic, origin != nil)
+        object.write(keys.hint, hint)
+        return object.finished()
+    }
+
     /// A warning about input that is easy to overlook and leads to another wallet.
     package var hint: String? {
         // Most requests have neither, and nothing that could be overlooked.

@@ -79,9 +79,8 @@ package struct JSONObject {
     }
 
     private mutating func key(_ name: String) {
-        if !isEmpty { buffer.writeInteger(UInt8(ascii: ",")) }
+        buffer.writeStaticString(isEmpty ? "\"" : ",\"")
         isEmpty = false
-        buffer.writeInteger(UInt8(ascii: "\""))
         buffer.writeString(name)
         buffer.writeStaticString("\":")
     }

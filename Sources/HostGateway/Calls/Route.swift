@@ -16,7 +16,7 @@ struct Received: Sendable {
 }
 
 /// One call of the API, and how the gateway handles it.
-struct Route: Sendable {
+final class Route: Sendable {
     let call: Call
     let method: HTTPRequest.Method
     /// Decides what to do, without blocking. The step contains any work to wait for.

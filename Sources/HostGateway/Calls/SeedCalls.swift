@@ -23,7 +23,7 @@ struct SeedCalls: Sendable {
         let answer: @Sendable (EnclaveCall.Outcome) throws -> Answer = { outcome in
             let answer = try outcome.get()
             // Both operations have this result.
-            let phrase = Self.answer(try answer.result(of: .generateSeed), answer, to: request)
+            let phrase = Answer(body: request.answer(try answer.result(of: .generateSeed), secret: answer.bytes))
             return request.origin == nil ? phrase : phrase.madeWithKey
         }
         guard let origin = request.origin else {
@@ -34,22 +34,6 @@ struct SeedCalls: Sendable {
             seedType: origin.type, seedData: origin.data, strength: strength, language: language,
             passphrase: passphrase)
         return .call(EnclaveCall(.deriveSeed, derived, secrets: secrets, timeout: timeout, answer: answer))
-    }
-
-    private static func answer(_ result: SeedResult, _ answer: EnclaveAnswer, to request: SeedRequest) -> Answer {
-        .json { object in
-            let keys = GenerateSeed.answer
-            object.write(keys.phrase, words: answer.bytes(of: result.phrase))
-            object.write(keys.entropy, answer.bytes(of: result.entropy))
-            object.write(keys.strength, result.strength)
-            object.write(keys.wordCount, result.strength.wordCount)
-            if let seed = result.seed { object.write(keys.seed, answer.bytes(of: seed)) }
-            if request.language != nil { object.write(keys.language, result.language) }
-            object.write(keys.seedType, request.origin?.type)
-            object.write(keys.seedData, request.origin?.data)
-            object.write(keys.isDeterministic, request.origin != nil)
-            object.write(keys.hint, request.hint)
-        }
     }
 
     // MARK: Validate

@@ -13,9 +13,9 @@ import Settings
 /// The enclave may start later, crash, hang or be replaced. Without a connection, calls fail at once. No call is ever
 /// sent twice, because it could change the enclave.
 final class EnclaveClient: Service {
-    /// Milliseconds between two attempts to connect. The interval grows by a quarter each time. So after a slow start,
-    /// the enclave waits for the gateway for at most a fifth of its starting time.
-    private static let retryIntervals = 10...200
+    /// Milliseconds between two attempts to connect. The interval grows by a tenth each time. So after a slow start,
+    /// the enclave waits for the gateway for at most a tenth of its starting time.
+    private static let retryIntervals = 2.0...200.0
 
     private let address: EnclaveAddress
     private let expectedUser: UInt32
@@ -71,11 +71,11 @@ final class EnclaveClient: Service {
         _ call: EnclaveCall,
         on eventLoop: any EventLoop,
         requestIdentifier: String,
-        completion: @escaping @Sendable (EnclaveCall.Outcome) -> Void
+        completion: @escaping PendingCalls.Completion
     ) -> Ongoing {
-        let begin = ContinuousClock.now
-        let measured: @Sendable (EnclaveCall.Outcome) -> Void = { [metrics] outcome in
-            metrics.callFinished(nanoseconds: begin.nanoseconds(until: .now))
+        let begin = NIODeadline.now()
+        let measured: PendingCalls.Completion = { [metrics] outcome in
+            metrics.callFinished(nanoseconds: (.now() - begin).nanoseconds)
             completion(outcome)
         }
         let own = links.first { $0.eventLoop === eventLoop }
@@ -84,9 +84,10 @@ final class EnclaveClient: Service {
         }
         let other = links.first(where: \.isUp) ?? links[0]
         let identifier = NIOLoopBoundBox<UInt64?>.makeEmptyBox(valueType: UInt64.self, eventLoop: other.eventLoop)
+        let bound = NIOLoopBound(measured, eventLoop: eventLoop)
         other.eventLoop.execute {
             identifier.value = other.start(call, requestIdentifier: requestIdentifier) { outcome in
-                eventLoop.execute { measured(outcome) }
+                eventLoop.execute { bound.value(outcome) }
             }
         }
         return .far(other, identifier)
@@ -158,7 +159,7 @@ final class EnclaveClient: Service {
                 lastFailure = error
             }
             try? await Task.sleep(for: .milliseconds(interval))
-            interval = min(interval * 5 / 4, Self.retryIntervals.upperBound)
+            interval = min(interval * 1.1, Self.retryIntervals.upperBound)
         }
     }
 

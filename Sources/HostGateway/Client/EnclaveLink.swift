@@ -9,7 +9,8 @@ import Synchronization
 
 /// One connection to the enclave on one event loop, which is opened again after it is lost.
 ///
-/// All frames of one turn of the event loop are sent in one write. Answers can arrive in any order and are matched by
+/// While calls are pending, all frames of one turn of the event loop are sent in one write.
+/// Answers can arrive in any order and are matched by
 /// identifier. Everything happens on the event loop, so a call needs no lock and no change of thread.
 final class EnclaveLink: Sendable {
     private final class State {
@@ -84,8 +85,11 @@ final class EnclaveLink: Sendable {
     }
 
     private func append(_ header: FrameHeader, _ plain: [UInt8], _ secrets: [RedactedText]) {
-        if state.value.calls.hasNothingToWrite { eventLoop.execute { self.flush() } }
-        state.value.calls.append(header, plain, secrets)
+        let state = state.value
+        let isFirst = state.calls.hasNothingToWrite
+        state.calls.append(header, plain, secrets)
+        // An idle enclave gets its work at once.
+        if isFirst { state.calls.count == 1 ? flush() : eventLoop.execute { self.flush() } }
     }
 
     private func flush() {

@@ -46,6 +46,8 @@ struct FrameSplitter {
         guard let encoded = buffer.readBytes(length: header.plainCount),
             let secrets = buffer.readSlice(length: header.secretCount)
         else { throw .malformed }
+        // Releases an empty buffer, so that the channel can reuse it.
+        if buffer.readableBytes == 0 { buffer = ByteBuffer() }
         let message = try Message(plain: encoded, secretCount: header.secretCount, version: version)
         return Frame(message: message, secrets: secrets)
     }

@@ -20,6 +20,8 @@ struct PendingCalls {
     private var outgoing = ByteBuffer()
     private var bytesInFlight = 0
 
+    var count: Int { entries.count }
+
     /// Whether no bytes wait to be sent.
     var hasNothingToWrite: Bool { outgoing.readableBytes == 0 }
 
@@ -33,6 +35,7 @@ struct PendingCalls {
 
     /// Appends a frame.
     mutating func append(_ header: FrameHeader, _ plain: [UInt8], _ secrets: [RedactedText] = []) {
+        if hasNothingToWrite { outgoing = ByteBufferAllocator().buffer(capacity: 512) }
         outgoing.writeBytes(header.bytes)
         outgoing.writeBytes(plain)
         for secret in secrets { outgoing.writeBytes(secret.bytes) }

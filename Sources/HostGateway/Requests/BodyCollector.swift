@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import HTTPTypes
 import NIOCore
 
 /// Collects the body of one request, within its own limit and the budget for all bodies.
@@ -22,9 +21,8 @@ struct BodyCollector {
     /// Refuses a body whose announced length is too large, before reading it.
     ///
     /// - Throws: ``RequestError/Reason/bodyTooLarge``.
-    mutating func checkAnnounced(_ fields: HTTPFields) throws(RequestError) {
-        // The parser allows one such field. Looking it up with the subscript would copy its value.
-        guard let length = fields.first(where: { $0.name == .contentLength }).flatMap({ Int($0.value) }) else { return }
+    mutating func checkAnnounced(_ length: Int?) throws(RequestError) {
+        guard let length else { return }
         guard length <= limit else { throw tooLarge }
         expectedBytes = length
     }

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import HTTPTypes
-
 /// Reads the headers about the type of the body, and the wanted type of errors.
 enum MediaType {
     /// Whether `Content-Type` is `application/json`, or its older name `text/json`, without a charset or with one of
     /// the spellings of UTF-8.
-    static func isJSON(_ fields: HTTPFields) -> Bool {
-        let values = fields[values: .contentType]
-        guard values.count == 1 else { return false }
-        if values[0] == "application/json" { return true }
-        let parts = values[0].lowercased().split(separator: ";", omittingEmptySubsequences: false).map(trimmed)
+    static func isJSON(_ fields: ClientHead.Fields) -> Bool {
+        guard fields.contentTypeCount == 1, let value = fields.contentType else { return false }
+        if value == "application/json" { return true }
+        let parts = value.lowercased().split(separator: ";", omittingEmptySubsequences: false).map(trimmed)
         guard parts[0] == "application/json" || parts[0] == "text/json" else { return false }
         return parts.dropFirst().allSatisfy { part in
             guard let sign = part.firstIndex(of: "="), trimmed(part[..<sign]) == "charset" else { return true }
@@ -21,18 +18,17 @@ enum MediaType {
     }
 
     /// Whether `Content-Encoding` says that the body is compressed or otherwise encoded.
-    static func isEncoded(_ fields: HTTPFields) -> Bool {
-        fields[values: .contentEncoding].contains { !["", "identity"].contains($0.lowercased()) }
+    static func isEncoded(_ fields: ClientHead.Fields) -> Bool {
+        guard let value = fields.contentEncoding else { return false }
+        return value.split(separator: ",").contains { !["", "identity"].contains(trimmed($0).lowercased()) }
     }
 
     /// Whether `Accept` asks for `application/problem+json`.
-    static func wantsProblem(_ fields: HTTPFields) -> Bool {
-        fields[values: .accept].contains { value in
-            value.split(separator: ",").contains { range in
-                let parts = range.split(separator: ";").map(trimmed)
-                guard parts.first?.lowercased() == "application/problem+json" else { return false }
-                return !parts.dropFirst().contains { isZeroQuality($0.lowercased()) }
-            }
+    static func wantsProblem(_ fields: ClientHead.Fields) -> Bool {
+        (fields.accept ?? "").split(separator: ",").contains { range in
+            let parts = range.split(separator: ";").map(trimmed)
+            guard parts.first?.lowercased() == "application/problem+json" else { return false }
+            return !parts.dropFirst().contains { isZeroQuality($0.lowercased()) }
         }
     }
 

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import HTTPTypes
 import TAPNetwork
 
 /// Refuses requests from foreign web pages in the operator's browser: other origins, and foreign names that resolve to
@@ -26,11 +25,13 @@ struct OriginRules: Sendable {
 
     /// Refuses a request from a foreign page.
     ///
+    /// - Parameter accepted: the host of an earlier request that passed, which need not be parsed again.
     /// - Throws: ``RequestError/Reason/badOrigin``.
-    func check(_ request: HTTPRequest) throws(RequestError) {
+    func check(_ request: ClientHead, after accepted: String? = nil) throws(RequestError) {
         let authority = request.authority ?? ""
-        let origins = request.headerFields[values: .origin]
-        guard isOurs(Self.name(of: authority), isFromPage: !origins.isEmpty) else {
+        let origins = request.fields.origins
+        let isFromPage = !origins.isEmpty
+        guard !isFromPage && authority == accepted || isOurs(Self.name(of: authority), isFromPage: isFromPage) else {
             throw RequestError(
                 .badOrigin,
                 message: "This gateway does not serve the host in the Host header.",
@@ -41,7 +42,7 @@ struct OriginRules: Sendable {
             throw RequestError(
                 .badOrigin, message: "A page of another origin may not call this gateway.", hint: Self.wayOut)
         }
-        if request.headerFields[values: Self.fetchSite].contains(where: { $0.lowercased() == "cross-site" }) {
+        if request.fields.isCrossSite {
             throw RequestError(
                 .badOrigin, message: "A page of another site may not call this gateway.", hint: Self.wayOut)
         }
@@ -60,8 +61,6 @@ struct OriginRules: Sendable {
     private static func isAddress(_ name: String) -> Bool {
         IPAddress(text: name.hasPrefix("[") && name.hasSuffix("]") ? String(name.dropFirst().dropLast()) : name) != nil
     }
-
-    private static let fetchSite = HTTPField.Name.known("Sec-Fetch-Site")
 
     private func isLocal(_ name: String) -> Bool {
         let name = name.hasSuffix(".") ? String(name.dropLast()) : name
@@ -100,13 +99,5 @@ struct OriginRules: Sendable {
     private static func full(_ authority: Substring, _ usualPort: String) -> String {
         let hasPort = authority.last != "]" && authority.split(separator: "]").last?.contains(":") == true
         return hasPort ? String(authority) : authority + usualPort
-    }
-}
-
-extension HTTPField.Name {
-    /// Creates a header name from a constant.
-    static func known(_ name: StaticString) -> HTTPField.Name {
-        guard let field = HTTPField.Name("\(name)") else { preconditionFailure("\(name) is no header name") }
-        return field
     }
 }

@@ -20,7 +20,7 @@ struct Conclusion {
             self.refusal = refusal
             answer = refusal.answer(
                 requestIdentifier: exchange.identifier,
-                asProblem: MediaType.wantsProblem(exchange.head.headerFields)
+                asProblem: MediaType.wantsProblem(exchange.head.fields)
             )
         }
     }
@@ -38,25 +38,26 @@ struct Conclusion {
     /// Updates the metrics and logs. Each use of the quorum key has a line in the log, with the client's address. Paths
     /// come from the table and reasons from the closed list. The only logged value that a client chooses is the request
     /// identifier, which has only safe characters.
-    func record(_ exchange: Exchange, from client: SocketAddress?, _ gateway: GatewayContext) {
-        let nanoseconds = exchange.begin.nanoseconds(until: .now)
+    func record(_ exchange: Exchange, at end: NIODeadline, from client: String?, _ gateway: GatewayContext) {
+        let nanoseconds = (end - exchange.begin).nanoseconds
         let status = answer.status.code
         gateway.metrics.requestFinished(route: exchange.route, status: status, nanoseconds: nanoseconds)
         // The 503 of a probe does not count as a refusal, because a load balancer may ask many times a second.
         let level: Logger.Level =
             refusal == nil ? (answer.usesKey ? .info : .debug) : (status >= 500 ? .warning : .info)
-        guard level >= gateway.logger.logLevel else { return }
-        var metadata: Logger.Metadata = [
-            "request_id": "\(exchange.identifier)", "status": "\(status)", "duration_us": "\(nanoseconds / 1000)",
-        ]
+        guard level >= gateway.logLevel else { return }
+        var metadata = Logger.Metadata(minimumCapacity: 8)
+        metadata["request_id"] = .string(exchange.identifier)
+        metadata["status"] = .string(String(status))
+        metadata["duration_us"] = .string(String(nanoseconds / 1000))
         let routes = gateway.dispatcher.table.routes
         if routes.indices.contains(exchange.route) {
-            metadata["method"] = "\(routes[exchange.route].method)"
-            metadata["path"] = "\(routes[exchange.route].path)"
+            metadata["method"] = .string(routes[exchange.route].method.rawValue)
+            metadata["path"] = .string(routes[exchange.route].path)
         }
         if let refusal { metadata["reason"] = "\(refusal.reason)" }
-        if answer.usesKey, let address = client?.ipAddress { metadata["client"] = "\(address)" }
-        let event = refusal != nil ? "refused" : answer.usesKey ? "used the quorum key" : "answered"
-        gateway.logger.log(level: level, "\(event)", metadata: metadata)
+        if answer.usesKey, let client { metadata["client"] = .string(client) }
+        let event: Logger.Message = refusal != nil ? "refused" : answer.usesKey ? "used the quorum key" : "answered"
+        gateway.logger.log(level: level, event, metadata: metadata)
     }
 }

@@ -24,8 +24,6 @@ struct ConventionsConfiguration: Sendable {
         self.identifiers = identifiers
     }
 
-    private static let requestIdentifier = HTTPField.Name.known("X-Request-Id")
-
     /// The bytes of an answer, with the headers that every answer has. Head and body are in one buffer, because each
     /// part that is written by itself costs more than its bytes.
     ///
@@ -65,10 +63,5 @@ struct ConventionsConfiguration: Sendable {
         bytes.writeStaticString("\r\n\r\n")
         if hasBody { bytes.writeImmutableBuffer(answer.body) }
         return bytes
-    }
-
-    /// The client's own identifier for a request.
-    func proposedIdentifier(_ fields: HTTPFields) -> String? {
-        fields[Self.requestIdentifier]
     }
 }

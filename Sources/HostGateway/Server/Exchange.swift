@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import HTTPTypes
 import NIOCore
+import NIOHTTP1
 
 /// One request until its answer: what the connection must remember about it, and release at the end.
-struct Exchange {
-    let head: HTTPRequest
+final class Exchange {
+    let head: ClientHead
     let identifier: String
-    let begin = ContinuousClock.now
+    let begin = NIODeadline.now()
     /// After this, the client gets a timeout error.
     let deadline: NIODeadline
     /// The route's index in the table; the metrics' index for unmatched requests if there is none.
@@ -17,6 +17,8 @@ struct Exchange {
     /// The answer, if the head alone decides it.
     var refusal: (any Error)?
     var body: BodyCollector
+    /// Whether the body is read, not skipped.
+    private(set) var readsBody = false
     /// Whether the complete request has arrived.
     var isComplete = false
     var place: Place = .none
@@ -29,14 +31,32 @@ struct Exchange {
         case admitted
     }
 
-    /// Whether the body is read, not skipped.
-    func readsBody(_ table: RouteTable) -> Bool {
-        guard refusal == nil, case .route(let index) = reception else { return false }
-        return table.routes[index].readsBody
+    init(_ head: ClientHead, _ gateway: GatewayContext) {
+        gateway.metrics.requestStarted()
+        self.head = head
+        identifier = gateway.conventions.identifiers.identifier(proposed: head.fields.requestIdentifier)
+        deadline = begin + gateway.conventions.timeout
+        route = gateway.metrics.unmatchedRoute
+        body = BodyCollector(limit: gateway.conventions.bodyLimit, budget: gateway.bodyBudget)
+    }
+
+    /// For an unreadable request, which still gets an answer.
+    convenience init(unreadable gateway: GatewayContext) {
+        self.init(ClientHead(HTTPRequestHead(version: .http1_1, method: .GET, uri: "")), gateway)
+    }
+
+    /// Takes the route that the head leads to.
+    ///
+    /// - Throws: ``RequestError`` if the announced body is too large.
+    func accept(_ reception: RequestDispatcher.Reception, _ table: RouteTable) throws {
+        self.reception = reception
+        if case .route(let index) = reception { route = index }
+        try body.checkAnnounced(head.fields.contentLength)
+        readsBody = table.routes.indices.contains(route) && table.routes[route].readsBody
     }
 
     /// Releases everything that the request holds. A later answer of the enclave is ignored.
-    mutating func end(_ admission: Admission) {
+    func end(_ admission: Admission) {
         body.discard()
         call?.abandon()
         call = nil
@@ -46,52 +66,5 @@ struct Exchange {
         case .queued(let number): if !admission.withdraw(number) { admission.leave() }
         }
         place = .none
-    }
-}
-
-extension Exchange {
-    /// For an unreadable request, which still gets an answer.
-    init(unreadable gateway: GatewayContext) {
-        gateway.metrics.requestStarted()
-        self.init(
-            head: HTTPRequest(method: .get, scheme: nil, authority: nil, path: nil),
-            identifier: gateway.conventions.identifiers.identifier(proposed: nil),
-            deadline: .now() + gateway.conventions.timeout,
-            route: gateway.metrics.unmatchedRoute,
-            body: BodyCollector(limit: 0, budget: gateway.bodyBudget)
-        )
-    }
-
-    /// Whether the request waits in the queue.
-    var isQueued: Bool {
-        if case .queued = place { true } else { false }
-    }
-
-    /// What the client wants to happen with the connection.
-    enum Persistence {
-        /// It ends with the answer, because the client asked for that or for a tunnel.
-        case closes
-        /// The client needs `Connection: keep-alive` in the answer, as in HTTP/1.0.
-        case asksToStay
-        case stays
-    }
-
-    var persistence: Persistence {
-        if head.method == .connect { return .closes }
-        var persistence = Persistence.stays
-        for value in head.headerFields[values: .connection] {
-            for option in value.lowercased().split(whereSeparator: { ", \t".contains($0) }) {
-                if option == "close" { return .closes }
-                if option == "keep-alive" { persistence = .asksToStay }
-            }
-        }
-        return persistence
-    }
-}
-
-extension HTTPRequest {
-    /// Whether the client waits for status 100 before it sends the body.
-    var expectsContinue: Bool {
-        headerFields[.expect]?.lowercased() == "100-continue"
     }
 }

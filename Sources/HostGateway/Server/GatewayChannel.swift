@@ -31,7 +31,6 @@ struct GatewayChannel: ServerChildChannel {
             let reader = RequestReader(conversation: conversation, budget: gateway.bodyBudget)
             let pipeline = channel.pipeline.syncOperations
             try pipeline.addHandler(reader)
-            try pipeline.addHandler(HeadReader(reader: reader))
             try pipeline.addHandler(conversation)
             return Connection(channel: channel)
         }

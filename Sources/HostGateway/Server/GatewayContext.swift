@@ -4,8 +4,9 @@
 import Logging
 import NIOCore
 
-/// What every connection of the gateway shares.
-struct GatewayContext: Sendable {
+/// What every connection of the gateway shares. A class, because each copy of a struct would count all its
+/// references.
+final class GatewayContext: Sendable {
     let dispatcher: RequestDispatcher
     let conventions: ConventionsConfiguration
     let connections: ConnectionLimit
@@ -15,4 +16,22 @@ struct GatewayContext: Sendable {
     let drain: Drain
     let metrics: GatewayMetrics
     let logger: Logger
+    let logLevel: Logger.Level
+
+    init(
+        dispatcher: RequestDispatcher, conventions: ConventionsConfiguration, connections: ConnectionLimit,
+        admission: Admission, bodyBudget: BodyBudget, enclave: EnclaveClient, drain: Drain, metrics: GatewayMetrics,
+        logger: Logger
+    ) {
+        self.dispatcher = dispatcher
+        self.conventions = conventions
+        self.connections = connections
+        self.admission = admission
+        self.bodyBudget = bodyBudget
+        self.enclave = enclave
+        self.drain = drain
+        self.metrics = metrics
+        self.logger = logger
+        logLevel = logger.logLevel
+    }
 }

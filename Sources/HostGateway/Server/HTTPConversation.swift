@@ -5,7 +5,6 @@ import Contract
 import HTTPTypes
 import NIOCore
 import NIOHTTP1
-import NIOHTTPTypes
 
 /// One client's connection, which answers requests one at a time.
 ///
@@ -13,27 +12,34 @@ import NIOHTTPTypes
 /// HTTP, the time limit of requests, `Expect: 100-continue`, idle connections, and closing without losing the answer to
 /// a client that is still sending.
 final class HTTPConversation: ChannelDuplexHandler {
-    typealias InboundIn = HTTPRequestPart
+    typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
     /// Input that arrived while a request was being answered.
     private enum Arrival {
-        case part(HTTPRequestPart)
-        case unreadable(Refusal)
+        case head(ClientHead)
+        case body(ByteBuffer)
+        case end
+        case unreadable(any Error)
         case endOfInput
     }
 
     let gateway: GatewayContext
     private let place: ConnectionLimit.Place
     var exchange: Exchange?
-    /// Counts requests, to recognise late results of an earlier one.
-    private var turn = 0
+    /// The decoder stops after a request for another protocol, so the reader must replace it.
+    var isDecoderSpent = false
+    private var isUpgradeAsked = false
     var lastActive = NIODeadline.now()
     var timer: Scheduled<Void>?
     /// Once true, no further request is answered.
     var isDone = false
     private var discarded = 0
+    /// The client's IP address.
+    private var client: String?
+    /// The host of the last request that passed the checks.
+    private var acceptedHost: String?
     private var backlog = CircularBuffer<Arrival>()
     private var isTakingBacklog = false
     private var isReadHeld = false
@@ -50,31 +56,40 @@ final class HTTPConversation: ChannelDuplexHandler {
     // MARK: From the client
 
     func channelActive(context: ChannelHandlerContext) {
+        client = context.remoteAddress?.ipAddress
         if place == .closed { close(context) } else { armTimer(context) }
         context.fireChannelActive()
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let part = unwrapInboundIn(data)
-        if isDone {
-            discard(context, part)
-        } else {
-            arrive(context, .part(part))
+        switch unwrapInboundIn(data) {
+        case .head(let parsed):
+            let head = ClientHead(parsed)
+            isUpgradeAsked = head.asksForUpgrade
+            arrive(context, .head(head))
+        case .body(let bytes): if isDone { discard(context, bytes) } else { arrive(context, .body(bytes)) }
+        case .end:
+            if isUpgradeAsked { isDecoderSpent = true }
+            arrive(context, .end)
         }
     }
 
     /// Keeps input until the previous request is answered and the client has read the answer. So a client that does not
     /// read cannot send more requests.
     private func arrive(_ context: ChannelHandlerContext, _ arrival: Arrival) {
-        backlog.append(arrival)
-        takeBacklog(context)
+        guard !isDone else { return }
+        guard !isTakingBacklog, isReady(context.channel) else { return backlog.append(arrival) }
+        takeBacklog(context, after: arrival)
     }
 
     /// A loop instead of recursion, because a thousand pipelined requests would use up the stack.
-    private func takeBacklog(_ context: ChannelHandlerContext) {
+    private func takeBacklog(_ context: ChannelHandlerContext, after first: Arrival? = nil) {
         guard !isTakingBacklog else { return }
         isTakingBacklog = true
-        while !isDone, exchange?.isComplete != true, context.channel.isWritable, let arrival = backlog.popFirst() {
+        if let first { take(context, first) }
+        while !backlog.isEmpty, !isDone, exchange?.isComplete != true, context.channel.isWritable,
+            let arrival = backlog.popFirst()
+        {
             take(context, arrival)
         }
         isTakingBacklog = false
@@ -89,9 +104,9 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     private func take(_ context: ChannelHandlerContext, _ arrival: Arrival) {
         switch arrival {
-        case .part(.head(let head)): receive(context, head)
-        case .part(.body(let bytes)): collect(context, bytes)
-        case .part(.end):
+        case .head(let head): receive(context, head)
+        case .body(let bytes): collect(context, bytes)
+        case .end:
             exchange?.isComplete = true
             dispatch(context)
         case .unreadable(let refusal): finish(context, .failure(refusal), closes: true)
@@ -106,7 +121,7 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     /// How many bytes of the current body are still missing, if its length was announced.
     var expectedBytes: Int {
-        exchange.map { $0.readsBody(gateway.dispatcher.table) ? $0.body.expectedBytes : 0 } ?? 0
+        exchange.map { $0.readsBody ? $0.body.expectedBytes : 0 } ?? 0
     }
 
     /// Keeps reading while no input waits, because stopping and restarting would cost two system calls per request.
@@ -124,54 +139,39 @@ final class HTTPConversation: ChannelDuplexHandler {
         context.fireChannelWritabilityChanged()
     }
 
-    private func receive(_ context: ChannelHandlerContext, _ head: HTTPRequest) {
-        turn += 1
-        let conventions = gateway.conventions
-        gateway.metrics.requestStarted()
-        var exchange = Exchange(
-            head: head,
-            identifier: conventions.identifiers.identifier(
-                proposed: conventions.proposedIdentifier(head.headerFields)
-            ),
-            deadline: .now() + conventions.timeout,
-            route: gateway.metrics.unmatchedRoute,
-            body: BodyCollector(limit: conventions.bodyLimit, budget: gateway.bodyBudget)
-        )
+    private func receive(_ context: ChannelHandlerContext, _ head: ClientHead) {
+        let exchange = Exchange(head, gateway)
+        self.exchange = exchange
         do {
             guard place == .served else { throw Refusal.tooManyConnections }
-            let reception = try gateway.dispatcher.receive(head)
-            if case .route(let index) = reception { exchange.route = index }
-            exchange.reception = reception
-            try exchange.body.checkAnnounced(head.headerFields)
+            try exchange.accept(gateway.dispatcher.receive(head, after: acceptedHost), gateway.dispatcher.table)
+            acceptedHost = head.authority
         } catch {
             exchange.refusal = error
+            if Refusal(error).closes || head.expectsContinue || place != .served {
+                return finish(context, .failure(error), closes: true)
+            }
         }
-        self.exchange = exchange
-        if let refusal = exchange.refusal, Refusal(refusal).closes || head.expectsContinue || place != .served {
-            finish(context, .failure(refusal), closes: true)
-        } else if head.expectsContinue {
+        if head.expectsContinue {
             context.writeAndFlush(
                 wrapOutboundOut(ByteBuffer(staticString: "HTTP/1.1 100 Continue\r\n\r\n")), promise: nil)
         }
     }
 
     private func collect(_ context: ChannelHandlerContext, _ bytes: ByteBuffer) {
+        guard let exchange else { return }
         do {
-            if exchange?.readsBody(gateway.dispatcher.table) == true {
-                try exchange?.body.append(bytes)
-            } else {
-                // A body that is not needed is skipped, up to the same limit.
-                discarded += bytes.readableBytes
-                guard discarded > gateway.conventions.bodyLimit, let exchange else { return }
-                finish(context, .failure(exchange.refusal ?? exchange.body.tooLarge), closes: true)
-            }
+            guard !exchange.readsBody else { return try exchange.body.append(bytes) }
+            // A body that is not needed is skipped, up to the same limit.
+            discarded += bytes.readableBytes
+            if discarded > gateway.conventions.bodyLimit { throw exchange.refusal ?? exchange.body.tooLarge }
         } catch {
             finish(context, .failure(error), closes: true)
         }
     }
 
-    private func discard(_ context: ChannelHandlerContext, _ part: HTTPRequestPart) {
-        if case .body(let bytes) = part { discarded += bytes.readableBytes }
+    private func discard(_ context: ChannelHandlerContext, _ bytes: ByteBuffer) {
+        discarded += bytes.readableBytes
         if discarded > Self.lingerBytes { close(context) }
     }
 
@@ -192,7 +192,6 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard !(error is ChannelError), !(error is IOError) else { return close(context) }
-        guard !isDone else { return }
         // An incomplete request gets this error as its answer. After a complete request, the error has to wait.
         arrive(context, .unreadable(Refusal(unreadable: error)))
     }
@@ -200,7 +199,7 @@ final class HTTPConversation: ChannelDuplexHandler {
     func channelInactive(context: ChannelHandlerContext) {
         timer?.cancel()
         isDone = true
-        if var exchange {
+        if let exchange {
             exchange.end(gateway.admission)
             gateway.metrics.requestAbandoned()
         }
@@ -220,14 +219,15 @@ final class HTTPConversation: ChannelDuplexHandler {
                 let step = try gateway.dispatcher.begin(
                     route, exchange.head, exchange.body.bytes, requestIdentifier: exchange.identifier)
                 // The step has what it needs from the body. The part of the budget stays taken until the answer.
-                self.exchange?.body.release()
+                exchange.body.release()
                 switch step {
                 case .answer(let answer): finish(context, .success(answer))
-                case .call(let call): enter(context, call, isAdmitted: route.isAdmitted)
-                case .wait(let work): wait(context, for: work(context.eventLoop))
+                case .call(let call) where route.isAdmitted: enter(context, call, for: exchange)
+                case .call(let call): start(context, call, for: exchange)
+                case .wait(let work): wait(context, work(context.eventLoop), for: exchange)
                 }
             case .otherMethods(let routes):
-                start(context, gateway.dispatcher.wrongMethod(routes))
+                start(context, gateway.dispatcher.wrongMethod(routes), for: exchange)
             case nil:
                 throw RequestError(.internal, message: "Something went wrong in the gateway.")
             }
@@ -237,55 +237,48 @@ final class HTTPConversation: ChannelDuplexHandler {
     }
 
     /// Calls the enclave when it is the request's turn.
-    private func enter(_ context: ChannelHandlerContext, _ call: EnclaveCall, isAdmitted: Bool) {
-        guard isAdmitted else { return start(context, call) }
-        if gateway.admission.tryToEnter() {
-            exchange?.place = .admitted
-            return start(context, call)
-        }
-        let bound = NIOLoopBound((self, context, turn), eventLoop: context.eventLoop)
-        let eventLoop = context.eventLoop
-        let entry = gateway.admission.enter {
-            eventLoop.execute {
-                let (conversation, context, turn) = bound.value
-                guard conversation.turn == turn, conversation.exchange?.isQueued == true else { return }
-                conversation.exchange?.place = .admitted
-                conversation.start(context, call)
-            }
-        }
-        switch entry {
+    private func enter(_ context: ChannelHandlerContext, _ call: EnclaveCall, for exchange: Exchange) {
+        switch gateway.admission.tryToEnter() ? .admitted : queue(context, call, for: exchange) {
         case .admitted:
-            exchange?.place = .admitted
-            start(context, call)
+            exchange.place = .admitted
+            start(context, call, for: exchange)
         case .queued(let number):
-            exchange?.place = .queued(number)
+            exchange.place = .queued(number)
         case .refused:
             finish(context, .failure(RequestError(.busy, message: "Too many requests are waiting; try again soon.")))
         }
     }
 
-    private func start(_ context: ChannelHandlerContext, _ call: EnclaveCall) {
-        guard let identifier = exchange?.identifier else { return }
-        let turn = self.turn
-        let bound = NIOLoopBound((self, context, turn), eventLoop: context.eventLoop)
-        let answer = call.answer
-        let ongoing = gateway.enclave.start(call, on: context.eventLoop, requestIdentifier: identifier) { outcome in
-            let (conversation, context, turn) = bound.value
-            guard conversation.turn == turn, conversation.exchange != nil else { return }
-            conversation.exchange?.call = nil
-            conversation.finish(context, Result { try answer(outcome) })
+    private func queue(_ context: ChannelHandlerContext, _ call: EnclaveCall, for exchange: Exchange) -> Admission.Entry
+    {
+        let eventLoop = context.eventLoop
+        let bound = NIOLoopBound((self, context, exchange), eventLoop: eventLoop)
+        return gateway.admission.enter {
+            eventLoop.execute {
+                let (conversation, context, exchange) = bound.value
+                guard conversation.exchange === exchange else { return }
+                exchange.place = .admitted
+                conversation.start(context, call, for: exchange)
+            }
         }
-        // The call may already be finished, and the next request may have begun.
-        if self.turn == turn, exchange != nil { exchange?.call = ongoing }
+    }
+
+    private func start(_ context: ChannelHandlerContext, _ call: EnclaveCall, for exchange: Exchange) {
+        let answer = call.answer
+        let ongoing = gateway.enclave.start(call, on: context.eventLoop, requestIdentifier: exchange.identifier) {
+            outcome in
+            guard self.exchange === exchange else { return }
+            exchange.call = nil
+            self.finish(context, Result { try answer(outcome) })
+        }
+        // The call may already be finished.
+        if self.exchange === exchange { exchange.call = ongoing }
     }
 
     /// Answers when the future completes, unless the client has left or already has an answer.
-    private func wait(_ context: ChannelHandlerContext, for answer: EventLoopFuture<Answer>) {
-        let bound = NIOLoopBound((self, context, turn), eventLoop: context.eventLoop)
-        answer.whenComplete { outcome in
-            let (conversation, context, turn) = bound.value
-            guard conversation.turn == turn, conversation.exchange != nil else { return }
-            conversation.finish(context, outcome)
+    private func wait(_ context: ChannelHandlerContext, _ answer: EventLoopFuture<Answer>, for exchange: Exchange) {
+        answer.assumeIsolated().whenComplete { outcome in
+            if self.exchange === exchange { self.finish(context, outcome) }
         }
     }
 
@@ -296,13 +289,13 @@ final class HTTPConversation: ChannelDuplexHandler {
         _ outcome: Result<Answer, any Error>,
         closes: Bool = false
     ) {
-        var exchange = self.exchange ?? Exchange(unreadable: gateway)
+        let exchange = self.exchange ?? Exchange(unreadable: gateway)
         self.exchange = nil
         exchange.end(gateway.admission)
         let conclusion = Conclusion(outcome, exchange)
         let answer = conclusion.answer
         let isStopping = isStopping || gateway.drain.hasBegun
-        let persistence = exchange.persistence
+        let persistence = exchange.head.persistence
         let isLast = closes || isStopping || isInputClosed || conclusion.closes || persistence == .closes
         let bytes = gateway.conventions.bytes(
             of: answer,
@@ -312,9 +305,9 @@ final class HTTPConversation: ChannelDuplexHandler {
             hasBody: exchange.head.method != .head,
             context.channel.allocator
         )
-        conclusion.record(exchange, from: context.channel.remoteAddress, gateway)
         discarded = 0
         lastActive = .now()
+        conclusion.record(exchange, at: lastActive, from: client, gateway)
         if isInputClosed {
             isDone = true
             context.writeAndFlush(wrapOutboundOut(bytes)).assumeIsolated().whenComplete { _ in

@@ -12,8 +12,6 @@ struct RequestDispatcher: Sendable {
     let table: RouteTable
     let origins: OriginRules
 
-    private static let host = HTTPField.Name.known("Host")
-
     /// The result of reading the head of a request.
     enum Reception: Sendable {
         /// The index of the route.
@@ -25,10 +23,10 @@ struct RequestDispatcher: Sendable {
     /// Checks a head and finds its route.
     ///
     /// - Throws: ``Refusal`` or ``RequestError``.
-    func receive(_ head: HTTPRequest) throws -> Reception {
+    func receive(_ head: ClientHead, after acceptedHost: String? = nil) throws -> Reception {
         try checkFraming(head)
-        try origins.check(head)
-        let path = Self.split(head.path).path
+        try origins.check(head, after: acceptedHost)
+        let path = head.path
         switch table.match(head.method, path) {
         case .route(let index): return .route(index)
         case .otherMethods(let routes): return .otherMethods(routes)
@@ -52,12 +50,12 @@ struct RequestDispatcher: Sendable {
     /// - Throws: ``Refusal``, ``RequestError`` or ``EnclaveError``.
     func begin(
         _ route: Route,
-        _ head: HTTPRequest,
+        _ head: ClientHead,
         _ body: ByteBuffer,
         requestIdentifier: String
     ) throws -> Step {
-        if body.readableBytes > 0 { try checkMedia(head.headerFields, body) }
-        let query = Self.split(head.path).query
+        if body.readableBytes > 0 { try checkMedia(head.fields, body) }
+        let query = head.query
         if !query.isEmpty { try checkQuery(query, of: route.call) }
         return try route.begin(Received(query: query, body: body, requestIdentifier: requestIdentifier))
     }
@@ -71,7 +69,7 @@ struct RequestDispatcher: Sendable {
             hint: "send it as JSON in the body")
     }
 
-    private func checkMedia(_ fields: HTTPFields, _ body: ByteBuffer) throws(RequestError) {
+    private func checkMedia(_ fields: borrowing ClientHead.Fields, _ body: ByteBuffer) throws(RequestError) {
         let isGzip = body.getInteger(at: body.readerIndex, as: UInt16.self) == 0x1F8B
         if isGzip || MediaType.isEncoded(fields) {
             throw RequestError(
@@ -108,27 +106,22 @@ struct RequestDispatcher: Sendable {
     }
 
     /// Refuses requests that the parser accepts but the API does not.
-    private func checkFraming(_ head: HTTPRequest) throws(Refusal) {
-        var refusal: Refusal?
-        if head.authority == nil || head.headerFields.contains(Self.host) {
+    private func checkFraming(_ head: ClientHead) throws(Refusal) {
+        var refusal: Refusal
+        if head.authority == nil {
             refusal = Refusal(.badRequest, "bad_request", "A request needs exactly one Host header.")
-        } else if let coding = head.headerFields[.transferEncoding]?.lowercased(), coding != "chunked" {
+        } else if let coding = head.fields.transferEncoding?.lowercased(), coding != "chunked" {
             // RFC 9112, sections 6.1 and 6.3: an unknown coding is answered with 501 if `chunked` still marks the end
             // of the body.
             let isFramed = coding.hasSuffix("chunked") && !coding.dropLast("chunked".count).contains("chunked")
             refusal = Refusal(
                 isFramed ? .notImplemented : .badRequest, "bad_request",
                 "The only transfer coding supported is chunked.")
+        } else {
+            return
         }
-        guard var refusal else { return }
         // The end of the body is unknown, so the connection cannot be used again.
         refusal.closes = true
         throw refusal
-    }
-
-    private static func split(_ target: String?) -> (path: String, query: Substring) {
-        guard let target else { return ("", "") }
-        guard let mark = target.utf8.firstIndex(of: UInt8(ascii: "?")) else { return (target, "") }
-        return (String(target[..<mark]), target[target.utf8.index(after: mark)...])
     }
 }

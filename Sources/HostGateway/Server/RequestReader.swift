@@ -25,7 +25,6 @@ final class RequestReader: ChannelDuplexHandler {
     /// How many of the first bytes in `input` the decoder has already seen: an incomplete header field or target.
     private var seen = 0
     private var isTargetUnfinished = false
-    private var isDecoderSpent = false
     private var isParsing = false
     /// Whether the client sent invalid input. All later bytes are ignored.
     private var isBroken = false
@@ -44,11 +43,6 @@ final class RequestReader: ChannelDuplexHandler {
         limits.maxHeaderListSize = ConventionsConfiguration.headerBytes
         limits.maxHeaderFieldCount = ConventionsConfiguration.headerFields
         return HTTPRequestDecoder(limitConfiguration: limits)
-    }
-
-    /// Uses a new decoder after the current request, because the decoder stops after a request for another protocol.
-    func renewDecoder() {
-        isDecoderSpent = true
     }
 
     // MARK: Events
@@ -115,11 +109,11 @@ final class RequestReader: ChannelDuplexHandler {
         seen = window.readableBytes
         if seen > 0, consumed > 0 { isTargetUnfinished = Self.endsInMethod(input.readableBytesView.prefix(consumed)) }
         input.moveReaderIndex(forwardBy: consumed)
-        guard isDecoderSpent else { return }
+        guard conversation.isDecoderSpent else { return }
         decoder.decoderRemoved(context: context)
         decoder = Self.newDecoder()
         decoder.decoderAdded(context: context)
-        isDecoderSpent = false
+        conversation.isDecoderSpent = false
         seen = 0
     }
 

@@ -11,14 +11,22 @@ package enum JSONNumber: Equatable, Sendable {
 
     /// Reads a number that is well-formed by RFC 8259.
     package init(reading number: Span<UInt8>) {
+        // Most numbers are the bytes of a list.
+        var (plain, count): (Int64, Int) = (0, 0)
+        while count < min(number.count, 18), number[count] &- 0x30 < 10 {
+            (plain, count) = (10 * plain + Int64(number[count] - 0x30), count + 1)
+        }
+        self = count == number.count ? .value(plain) : JSONNumber(anyForm: number)
+    }
+
+    private init(anyForm number: Span<UInt8>) {
         var digits = SignificantDigits()
         var position = 0
         while position < number.count, number[position] | 0x20 != UInt8(ascii: "e") {
             digits.append(number[position])
             position += 1
         }
-        // 10
-        // 15 exceeds any number of digits in a document, and cannot overflow in the calculations below.
+        // 10¹⁵ exceeds any number of digits in a document, and cannot overflow in the calculations below.
         let limit = 1_000_000_000_000_000
         var exponent = 0
         var isExponentNegative = false

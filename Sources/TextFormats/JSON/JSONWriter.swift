@@ -7,6 +7,7 @@ extension JSONValue {
     /// This is the form in which QuorumOS stores manifests of the first two versions, and approvals.
     package func compact() -> [UInt8] {
         var text = CompactJSON()
+        text.bytes.reserveCapacity(1024)
         text.append(self)
         return text.bytes
     }
@@ -62,7 +63,7 @@ private struct CompactJSON {
 package enum JSONString {
     /// Whether a text needs no escapes.
     package static func isPlain(_ text: String) -> Bool {
-        !text.utf8.contains { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }
+        text.allBytes { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
     }
 
     /// Appends a text in quotation marks. Only characters that must be escaped are, in their shortest form; `/`, U+007F
@@ -99,5 +100,14 @@ package enum JSONString {
         case 0..<0x20: "\\u00\(Hex.encode([byte]))"
         default: nil
         }
+    }
+}
+
+extension String {
+    /// Whether all bytes of the UTF-8 pass a test. Iterating `utf8` takes several times as long.
+    @inlinable package func allBytes(_ test: (UInt8) -> Bool) -> Bool {
+        var text = self
+        // The buffer is valid during the call.
+        return text.withUTF8 { unsafe $0.allSatisfy(test) }
     }
 }

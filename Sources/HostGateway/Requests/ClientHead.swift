@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import HTTPTypes
+import NIOHTTP1
+
+/// The head of a request: the header fields that the gateway reads, found in one pass.
+///
+/// A head of HTTP/1.0 is translated into HTTP/1.1: its connection ends with the answer unless the client asks to keep
+/// it, `Host` is optional, and `Expect` has no meaning (RFC 9112, sections 9.3 and 3.2; RFC 9110, section 10.1.1).
+final class ClientHead {
+    /// What the client wants to happen with the connection.
+    enum Persistence {
+        /// It ends with the answer, because the client asked for that or for a tunnel.
+        case closes
+        /// The client needs `Connection: keep-alive` in the answer, as in HTTP/1.0.
+        case asksToStay
+        case stays
+    }
+
+    let method: HTTPRequest.Method
+    let path: String
+    /// The part of the target after `?`.
+    let query: Substring
+    /// nil unless there is exactly one `Host`.
+    let authority: String?
+    let fields: Fields
+    let persistence: Persistence
+    /// Whether the client waits for status 100 before it sends the body.
+    let expectsContinue: Bool
+    /// Whether the client asks for another protocol. That is ignored (RFC 9110, section 7.8).
+    let asksForUpgrade: Bool
+
+    init(_ head: HTTPRequestHead) {
+        let fields = Fields(head.headers)
+        let isOld = head.version == .http1_0
+        let target = Self.withoutHost(head.uri)
+        let mark = target.utf8.firstIndex(of: UInt8(ascii: "?"))
+        let options = fields.connection.map { $0.lowercased().split { ", \t".contains($0) } } ?? []
+        method = head.method == .POST ? .post : HTTPRequest.Method(head.method.rawValue) ?? .trace
+        path = mark.map { String(target[..<$0]) } ?? target
+        query = mark.map { target[target.utf8.index(after: $0)...] } ?? ""
+        authority = fields.hostCount > 1 ? nil : fields.host ?? (isOld ? "localhost" : nil)
+        expectsContinue = !isOld && fields.expect?.lowercased() == "100-continue"
+        asksForUpgrade = fields.upgrade != nil && options.contains("upgrade")
+        if head.method == .CONNECT || options.contains("close") {
+            persistence = .closes
+        } else {
+            persistence = options.contains("keep-alive") ? .asksToStay : isOld ? .closes : .stays
+        }
+        self.fields = fields
+    }
+
+    /// A target for a proxy is a whole URL (RFC 9112, section 3.2.2).
+    private static func withoutHost(_ target: String) -> String {
+        guard target.utf8.first != UInt8(ascii: "/"), let start = target.firstRange(of: "://")?.upperBound else {
+            return target
+        }
+        return String(target[start...].drop { $0 != "/" && $0 != "?" })
+    }
+}
+
+extension ClientHead {
+    /// The values of header fields. Those of a repeated field are joined by commas (RFC 9110, section 5.3).
+    struct Fields {
+        private(set) var hostCount = 0
+        private(set) var host: String?
+        private(set) var contentLength: Int?
+        private(set) var contentTypeCount = 0
+        private(set) var contentType: String?
+        private(set) var contentEncoding: String?
+        private(set) var transferEncoding: String?
+        private(set) var accept: String?
+        private(set) var connection: String?
+        private(set) var expect: String?
+        private(set) var upgrade: String?
+        private(set) var requestIdentifier: String?
+        private(set) var origins: [String] = []
+        private(set) var isCrossSite = false
+
+        init(_ headers: HTTPHeaders) {
+            for (name, text) in headers {
+                var value = text
+                // The parser removes white space only before a value.
+                while value.utf8.last == 0x20 || value.utf8.last == 0x09 { value.unicodeScalars.removeLast() }
+                switch name.utf8.count {
+                case 4 where name.is("host"): (host, hostCount) = (value, hostCount + 1)
+                case 6 where name.is("accept"): accept.join(value)
+                case 6 where name.is("origin"): origins.append(value)
+                case 6 where name.is("expect"): expect.join(value)
+                case 7 where name.is("upgrade"): upgrade.join(value)
+                case 10 where name.is("connection"): connection.join(value)
+                case 12 where name.is("content-type"): (contentType, contentTypeCount) = (value, contentTypeCount + 1)
+                case 12 where name.is("x-request-id"): requestIdentifier.join(value)
+                // The parser allows only one.
+                case 14 where name.is("content-length"): contentLength = Int(value)
+                case 14 where name.is("sec-fetch-site"): isCrossSite = isCrossSite || value.is("cross-site")
+                case 16 where name.is("content-encoding"): contentEncoding.join(value)
+                case 17 where name.is("transfer-encoding"): transferEncoding.join(value)
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension String? {
+    fileprivate mutating func join(_ value: String) {
+        self = map { "\($0), \(value)" } ?? value
+    }
+}
+
+extension String {
+    /// Compares with a word in lower case, ignoring the case of ASCII letters.
+    func `is`(_ word: StaticString) -> Bool {
+        var text = self
+        // Both buffers are valid during the calls.
+        return text.withUTF8 { text in
+            word.withUTF8Buffer { word in
+                unsafe text.elementsEqual(word) { $0 == $1 || $0 &- 0x41 < 26 && $0 | 0x20 == $1 }
+            }
+        }
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// A message on the way of every request, which codes its fields without keyed containers. Those look up generic types
+/// at run time, for each field. The bytes are the same as with them.
+package protocol FlatMessage: Codable {
+    /// Reads the fields in order.
+    init(fields: BinaryDecoder) throws(FrameError)
+    /// Writes the fields in order.
+    func write(fields: BinaryEncoder)
+}
+
+extension RequestHead: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        try self.init(
+            identifier: fields.readInteger(UInt64.self), deadlineMilliseconds: fields.readInteger(UInt32.self),
+            requestIdentifier: fields.readString())
+    }
+
+    package func write(fields: BinaryEncoder) {
+        fields.append(identifier)
+        fields.append(deadlineMilliseconds)
+        fields.append(requestIdentifier)
+    }
+}
+
+extension GenerateSeedRequest: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        try self.init(
+            strength: fields.readStrength(), language: fields.readWord(), passphrase: fields.readOptionalSecret())
+    }
+
+    package func write(fields: BinaryEncoder) {
+        fields.append(strength.rawValue)
+        fields.append(language.rawValue)
+        fields.append(optional: passphrase) { fields.append($0) }
+    }
+}
+
+extension DeriveSeedRequest: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        try self.init(
+            seedType: fields.readString(), seedData: fields.readString(), strength: fields.readStrength(),
+            language: fields.readWord(), passphrase: fields.readOptionalSecret())
+    }
+
+    package func write(fields: BinaryEncoder) {
+        fields.append(seedType)
+        fields.append(seedData)
+        GenerateSeedRequest(strength: strength, language: language, passphrase: passphrase).write(fields: fields)
+    }
+}
+
+extension SeedResult: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        try self.init(
+            strength: fields.readStrength(), language: fields.readWord(), phrase: fields.readSecretField(),
+            entropy: fields.readSecretField(), seed: fields.readOptionalSecret())
+    }
+
+    package func write(fields: BinaryEncoder) {
+        fields.append(strength.rawValue)
+        fields.append(language.rawValue)
+        fields.append(phrase)
+        fields.append(entropy)
+        fields.append(optional: seed) { fields.append($0) }
+    }
+}
+
+extension BinaryDecoder {
+    fileprivate func readStrength() throws(FrameError) -> SeedStrength {
+        guard let strength = SeedStrength(rawValue: try readInteger(UInt16.self)) else { throw .malformed }
+        return strength
+    }
+
+    fileprivate func readWord<Word: RawRepresentable<String>>() throws(FrameError) -> Word {
+        guard let word = Word(rawValue: try readString()) else { throw .malformed }
+        return word
+    }
+
+    fileprivate func readOptionalSecret() throws(FrameError) -> SecretField? {
+        try readPresence() ? readSecretField() : nil
+    }
+}
