@@ -8,7 +8,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 
-const list = new URL("../Sources/EnclaveCore/Seeds/Wordlists/EnglishWords.swift", import.meta.url);
+const list = new URL("../Sources/SeedWords/Wordlists/EnglishWords.swift", import.meta.url);
 const words = readFileSync(list, "utf8").split("\n").map((line) => line.trim()).filter((line) => /^[a-z]+$/.test(line));
 if (words.length !== 2048 || words[0] !== "abandon" || words[2047] !== "zoo") {
   console.error(`node-seed: the English list has ${words.length} words, not the 2048 from abandon to zoo`);

@@ -3,8 +3,8 @@
 # Copyright (c) the renclave authors
 """Measure the speed of renclave on this machine. docs/performance.md describes how, and what the figures mean.
 
-Figures are medians over the rounds. Goals are reported, not enforced. The exit code is 1 only if renclave itself had an
-error.
+Figures are medians over the rounds. The exit code is 1 if renclave had an error, or if a ratio is more than 10 % worse
+than the one in Benchmarks/recorded.json.
 """
 
 import argparse
@@ -23,6 +23,7 @@ import bench_fleet
 import bench_forwarding
 import bench_machine
 import bench_network
+import bench_ratios
 import bench_seeds
 from instances import ROOT, Failure
 
@@ -37,6 +38,7 @@ def measure_network(chosen, _folder):
 
 # The parts of the benchmark: what they measure, and the function that does.
 PARTS = {
+    "requests": ("seeds of renclave and the other servers", bench_seeds.measure),
     "pair": ("seeds of renclave alone", bench_seeds.measure),
     "ceremony": ("ceremonies and derived seeds", bench_ceremony.measure),
     "forwarding": ("key forwarding", bench_forwarding.measure),
@@ -47,22 +49,30 @@ PARTS = {
 
 # What is wanted of which figure.
 GOALS = (
-    ("throughput over bare Hummingbird, 32 connections", "≥ 0.75", "ratio_bare_c32"),
-    ("CPU per request over bare, 32 connections", "≤ 1.35", "cpu_ratio_bare_c32"),
-    ("throughput over node, 1 connection", "reported", "ratio_node_c1"),
+    ("throughput over bare Hummingbird, 1 connection", "≥ 1", "ratio_bare_c1"),
+    ("throughput over bare Hummingbird, 32 connections", "≥ 1.2", "ratio_bare_c32"),
+    ("throughput over bare Hummingbird, 256 connections", "≥ 1.3", "ratio_bare_c256"),
+    ("CPU per request over bare Hummingbird, 32 connections", "≤ 0.75", "cpu_ratio_bare_c32"),
+    ("CPU per request over HAProxy, 32 connections", "≤ 2.5", "cpu_ratio_haproxy_c32"),
+    ("throughput over node, 1 connection", "≥ 0.9", "ratio_node_c1"),
     ("throughput over node, 32 connections", "> 1", "ratio_node_c32"),
     ("throughput over node, 256 connections", "> 1", "ratio_node_c256"),
-    ("p99 over p50, 32 connections", "≤ 4", "p99_over_p50_c32"),
-    ("resident memory of both processes after the runs, MB", "< 42", "rss_mb_total"),
-    ("ready after start, ms", "≤ 100", "startup_ms"),
+    ("p99 over p50, 32 connections", "≤ 2", "p99_over_p50_c32"),
+    ("resident memory of both processes after the runs, MB", "reported", "rss_mb_total"),
+    ("of that, not shared with the page cache, MB", "≤ 12", "private_mb_total"),
+    ("ready after start, ms", "≤ 60", "startup_ms"),
     ("errors of renclave: sockets, time-outs, no 2xx", "= 0", "errors"),
-    *((f"{words} {quorum.replace('of', ' of ')} over its curve operations, p50", "≤ 2", f"{step}_{quorum}_ratio")
-      for step, words in (("genesis", "genesis"), ("inject_sealed", "sealed shares"), ("inject", "plain shares"))
-      for quorum in ("2of3", "7of7", "100of255")),
+    ("genesis 2 of 3 over its curve operations", "≤ 2", "genesis_2of3_ratio"),
+    # Shares need so few operations that the call over two sockets takes longer. What is left to gain is the rest.
+    ("sealed shares 2 of 3 over their curve operations", "reported", "inject_sealed_2of3_ratio"),
+    ("sealed shares 2 of 3 without their curve operations, ms", "≤ 2", "inject_sealed_2of3_rest_ms"),
+    ("plain shares 2 of 3 over their curve operations", "reported", "inject_2of3_ratio"),
+    ("plain shares 2 of 3 without their curve operations, ms", "≤ 1.5", "inject_2of3_rest_ms"),
     ("genesis 7 of 7, p50, ms", "< 10", "genesis_7of7_ms"),
     ("derived over random seeds, 32 connections", "≥ 0.9", "derived_over_random_c32"),
     ("errors of derived and random seeds", "= 0", "derived_errors"),
-    ("export and injection over their operations on the curves, p50", "≤ 2", "forwarding_both_ratio"),
+    ("export and injection over their operations on the curves, p50", "≤ 1.5", "forwarding_both_ratio"),
+    ("a document verified, over its six verifications", "≤ 1.15", "document_ratio"),
     ("export, p50, ms", "reported", "forwarding_export_p50_ms"),
     ("injection, p50, ms", "reported", "forwarding_injection_p50_ms"),
     ("attestation documents verified per second, one thread", "reported", "documents_per_second"),
@@ -70,7 +80,7 @@ GOALS = (
     ("derived seeds through HAProxy, 1 instance, requests/s", "reported", "fleet_per_second_1"),
     ("throughput of 2 instances over 1, on this machine's cores", "reported", "fleet_ratio_2"),
     ("throughput of 3 instances over 1, on this machine's cores", "reported", "fleet_ratio_3"),
-    ("CPU of 3 instances and HAProxy, µs per request", "reported", "fleet_cpu_us_3"),
+    ("CPU per request of 3 instances over 1, with HAProxy", "≤ 1.1", "fleet_cpu_ratio_3"),
     ("without a ready instance in a rolling restart, ms", "= 0", "fleet_without_ready_ms"),
     ("requests that failed in a rolling restart", "= 0", "fleet_restart_failed"),
     ("errors through HAProxy", "= 0", "fleet_errors"),
@@ -90,19 +100,27 @@ def options():
     for part, (words, _) in PARTS.items():
         alone.add_argument(f"--{part}-only", dest="only", action="store_const", const=part,
                            help=f"measure only {words}, and write no report file")
-    parser.add_argument("--seconds", type=int, default=5, help="seconds per run")
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=1, help="seconds per run")
+    parser.add_argument("--rounds", type=int, default=15)
+    parser.add_argument("--record", action="store_true", help="record the ratios, for later runs to compare with")
     parser.add_argument("--bin-dir", type=pathlib.Path, default=ROOT / ".build/release")
     return parser.parse_args()
 
 
-def print_goals(figures):
-    print(f"\n{'goal':62} {'wanted':>8} {'measured':>9}")
-    for name, wanted, field in GOALS:
-        if field in figures:
-            relation, _, limit = wanted.partition(" ")
-            verdict = "" if not limit else "met" if RELATIONS[relation](figures[field], float(limit)) else "NOT MET"
-            print(f"{name:62} {wanted:>8} {round(figures[field], 2):9}  {verdict}".rstrip())
+def judge(figures):
+    """Print the goals. Return whether a ratio of paired runs is worse than the recorded one."""
+    recorded, is_worse = bench_ratios.recorded(), False
+    print(f"\n{'goal':66} {'wanted':>8} {'measured':>9} {'middle half':>12} {'recorded':>8}")
+    for name, wanted, field in (goal for goal in GOALS if goal[2] in figures):
+        value, (relation, _, limit) = figures[field], wanted.partition(" ")
+        verdict = "" if not limit else "met" if RELATIONS[relation](value, float(limit)) else "NOT MET"
+        spread = "{:.2f} to {:.2f}".format(*value.spread) if isinstance(value, bench_ratios.Ratio) else ""
+        if field in recorded and bench_ratios.has_fallen(value, recorded[field], relation in "≥>"):
+            verdict, is_worse = f"{verdict}, WORSE THAN RECORDED", True
+        print(f"{name:66} {wanted:>8} {round(value, 2):9} {spread:>12} {recorded.get(field, ''):8}  {verdict}".rstrip())
+    if not recorded:
+        print(f"Nothing is recorded for {bench_ratios.machine()}. To record: make bench ARGS=--record")
+    return is_worse
 
 
 def main():
@@ -111,16 +129,19 @@ def main():
         "cores": os.cpu_count(), "kernel": platform.release(), "architecture": platform.machine()}}
     with tempfile.TemporaryDirectory(prefix="renclave-bench-") as folder:
         for part, (_, measure) in PARTS.items():
-            if chosen.only in (None, part):
+            if chosen.only == part or (chosen.only is None and part != "pair"):
                 figures |= measure(chosen, pathlib.Path(folder))
-    print_goals(figures)
+    if chosen.record:
+        bench_ratios.record({field: figures[field] for _, wanted, field in GOALS
+                             if wanted != "reported" and isinstance(figures.get(field), bench_ratios.Ratio)})
+    is_worse = judge(figures)
     if not chosen.only:
         figures["finished_at"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         REPORT.parent.mkdir(parents=True, exist_ok=True)
         REPORT.write_text(json.dumps(figures, indent=2) + "\n", encoding="utf-8")
         print(f"\nwritten: {REPORT.relative_to(ROOT)}")
     errors = ("errors", "derived_errors", "fleet_errors", "fleet_restart_failed")
-    return 1 if any(figures.get(name) for name in errors) else 0
+    return 1 if is_worse or any(figures.get(name) for name in errors) else 0
 
 
 if __name__ == "__main__":

@@ -13,11 +13,12 @@ import socket
 from statistics import median
 from time import perf_counter
 
+from bench_ratios import Ratio
 from bench_seeds import DERIVED_SEED, RANDOM_SEED, compare, ratio, run_wrk
 from instances import PATIENCE, Failure, Instance, Quorum, wait_until
 
 # Members, threshold and runs. After the last ceremony, the instance has a key for the derived seeds.
-CEREMONIES = ((255, 100, 10), (7, 7, 30), (3, 2, 30))
+CEREMONIES = ((255, 100, 3), (7, 7, 15), (3, 2, 30))
 HEAD = re.compile(rb"HTTP/1\.1 (\d+) .*?\r\ncontent-length: (\d+).*?\r\n\r\n", re.DOTALL | re.IGNORECASE)
 
 
@@ -25,11 +26,11 @@ def ceremony_operations(members, threshold):
     """Count the operations of each step, with the same members in both sets and without a recovery key."""
     envelopes = members + 1  # a sealed share for each member, and a sealed test message
     return {
-        # Generations: two points each for the quorum key and the setup key, and an ephemeral key for each envelope.
+        # Generations: two points each for the quorum, setup and live key, and an ephemeral key for each envelope.
         # Signatures: the commitments and the test message. Checks: two for each member in each set, and two for the
-        # quorum key in its manifest.
-        "genesis": {"key_generation": 4 + envelopes, "agreement": envelopes, "signature": 2,
-                    "point_check": 4 * members + 2},
+        # quorum key in its manifest. The attestation document has a signature on P-384.
+        "genesis": {"key_generation": 6 + envelopes, "agreement": envelopes, "signature": 2,
+                    "point_check": 4 * members + 2, "p384_signature": 1},
         # Two points for the restored key. For each share: its approval, the envelope's point, and an agreement.
         "inject_sealed": {"key_generation": 2, "agreement": threshold, "verification": threshold,
                           "point_check": threshold},
@@ -72,25 +73,32 @@ def restart_enclave(instance):
     instance.start("enclave")
 
 
-def describe(name, taken, operations, floor):
-    """The figures of one step, with the time that its curve operations need."""
-    floor_ms = sum(count * floor[operation]["median_us"] / 1000 for operation, count in operations.items())
+def floor_now(quorum):
+    """The milliseconds of each curve operation at this moment."""
+    return {name: each["median_us"] / 1000 for name, each in json.loads(quorum.run("curve-floor")).items()}
+
+
+def describe(name, pairs, operations):
+    """The figures of one step. Each pair has the milliseconds of one run, and the floor right after it."""
+    taken = [each for each, _ in pairs]
+    floors = [sum(count * floor[operation] for operation, count in operations.items()) for _, floor in pairs]
+    floor_ms = median(floors)
     step = {"step": name, "runs": len(taken), "p50_ms": median(taken), "p99_ms": max(taken), "floor_ms": floor_ms,
-            "ratio": median(taken) / floor_ms, "ms_each": taken}
+            "ratio": Ratio(each / floor for each, floor in zip(taken, floors)), "ms_each": taken}
     print(f"{name:24} {len(taken):4} runs, p50 {step['p50_ms']:8.2f} ms, p99 {step['p99_ms']:8.2f} ms,"
           f" curve operations {floor_ms:8.2f} ms, ratio {step['ratio']:6.2f}", flush=True)
     return step
 
 
 def hold_ceremonies(instance, quorum, threshold, runs):
-    """Hold ceremonies with these members. Return the milliseconds of each run of each step."""
+    """Hold ceremonies with these members. Return the milliseconds and the floor of each run of each step."""
     request = json.loads(quorum.request.read_text("utf-8"))
     namespace = {name: request["parameters"][name] for name in ("namespace_name", "namespace_nonce")}
     taken = {"genesis": [], "inject_sealed": [], "inject": []}
     for _ in range(runs):
         restart_enclave(instance)
         milliseconds, genesis = call(instance, "genesis-boot", request)
-        taken["genesis"].append(milliseconds)
+        taken["genesis"].append((milliseconds, floor_now(quorum)))
     file, answer_file = quorum.folder / "genesis.json", quorum.folder / "boot.json"
     file.write_text(json.dumps(genesis), "utf-8")
     manifest = {name: genesis[name] for name in ("manifest_envelope", "share_commitments")}
@@ -112,7 +120,7 @@ def hold_ceremonies(instance, quorum, threshold, runs):
             milliseconds, answer = call(instance, "inject-shares", {**namespace, "shares": brought})
             if not answer["success"]:
                 raise Failure(f"the shares of {quorum.folder.name} did not restore the key")
-            taken[step].append(milliseconds)
+            taken[step].append((milliseconds, floor_now(quorum)))
     return taken
 
 
@@ -123,13 +131,13 @@ def measure(chosen, folder):
         for members, threshold, runs in CEREMONIES:
             ceremony = f"{threshold}of{members}"
             quorum = Quorum(ceremony, folder, chosen.bin_dir, threshold, members)
-            floor = json.loads(quorum.run("curve-floor"))
             operations = ceremony_operations(members, threshold)
             for name, taken in hold_ceremonies(instance, quorum, threshold, runs).items():
-                step = describe(f"{name}_{ceremony}", taken, operations[name], floor)
+                step = describe(f"{name}_{ceremony}", taken, operations[name])
                 figures["ceremony_steps"].append(step)
                 figures |= {f"{name}_{ceremony}_ms": step["p50_ms"], f"{name}_{ceremony}_p99_ms": step["p99_ms"],
-                            f"{name}_{ceremony}_floor_ms": step["floor_ms"], f"{name}_{ceremony}_ratio": step["ratio"]}
+                            f"{name}_{ceremony}_rest_ms": step["p50_ms"] - step["floor_ms"],
+                            f"{name}_{ceremony}_ratio": step["ratio"]}
         seeds = {"derived": DERIVED_SEED, "random": RANDOM_SEED}
         runs = compare({name: functools.partial(run_wrk, [instance], 32, chosen.seconds, body)
                         for name, body in seeds.items()}, chosen.rounds)

@@ -60,7 +60,7 @@ def measure(chosen, folder):
         for instance in fleet.instances:
             fleet.balancer.command(f"set server fleet/{instance.name} state ready")
             fleet.wait_for(instance)
-        restarts = [restart_all(fleet) for _ in range(chosen.rounds)]
+        restarts = [restart_all(fleet) for _ in range(min(chosen.rounds, 3))]
     print_runs({f"fleet, {name}": each for name, each in runs.items()})
     for restart in restarts:
         away = restart["away_ms"]
@@ -70,6 +70,7 @@ def measure(chosen, folder):
               f" {restart['failed']} failed")
     figures = {"fleet_runs": runs, "fleet_restarts": restarts,
                "fleet_ratio_2": ratio(runs["2"], runs["1"]), "fleet_ratio_3": ratio(runs["3"], runs["1"]),
+               "fleet_cpu_ratio_3": ratio(runs["3"], runs["1"], "cpu_us_total"),
                "fleet_errors": sum(run["errors"] for each in runs.values() for run in each),
                "fleet_restart_failed": sum(restart["failed"] for restart in restarts),
                "fleet_without_ready_ms": max(restart["without_ready_ms"] for restart in restarts)}

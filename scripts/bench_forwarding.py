@@ -8,7 +8,8 @@ Every run uses a new target enclave. The source and both gateways stay the same.
 import json
 from statistics import median
 
-from bench_ceremony import call, describe, restart_enclave
+from bench_ceremony import call, describe, floor_now, restart_enclave
+from bench_ratios import Ratio
 from bench_seeds import start_ms
 from instances import Instance, Quorum, ask
 
@@ -45,14 +46,16 @@ def measure(chosen, folder):
         quorum = Quorum("forwarding", folder, chosen.bin_dir)
         settings = {"EXPECTED_QUORUM_KEY": quorum.create_key(source.url), "READY_STATE": "ApplicationReady",
                     "PEERS": f"{source.url},{target.url}"}
-        floor = json.loads(quorum.run("curve-floor"))
         manifest = json.loads(ask(source.port, "GET", "/enclave/manifest")[2])
-        exports, injections = zip(*(forward(source, target, manifest) for _ in range(RUNS)))
+        runs = [(*forward(source, target, manifest), floor_now(quorum)) for _ in range(RUNS)]
         joins = [start_ms(Instance("joiner", folder, chosen.bin_dir, settings)) for _ in range(JOINS)]
-    steps = [describe("export", exports, EXPORT, floor), describe("injection", injections, INJECTION, floor),
-             describe("both", [sum(pair) for pair in zip(exports, injections)], BOTH, floor)]
+    steps = [describe("export", [(export, floor) for export, _, floor in runs], EXPORT),
+             describe("injection", [(injection, floor) for _, injection, floor in runs], INJECTION),
+             describe("both", [(export + injection, floor) for export, injection, floor in runs], BOTH)]
+    documents = [(floor["document_verification"], floor["p384_verification"]) for _, _, floor in runs]
     figures = {"forwarding_steps": steps, "join_ms": median(joins), "join_ms_each": joins,
-               "documents_per_second": 1e6 / floor["document_verification"]["median_us"]}
+               "documents_per_second": 1000 / median(whole for whole, _ in documents),
+               "document_ratio": Ratio(whole / (6 * one) for whole, one in documents)}
     for step in steps:
         figures |= {f"forwarding_{step['step']}_{name}": step[name] for name in ("p50_ms", "p99_ms", "ratio")}
     print(f"a new instance has the key {median(joins):.0f} ms after its start, at most {max(joins):.0f} ms")

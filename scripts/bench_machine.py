@@ -21,7 +21,7 @@ LISTENING = "renclave-enclave-dev listening"
 
 
 def measure(chosen, folder):
-    """Boot the machine once in each round. Return the medians, or nothing if machines cannot run here."""
+    """Boot the machine up to five times. Return the medians, or nothing if machines cannot run here."""
     if reason := missing():
         print(f"skip the start of a virtual machine: {reason}")
         return {}
@@ -34,7 +34,7 @@ def measure(chosen, folder):
     gateway = Server("machine-gateway", folder, {"gateway": [chosen.bin_dir / "renclave-host"]},
                      {"ENCLAVE_SOCKET": machine.address})
     with contextlib.closing(machine), gateway.running():
-        times = [boot(machine, gateway, folder / "machine-gateway.log") for _ in range(chosen.rounds)]
+        times = [boot(machine, gateway, folder / "machine-gateway.log") for _ in range(min(chosen.rounds, 5))]
     first, found = (statistics.median(each) for each in zip(*times, strict=True))
     name = "own" if own else "debian"
     print(f"\nvirtual machine, {name} kernel: first answer after {first:.1f} s; the gateway found it in {found:.2f} s")

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Measure `POST /generate-seed` with wrk, and compare renclave with a minimal Hummingbird server and a Node server."""
+"""Measure `POST /generate-seed` with wrk, and compare renclave with Hummingbird, HAProxy and Node."""
 
 import collections
 import contextlib
 import functools
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -14,10 +13,11 @@ import subprocess
 import time
 from statistics import median
 
+from bench_ratios import Ratio
 from instances import ENVIRONMENT, ROOT, Failure, Instance, Server
 
 CONNECTIONS = (1, 32, 256)
-STARTS = 5
+STARTS = 15
 RANDOM_SEED = '{"strength":256}'
 DERIVED_SEED = '{"strength":256,"seed_type":"bench","seed_data":"wallet-1"}'
 
@@ -27,16 +27,14 @@ def cpu_seconds(servers):
     total = collections.Counter()
     for server in servers:
         for name, process in server.processes.items():
-            # proc(5): fields 14 and 15. Field 2 is in parentheses and may contain spaces.
-            fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text("ascii").rpartition(")")[2].split()
-            total[name] += (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+            total[name] += time.clock_gettime(~process.pid << 3 | 2)  # as clock_getcpuclockid(3) names the clock
     return total
 
 
-def resident_mb(process):
+def resident_mb(process, kind="VmRSS"):
     """Resident memory in MB of 1,000,000 bytes."""
     status = pathlib.Path(f"/proc/{process.pid}/status").read_text("ascii")
-    return int(re.search(r"VmRSS:\s+(\d+) kB", status)[1]) * 1024 / 1e6
+    return int(re.search(rf"{kind}:\s+(\d+) kB", status)[1]) * 1024 / 1e6
 
 
 def start_ms(server):
@@ -68,17 +66,17 @@ def compare(ways, rounds):
     """Call each way once in each round, so that a ratio compares runs under the same conditions. Each round begins with
     another one. Return the runs by name."""
     runs = {name: [] for name in ways}
+    print(f"{rounds} rounds of: {'; '.join(ways)}", flush=True)
     for number in range(rounds):
         first = number % len(ways)
         for name in [*ways][first:] + [*ways][:first]:
             runs[name].append(ways[name]())
-            print(f"round {number + 1}/{rounds}  {name:20} {runs[name][-1]['per_second']:8.0f} requests/s", flush=True)
     return runs
 
 
 def ratio(runs, others, key="per_second"):
     """The median of the ratios of each round."""
-    return median(run[key] / other[key] for run, other in zip(runs, others))
+    return Ratio(run[key] / other[key] for run, other in zip(runs, others))
 
 
 def print_runs(runs):
@@ -93,10 +91,11 @@ def print_runs(runs):
 def servers_to_compare(chosen, folder):
     """renclave first, then the other servers that are installed."""
     yield Instance("pair", folder, chosen.bin_dir)
-    commands = {"bare": [chosen.bin_dir / "bare-hummingbird"], "node": ["node", ROOT / "Benchmarks/node-seed.mjs"]}
+    commands = {"bare": [chosen.bin_dir / "bare-hummingbird"], "node": ["node", ROOT / "Benchmarks/node-seed.mjs"],
+                "haproxy": ["haproxy", "-db", "-f", ROOT / "Benchmarks/constant.cfg"]}
     for name, command in commands.items() if chosen.only != "pair" else ():
-        if shutil.which(command[0]):
-            yield Server(name, folder, {name: command}, {"LOG_LEVEL": "error"})
+        if shutil.which(command[0], path=ENVIRONMENT["PATH"]):
+            yield Server(name, folder, {name: command}, {"LOG_LEVEL": "error", "ANSWER": "1" * 300})
         else:
             print(f"skip the comparison with {name}: {command[0]} is missing")
 
@@ -114,8 +113,8 @@ def measure(chosen, folder):
                     for server in servers}
             for server, each in zip(servers, compare(ways, chosen.rounds).values()):
                 runs[server.name][count] = each
-        memory = {server.name: {name: {"rss_mb": resident_mb(process)} for name, process in server.processes.items()}
-                  for server in servers}
+        memory = {server.name: {name: {"rss_mb": resident_mb(process), "private_mb": resident_mb(process, "RssAnon")}
+                                for name, process in server.processes.items()} for server in servers}
     print_runs({f"{name}, {count}": each for name, counts in runs.items() for count, each in counts.items()})
     for server, processes in memory.items():
         for name, each in processes.items():
@@ -124,9 +123,10 @@ def measure(chosen, folder):
     figures = {
         "runs": {"pair": pair, **runs},
         "errors": sum(run["errors"] for each in pair.values() for run in each),
-        "p99_over_p50_c32": median(run["p99_us"] / run["p50_us"] for run in pair[32]),
+        "p99_over_p50_c32": Ratio(run["p99_us"] / run["p50_us"] for run in pair[32]),
         "memory": memory,
         "rss_mb_total": sum(process["rss_mb"] for process in memory["pair"].values()),
+        "private_mb_total": sum(process["private_mb"] for process in memory["pair"].values()),
         "startup_ms": median(starts),
         "startup_ms_each": starts,
     }

@@ -22,6 +22,7 @@ struct CurveFloor {
             Timing("verification") { try inputs.verify($0) },
             Timing("envelope_seal") { try inputs.sealEnvelope($0) },
             Timing("guarded_memory") { try inputs.takeGuardedMemory($0) },
+            Timing("p384_signature") { try documents.sign($0) },
             Timing("p384_verification") { documents.verifySignature($0) },
             Timing("document_verification") { try documents.verifyDocument($0) },
         ]
@@ -31,18 +32,19 @@ struct CurveFloor {
 
 /// How long one operation takes.
 struct Timing {
-    private static let batches = 21
-    private static let batchMicroseconds = 10_000.0
+    private static let batches = 3
+    private static let batchMicroseconds = 1000.0
 
     let name: String
     let fastest: Double
     let median: Double
 
-    /// Measures in batches of about ten milliseconds. A first batch warms up and sets their size.
+    /// Measures in batches of about a millisecond. A first batch warms up and sets their size. The benchmark runs this
+    /// beside each call, because the speed of a shared machine changes from second to second.
     ///
     /// - Parameter operation: gets a different number each time; returns whether the result was correct.
     init(_ name: String, of operation: (Int) throws -> Bool) throws {
-        let single = try Self.microseconds(32, operation)
+        let single = try Self.microseconds(4, operation)
         let count = max(1, Int(Self.batchMicroseconds / max(single, 0.1)))
         let each = try (0..<Self.batches).map { _ in try Self.microseconds(count, operation) }.sorted()
         self.name = name

@@ -17,6 +17,7 @@ struct DocumentInputs {
 
     private static let count = 16
 
+    private let key = P384.Signing.PrivateKey()
     private let signatures: [Signature]
     private let documents: [[UInt8]]
     private let verifier: AttestationVerifier
@@ -29,7 +30,7 @@ struct DocumentInputs {
         }
         let module = try EmulatedSecurityModule(
             root: .development,
-            registers: EmulatedRegisters(executableDigest: Array(repeating: 1, count: 48), policy: [], version: ""),
+            registers: EmulatedRegisters(executableDigest: Array(repeating: 1, count: 32), policy: [], version: ""),
             now: { Int64(time(nil)) * 1000 }
         )
         documents = try (0..<Self.count).map { number in
@@ -39,6 +40,11 @@ struct DocumentInputs {
         }
         let root = RootFingerprint(ofCertificate: module.rootCertificate)
         verifier = AttestationVerifier(policy: AttestationPolicy(roots: [root]))
+    }
+
+    /// Signs one digest.
+    func sign(_ number: Int) throws -> Bool {
+        try key.signature(for: signatures[number % signatures.count].digest).rawRepresentation.count == 96
     }
 
     /// Verifies one signature over a digest.
