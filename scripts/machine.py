@@ -58,11 +58,13 @@ def processor(emulated):
     # Some cloud machines have the device without the processor's support. There, guests do not boot.
     if not emulated and os.access("/dev/kvm", os.R_OK | os.W_OK) and \
             re.search(r"^flags.* (vmx|svm)\b", features, re.MULTILINE):
-        return "kvm", []
+        return ["-accel", "kvm", "-cpu", "max"], []
     # An emulated clock runs at this processor's rate, which the guest cannot measure reliably on a busy machine.
     # Protection against other programs is slow to emulate, and the enclave is the only program.
     rate = re.search(r"^cpu MHz\s*: ([\d.]+)", features, re.MULTILINE)
-    return "tcg", [f"tsc_early_khz={float(rate[1]) * 1000:.0f}", "tsc=reliable", "mitigations=off"]
+    # So are vector instructions, which a simple processor lacks.
+    return ["-accel", "tcg", "-cpu", "qemu64,+rdrand,+smep,+smap,+erms"], \
+        [f"tsc_early_khz={float(rate[1]) * 1000:.0f}", "tsc=reliable", "no_timer_check", "mitigations=off"]
 
 
 class Machine:
@@ -75,7 +77,7 @@ class Machine:
         self.console = folder / "console.log"
         self._disk = disk
         self._kernel = kernel
-        self._accelerator, words = processor(emulated)
+        self._processor, words = processor(emulated)
         self._command_line = " ".join([*words, command_line(program, SETTINGS | (settings or {}))])
         self._processes = []
 
@@ -93,9 +95,11 @@ class Machine:
         """Return the command line of QEMU for the Unix socket of a vsock device."""
         # The kernel of `make image` finds devices on its command line, Debian's in the tables of ACPI.
         tables = "off" if self._kernel else "on"
-        return ["qemu-system-x86_64", "-accel", self._accelerator, "-cpu", "max", "-m", f"{MEGABYTES}M",
+        # That kernel also zeroes all memory when it starts, and is given only release builds.
+        megabytes = 128 if self._kernel else MEGABYTES
+        return ["qemu-system-x86_64", *self._processor, "-m", f"{megabytes}M",
                 "-M", f"microvm,acpi={tables},rtc=on,memory-backend=memory", "-nodefaults", "-no-user-config",
-                "-object", f"memory-backend-memfd,id=memory,size={MEGABYTES}M,share=on",
+                "-object", f"memory-backend-memfd,id=memory,size={megabytes}M,share=on",
                 "-chardev", f"socket,id=vsock,path={device}", "-device", "vhost-user-vsock-device,chardev=vsock",
                 "-display", "none", "-no-reboot", "-serial", f"file:{self.console}",
                 "-kernel", self._kernel or PARTS / "vmlinuz", "-initrd", self._disk, "-append", self._command_line]

@@ -42,7 +42,7 @@ class NitroMachine(Machine):
 
     def command(self, device):
         return [PARTS / "qemu-nitro", "-M", f"nitro-enclave,vsock=vsock,id=test,parent-role={ROLE}",
-                "-accel", self._accelerator, "-cpu", "max", "-m", f"{MEGABYTES}M",
+                *self._processor, "-m", f"{MEGABYTES}M",
                 "-nodefaults", "-no-user-config", "-display", "none",
                 "-L", "/usr/share/qemu", "-L", "/usr/share/seabios", "-kernel", self._image,
                 "-chardev", f"socket,id=vsock,path={device}", "-serial", f"file:{self.console}",

@@ -24,6 +24,12 @@ struct HostMachine {
     /// Sends the heartbeat, which only the parent of a Nitro enclave answers, and connects standard error if the host
     /// listens.
     init() {
+        // Elsewhere than on Nitro, the heartbeat waits for its whole time limit. A machine without
+        // a security module saves that if its host listens.
+        if unsafe access("/dev/nsm", F_OK) != 0, Self.report(to: Self.contexts.other) {
+            context = Self.contexts.other
+            return
+        }
         let connection = renclave_connect_vsock(Self.contexts.nitro, Self.heartbeatPort, Self.milliseconds)
         context = connection >= 0 ? Self.contexts.nitro : Self.contexts.other
         if connection >= 0 {
@@ -31,10 +37,15 @@ struct HostMachine {
             if unsafe write(connection, &byte, 1) == 1 { unsafe _ = read(connection, &byte, 1) }
             close(connection)
         }
-        let report = renclave_connect_vsock(context, Self.reportPort, Self.milliseconds)
-        guard report >= 0 else { return }
+        _ = Self.report(to: context)
+    }
+
+    private static func report(to context: UInt32) -> Bool {
+        let report = renclave_connect_vsock(context, reportPort, milliseconds)
+        guard report >= 0 else { return false }
         dup2(report, STDERR_FILENO)
         close(report)
+        return true
     }
 
     /// Waits until the host has read the last words, because the machine ends with this process.
