@@ -12,7 +12,7 @@ RELEASE_DIR = $(shell swift build -c release --show-bin-path)
 DEBUG_DIR = $(shell swift build --show-bin-path)
 PREFIX ?= /usr/local
 
-.PHONY: help setup setup-to-build setup-to-test build build-pair dev-build run run-vm run-enclave run-host
+.PHONY: help setup setup-to-build setup-to-test build build-pair dev-build run trial-key run-vm run-enclave run-host
 .PHONY: docker-build docker-test image test-nitro
 .PHONY: install uninstall deb test-deb
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
@@ -44,6 +44,10 @@ build-pair: setup-to-build
 
 run: build-pair ## Run the enclave and the gateway together; Ctrl-C stops both
 	@exec scripts/run.sh "$(RELEASE_DIR)"
+
+trial-key: setup-to-build ## Give the instance of "make run" a quorum key, to try wallets
+	@scripts/build.sh renclave
+	@scripts/trial-key.sh "$(RELEASE_DIR)/renclave" .build/trial
 
 run-vm: setup-to-test build-pair ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both
 	@exec scripts/run.sh --machine "$(RELEASE_DIR)"

@@ -59,7 +59,7 @@ let package = Package(
         .target(name: "CLinux"),
         .target(name: "CMachine"),
         .target(name: "CConstantTime"),
-        .target(name: "CPrimitives", dependencies: ["COpenSSL"]),
+        .target(name: "CPrimitives", dependencies: ["COpenSSL"], linkerSettings: [.linkedLibrary("secp256k1")]),
         .target(name: "CNetwork"),
 
         // MARK: What both processes share
@@ -82,6 +82,7 @@ let package = Package(
         .target(name: "Quorum", dependencies: ["CConstantTime", "Primitives", "SecretMemory", "TextFormats"]),
 
         .target(name: "SeedWords", dependencies: ["Primitives", "Protocol", "SecretMemory"]),
+        .target(name: "Wallets", dependencies: ["Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"]),
 
         // MARK: Attestation, for enclaves, members and other people's clients
 
@@ -110,6 +111,7 @@ let package = Package(
             name: "EnclaveCore",
             dependencies: [
                 "Attestation", "CLinux", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords", "TextFormats",
+                "Wallets",
                 .product(name: "Logging", package: "swift-log"),
             ]
         ),
@@ -183,7 +185,7 @@ let package = Package(
             name: "MemberCommands",
             dependencies: [
                 "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
-                "TAPNetwork", "TextFormats",
+                "TAPNetwork", "TextFormats", "Wallets",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -237,6 +239,9 @@ let package = Package(
         .testTarget(name: "PrimitivesTests", dependencies: ["Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
         .testTarget(
             name: "QuorumTests", dependencies: ["Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
+        .testTarget(
+            name: "WalletsTests",
+            dependencies: ["Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats", "VectorKit", "Wallets"]),
         .testTarget(
             name: "AttestationTests",
             dependencies: [
@@ -313,7 +318,7 @@ let package = Package(
 
 /// One for each decoder that reads what others wrote. They take their `main` from the fuzzer, so they cannot be linked
 /// without it, and are here only where `scripts/fuzz.sh` asks for them.
-let fuzzTargets: [Target] = [
+var fuzzTargets: [Target] = [
     .executableTarget(name: "FuzzMessage", dependencies: ["FuzzKit", "ProcessKit", "Protocol"]),
     .executableTarget(
         name: "FuzzJSONBody",
@@ -359,6 +364,13 @@ let fuzzTargets: [Target] = [
         ]
     ),
 ]
+
+for name in ["Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path"] {
+    fuzzTargets.append(
+        .executableTarget(
+            name: "Fuzz\(name)",
+            dependencies: ["FuzzKit", "Primitives", "Protocol", "Quorum", "SecretMemory", "Wallets"]))
+}
 
 if Context.environment["RENCLAVE_FUZZ"] != nil {
     package.targets += fuzzTargets + [.target(name: "FuzzKit")]

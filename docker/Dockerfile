@@ -18,8 +18,8 @@ ARG RUNTIME_IMAGE=debian:bookworm-slim
 FROM ${RUNTIME_IMAGE} AS system
 
 # The renclave tool needs the two libraries. If the base image has them, this step needs no network.
-RUN dpkg --status libsodium23 libssl3 >/dev/null 2>&1 \
-    || { apt-get update && apt-get install -y --no-install-recommends libsodium23 libssl3; }
+RUN dpkg --status libsecp256k1-1 libsodium23 libssl3 >/dev/null 2>&1 \
+    || { apt-get update && apt-get install -y --no-install-recommends libsecp256k1-1 libsodium23 libssl3; }
 
 # Fixed user ids, so that compose files, charts and volumes can use them.
 RUN groupadd --gid 10000 renclave \
@@ -113,7 +113,7 @@ COPY docker/prebuilt/ /app/
 
 FROM ${SWIFT_IMAGE} AS toolchain
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        binutils git libsodium-dev libssl-dev libutf8proc-dev python3 zlib1g-dev \
+        binutils git libsecp256k1-dev libsodium-dev libssl-dev libutf8proc-dev python3 zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 # The executables contain paths, so this path must not change.
 WORKDIR /source

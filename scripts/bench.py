@@ -25,6 +25,7 @@ import bench_machine
 import bench_network
 import bench_ratios
 import bench_seeds
+import bench_wallets
 from instances import ROOT, Failure
 
 REPORT = ROOT / ".build/bench/latest.json"
@@ -40,6 +41,7 @@ def measure_network(chosen, _folder):
 PARTS = {
     "requests": ("seeds of renclave and the other servers", bench_seeds.measure),
     "pair": ("seeds of renclave alone", bench_seeds.measure),
+    "wallets": ("signatures and addresses", bench_wallets.measure),
     "ceremony": ("ceremonies and derived seeds", bench_ceremony.measure),
     "forwarding": ("key forwarding", bench_forwarding.measure),
     "fleet": ("instances behind HAProxy", bench_fleet.measure),
@@ -62,6 +64,11 @@ GOALS = (
     ("of that, not shared with the page cache, MB", "≤ 12", "private_mb_total"),
     ("ready after start, ms", "≤ 60", "startup_ms"),
     ("errors of renclave: sockets, time-outs, no 2xx", "= 0", "errors"),
+    ("CPU of a signature over a random seed and libsecp256k1's signature", "≤ 1.3", "sign_warm_ratio"),
+    ("CPU of a signature with a cold wallet over PBKDF2", "≤ 1.2", "sign_cold_ratio"),
+    ("signatures a second over node with libsecp256k1", "> 1.5", "sign_ratio_node"),
+    ("CPU of 100 addresses over 100 derivations", "≤ 1.5", "addresses_ratio"),
+    ("errors of signatures and addresses", "= 0", "wallet_errors"),
     ("genesis 2 of 3 over its curve operations", "≤ 2", "genesis_2of3_ratio"),
     # Shares need so few operations that the call over two sockets takes longer. What is left to gain is the rest.
     ("sealed shares 2 of 3 over their curve operations", "reported", "inject_sealed_2of3_ratio"),
@@ -140,7 +147,7 @@ def main():
         REPORT.parent.mkdir(parents=True, exist_ok=True)
         REPORT.write_text(json.dumps(figures, indent=2) + "\n", encoding="utf-8")
         print(f"\nwritten: {REPORT.relative_to(ROOT)}")
-    errors = ("errors", "derived_errors", "fleet_errors", "fleet_restart_failed")
+    errors = ("errors", "wallet_errors", "derived_errors", "fleet_errors", "fleet_restart_failed")
     return 1 if is_worse or any(figures.get(name) for name in errors) else 0
 
 

@@ -44,10 +44,10 @@ def start_ms(server):
         return (time.perf_counter() - began) * 1000
 
 
-def run_wrk(servers, connections, seconds, body=RANDOM_SEED):
+def run_wrk(servers, connections, seconds, body=RANDOM_SEED, route="/generate-seed"):
     """Load the first of these servers. Return the figures, with the CPU time of all servers for each request."""
     command = ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--latency", "-s",
-               ROOT / "Benchmarks/generate-seed.lua", f"{servers[0].url}/generate-seed"]
+               ROOT / "Benchmarks/post.lua", servers[0].url + route]
     before = cpu_seconds(servers)
     ran = subprocess.run(command, capture_output=True, text=True, check=False, env=ENVIRONMENT | {"BENCH_BODY": body})
     after = cpu_seconds(servers)

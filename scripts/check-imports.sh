@@ -24,7 +24,7 @@ tools=(renclave genesis_key_generator)
 common='libc\.so\.6|libm\.so\.6|libgcc_s\.so\.1|libstdc\+\+\.so\.6|ld-linux-(x86-64\.so\.2|aarch64\.so\.1)'
 common+='|libswift(Core|Glibc|SwiftOnoneSupport|Synchronization|_Concurrency|_RegexParser|_StringProcessing)\.so'
 common+='|libFoundationEssentials\.so|lib(dispatch|swiftDispatch|BlocksRuntime)\.so'
-secrets='lib(sodium|crypto|utf8proc)\.so\.[0-9]+'
+secrets='lib(sodium|crypto|secp256k1|utf8proc)\.so\.[0-9]+'
 # The HTTP client needs zlib, but its decompression is disabled.
 gateway_libraries="^(?!($common|libz\.so\.1)$)"
 enclave_libraries="^(?!($common|$secrets)$)"
@@ -35,7 +35,7 @@ tool_libraries="^(?!($common|$secrets|libz\.so\.1)$)"
 gateway_symbols='^(sodium_|crypto_|EVP_|OPENSSL_(?!memory_(alloc|free|get_size)$)|utf8proc_|renclave_(p256|aes256gcm)_)'
 gateway_symbols+='|^\$s(11EnclaveCore|14EnclaveCommand|12SecretMemory|6Quorum|11Attestation|16NitroAttestation'
 gateway_symbols+='|19EmulatedAttestation|7CSodium|8COpenSSL|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
-gateway_symbols+='|6Crypto|4X509|9SeedWords)'
+gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets)|^(secp256k1|renclave_k256)_'
 # Symbols that must not be in an enclave: network code.
 enclave_symbols='^\$s[0-9]+_?(NIO|Hummingbird|AsyncHTTPClient|HostGateway|TAPNetwork)'
 enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'

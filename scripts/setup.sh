@@ -21,6 +21,7 @@ git|git|Swift uses it to fetch libraries
 binutils|readelf|links the executables, and reads them in the checks
 libsodium-dev|-|locked memory and random numbers in the enclave
 libssl-dev|-|SHA-2, HMAC and PBKDF2 in the enclave (libcrypto)
+libsecp256k1-dev|-|keys and signatures of Bitcoin and Ethereum
 libutf8proc-dev|-|Unicode normalisation of seed phrases and passphrases
 zlib1g-dev|-|compressed answers in the HTTP client of the gateway and the renclave tool
 '
@@ -42,6 +43,8 @@ python3-seccomp|-|runs the processes under the system call filters of their unit
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
 qemu-system-x86|qemu-system-x86_64|runs an enclave in a virtual machine
+nodejs|node|runs an example
+golang-go|go|runs an example
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_bench='

@@ -21,6 +21,7 @@ ceremonies=(
     'scripts/test-running.sh'
     'scripts/test-openapi.sh'
     'scripts/test-ceremony.py'
+    '.build/python/bin/python scripts/test-wallets.py'
     'scripts/test_complete_tee_flow.sh'
     'scripts/test_threshold_configurations.sh'
     'scripts/test_tee_to_tee_key_sharing.sh'

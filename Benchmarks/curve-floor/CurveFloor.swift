@@ -14,7 +14,10 @@ struct CurveFloor {
     static func main() throws {
         let inputs = try Inputs()
         let documents = try DocumentInputs()
+        let wallets = WalletInputs()
         let timings = try [
+            Timing("k256_signature", of: wallets.sign), Timing("pbkdf2", of: wallets.stretch),
+            Timing("derivation", of: wallets.derive),
             Timing("key_generation") { try inputs.generateKey($0) },
             Timing("point_check") { inputs.checkPoint($0) },
             Timing("agreement") { try inputs.agree($0) },

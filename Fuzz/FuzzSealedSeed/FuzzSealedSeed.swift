@@ -21,11 +21,12 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
 }
 
 private enum Memory {
-    static let arena = Result { try SecretArena([.init(bytes: 1024, slots: 1)]) }
+    static let arena = Result { try SecretArena([.init(bytes: 2048, slots: 3)]) }
 }
 
 private func check(_ body: [UInt8], in arena: SecretArena) throws {
     defer { precondition(arena.slotsLent == 0, "secret memory is kept") }
+    for call in WalletRequest.Call.allCases { _ = try? WalletOrder(call, body.span, arena: arena) }
     let order: SealedSeedOrder
     do throws(EnclaveError) {
         order = try SealedSeedOrder(body.span, arena: arena)

@@ -118,3 +118,5 @@ void renclave_sha384(const uint8_t *message, size_t count, uint8_t digest[48]) {
     SHA384_Final(digest, &context);
     OPENSSL_cleanse(&context, sizeof context);
 }
+
+void renclave_ripemd160(const uint8_t *message, size_t count, uint8_t digest[20]) { RIPEMD160(message, count, digest); }

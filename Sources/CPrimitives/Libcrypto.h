@@ -14,6 +14,7 @@
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/ripemd.h>
 #include <openssl/sha.h>
 
 #include "CPrimitives.h"
@@ -30,9 +31,6 @@ extern struct renclave_constants renclave_constants;
 
 /// A number for a secret: in the locked heap, and marked for libcrypto's constant-time paths; NULL without memory.
 BIGNUM *renclave_secret_number(void);
-
-/// Zeroes what the calls before it may have left on the stack: libcrypto does not clear every local copy.
-void renclave_wipe_stack(void);
 
 /// Forgets libcrypto's error queue, and gives the outcome back.
 enum renclave_outcome renclave_ended(enum renclave_outcome outcome);

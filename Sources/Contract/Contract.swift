@@ -27,6 +27,7 @@ package enum Contract {
         Service.Health.call, Service.Liveness.call, Service.Readiness.call, Service.Information.call,
         EnclaveInformation.call, Service.metrics, Service.openAPI,
         GenerateSeed.call, ValidateSeed.call,
+        WalletCalls.create, WalletCalls.export, WalletCalls.address, WalletCalls.account, WalletCalls.sign,
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,
         ChangeMembers.call,

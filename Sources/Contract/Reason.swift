@@ -53,6 +53,26 @@ package enum Reason: String, CaseIterable, Sendable {
     case badSignature = "bad_signature"
     case badCiphertext = "bad_ciphertext"
     case sealedSeedRequired = "sealed_seed_required"
+    case unknownChain = "unknown_chain"
+    case badCurve = "bad_curve"
+    case badPath = "bad_path"
+    case pathTooDeep = "path_too_deep"
+    case pathNotHardened = "path_not_hardened"
+    case wrongCoinType = "wrong_coin_type"
+    case notSupported = "not_supported"
+    case badTransaction = "bad_transaction"
+    case alreadySigned = "already_signed"
+    case trailingBytes = "trailing_bytes"
+    case badChainID = "bad_chain_id"
+    case badTypedData = "bad_typed_data"
+    case rulesRequired = "rules_required"
+    case badWallet = "bad_wallet"
+    case badPhrase = "bad_phrase"
+    case missingUTXO = "missing_utxo"
+    case wrongUTXO = "wrong_utxo"
+    case foreignKey = "foreign_key"
+    case badSighash = "bad_sighash"
+    case messageIsTransaction = "message_is_transaction"
     case headersTooLarge = "headers_too_large"
     case `internal`
     case enclaveUnavailable = "enclave_unavailable"
@@ -155,7 +175,27 @@ package enum Reason: String, CaseIterable, Sendable {
         case .badSignature: (422, "The forwarded key is not signed by the manifest's quorum key.")
         case .badCiphertext: (422, "The forwarded key cannot be decrypted with the setup key, or is invalid.")
         case .sealedSeedRequired:
-            (422, "In production: phrases are only given out encrypted, so `recipient` is required.")
+            (422, "In production: phrases travel only encrypted, with `recipient` or as `sealed_phrase`.")
+        case .unknownChain: (400, "There is no such chain.")
+        case .badCurve: (400, "The curve is unknown, or not that of the chain.")
+        case .badPath: (400, "The derivation path is malformed.")
+        case .pathTooDeep: (400, "The derivation path has more than 10 steps.")
+        case .pathNotHardened: (400, "A step of a path on Ed25519 is not hardened.")
+        case .wrongCoinType: (400, "The key that should sign belongs to another chain.")
+        case .notSupported: (400, "The chain or the address cannot do this, or the transaction has an unknown type.")
+        case .badTransaction: (400, "The transaction cannot be read, or contradicts itself.")
+        case .alreadySigned: (400, "The transaction has a signature.")
+        case .trailingBytes: (400, "The transaction has bytes after its end.")
+        case .badChainID: (400, "The chain id of an Ethereum transaction is missing, zero or too high.")
+        case .badTypedData: (400, "The types of EIP-712 are invalid.")
+        case .rulesRequired: (403, "In production: signatures and exports need rules.")
+        case .badWallet: (422, "The sealed wallet was changed or cut, or belongs to another quorum key.")
+        case .badPhrase: (422, "The phrase is invalid, or not encrypted to this enclave.")
+        case .missingUTXO: (422, "An input of the PSBT lacks its previous transaction.")
+        case .wrongUTXO: (422, "An input of the PSBT describes another coin than it spends.")
+        case .foreignKey: (422, "The transaction needs or names a key that this wallet does not have.")
+        case .badSighash: (422, "An input of the PSBT has a sighash type other than ALL or DEFAULT.")
+        case .messageIsTransaction: (422, "A Solana message could be a transaction.")
         case .headersTooLarge: (431, "The header block is too large, or has too many fields.")
         case .internal: (500, "An unexpected failure of the gateway or the enclave.")
         case .enclaveUnavailable: (503, "The enclave cannot be reached, or the connection broke before the answer.")

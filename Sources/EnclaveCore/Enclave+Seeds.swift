@@ -46,6 +46,8 @@ struct SeedOrder: Sendable {
     enum Source: Sendable {
         case fresh
         case derived(SeedDerivation, type: String, data: String)
+        /// The entropy itself.
+        case known(LentSecret)
     }
 
     let source: Source
@@ -154,7 +156,7 @@ extension Enclave {
         return try validation.verdict(on: phrase, language: request.language)
     }
 
-    private func mnemonic(_ order: SeedOrder) throws(EnclaveError) -> Mnemonic {
+    func mnemonic(_ order: SeedOrder) throws(EnclaveError) -> Mnemonic {
         try Mnemonic(strength: order.strength, arena: arena) { secret throws(EnclaveError) in
             switch order.source {
             case .fresh:
@@ -165,6 +167,8 @@ extension Enclave {
                 }
             case .derived(let seeds, let type, let data):
                 secret.withMutableBytes { seeds.derive(type: type, data: data, into: &$0) }
+            case .known(let known):
+                known.withBytes { known in secret.withMutableBytes { $0.copy(known, at: 0) } }
             }
         }
     }

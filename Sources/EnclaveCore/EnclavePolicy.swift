@@ -94,6 +94,7 @@ package struct EnclavePolicy: Sendable {
                     member("requiresExportApprovals", rules.requiresExportApprovals),
                     member("requiresRole", rules.requiresRole),
                     member("requiresSealedShares", rules.requiresSealedShares),
+                    member("requiresSigningRules", rules.requiresSigningRules),
                     member("sealsSeeds", rules.sealsSeeds),
                 ])
             ),

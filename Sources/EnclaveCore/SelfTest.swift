@@ -51,7 +51,7 @@ package enum SelfTest {
     }
 
     static var knownAnswers: [KnownAnswer] {
-        hashAnswers + seedAnswers + sourceAnswers + keyAnswers + sharingAnswers + ceremonyAnswers
+        hashAnswers + seedAnswers + sourceAnswers + keyAnswers + sharingAnswers + ceremonyAnswers + walletAnswers
     }
 
     // MARK: Known answers are no secrets

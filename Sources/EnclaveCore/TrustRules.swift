@@ -29,6 +29,8 @@ package struct TrustRules: Equatable, Sendable {
     package let sealsSeeds: Bool
     /// The manifest set's threshold must approve each time that a derived phrase is given out.
     package let requiresExportApprovals: Bool
+    /// Wallets sign, and are exported, only as rules of the members permit.
+    package let requiresSigningRules: Bool
 
     /// No rule applies.
     package static let development = TrustRules(all: false)
@@ -53,5 +55,6 @@ package struct TrustRules: Equatable, Sendable {
         self.requiresRole = requiresRole
         sealsSeeds = all
         requiresExportApprovals = all
+        requiresSigningRules = all
     }
 }

@@ -117,7 +117,8 @@ package enum Gateway {
             lastNetworkTest: { network.test.last }
         )
         return RouteTable(
-            service.routes + SeedCalls(timeout: timeout).routes + GenesisCalls(timeout: timeout).routes
+            service.routes + SeedCalls(timeout: timeout).routes + WalletRoutes(timeout: timeout).routes
+                + GenesisCalls(timeout: timeout).routes
                 + [SharesCall(timeout: timeout).route] + ForwardingCalls(timeout: timeout).routes + network.routes
         )
     }

@@ -9,7 +9,7 @@ package struct RenclaveCommand: ParsableCommand {
     /// The name, the help page and the nouns.
     package static let configuration = CommandConfiguration(
         commandName: "renclave",
-        abstract: "Create and restore a quorum key, generate seed phrases, and show the status of gateways.",
+        abstract: "Create and restore a quorum key, use wallets and seed phrases, and show the status of gateways.",
         discussion: """
             A quorum key takes five commands: join, ceremony start, approve, unlock, status.
 
@@ -20,7 +20,8 @@ package struct RenclaveCommand: ParsableCommand {
         version: Version.product,
         subcommands: [
             JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
-            DrillCommand.self, RecoverCommand.self, KeyCommand.self, BootCommand.self, ManifestCommand.self,
+            DrillCommand.self, RecoverCommand.self, WalletCommand.self, KeyCommand.self, BootCommand.self,
+            ManifestCommand.self,
             ShareCommand.self, ForwardCommand.self,
             AttestationCommand.self, SeedCommand.self, ApproveOperationCommand.self, NetworkCommand.self,
         ]
@@ -28,6 +29,18 @@ package struct RenclaveCommand: ParsableCommand {
 
     /// Creates the command without values, as the parser needs it.
     package init() {}
+}
+
+/// `renclave wallet …`
+struct WalletCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "wallet",
+        abstract: "Get addresses and signatures from keys that stay in the enclave.",
+        subcommands: [
+            WalletNewCommand.self, WalletImportCommand.self, WalletAddressCommand.self, WalletAccountCommand.self,
+            WalletSignCommand.self, WalletExportCommand.self, WalletOpenCommand.self,
+        ]
+    )
 }
 
 /// `renclave key …`

@@ -66,7 +66,7 @@ package final class BinaryDecoder {
         return value
     }
 
-    fileprivate func readBool() throws(FrameError) -> Bool {
+    func readBool() throws(FrameError) -> Bool {
         switch try readInteger(UInt8.self) {
         case 0: false
         case 1: true

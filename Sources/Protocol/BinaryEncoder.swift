@@ -286,6 +286,6 @@ extension FlatMessage {
     package func encode(to encoder: any Encoder) throws {
         guard let encoder = (encoder as? Form)?.encoder else { throw FrameError.malformed }
         encoder.beginStruct()
-        write(fields: encoder)
+        try write(fields: encoder)
     }
 }

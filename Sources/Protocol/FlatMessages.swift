@@ -7,7 +7,7 @@ package protocol FlatMessage: Codable {
     /// Reads the fields in order.
     init(fields: BinaryDecoder) throws(FrameError)
     /// Writes the fields in order.
-    func write(fields: BinaryEncoder)
+    func write(fields: BinaryEncoder) throws
 }
 
 extension RequestHead: FlatMessage {
@@ -67,7 +67,38 @@ extension SeedResult: FlatMessage {
     }
 }
 
+extension WalletRequest: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        try self.init(
+            fields.readWord(), body: fields.readOptionalSecret(),
+            largeBody: fields.readPresence() ? Array(fields.readBytes()) : nil)
+    }
+
+    package func write(fields: BinaryEncoder) throws {
+        fields.append(call.rawValue)
+        fields.append(optional: body) { fields.append($0) }
+        try fields.append(optional: largeBody, fields.write)
+    }
+}
+
+extension WalletResult: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        (answer, usesKey) = (Array(try fields.readBytes()), try fields.readBool())
+        refusal = try fields.readOptional()
+    }
+
+    package func write(fields: BinaryEncoder) throws {
+        try fields.write(answer)
+        fields.append(presence: usesKey)
+        try fields.append(optional: refusal, fields.write)
+    }
+}
+
 extension BinaryDecoder {
+    fileprivate func readOptional<Value: Decodable>() throws(FrameError) -> Value? {
+        try readPresence() ? decode(Value.self) : nil
+    }
+
     fileprivate func readStrength() throws(FrameError) -> SeedStrength {
         guard let strength = SeedStrength(rawValue: try readInteger(UInt16.self)) else { throw .malformed }
         return strength

@@ -43,6 +43,21 @@ package enum Limits {
     /// Bytes of a BIP39 passphrase, UTF-8, before normalisation.
     package static let passphraseBytes = 1024
 
+    /// Bytes of a client's JSON that fit into the enclave's locked buffer, beside the rest of their frame.
+    package static let secretBodyBytes = receiveBufferBytes - 1024
+
+    /// Bytes of a wallet's phrase as it is written, UTF-8.
+    package static let walletPhraseBytes = 2048
+
+    /// Bytes of a sealed wallet's label, UTF-8.
+    package static let walletLabelBytes = 64
+
+    /// Bytes of a derivation path.
+    package static let pathBytes = 0...1024
+
+    /// Addresses in one answer.
+    package static let addresses = 1...100
+
     /// Bytes of `seed_type`, UTF-8.
     package static let seedTypeBytes = 1...128
 

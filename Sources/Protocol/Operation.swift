@@ -146,6 +146,9 @@ extension EnclaveOperation {
     package static var changeMembers: EnclaveOperation<ChangeMembersRequest, ChangeMembersResult> {
         .init("changeMembers", 16, in: [.applicationReady], on: .ceremony)
     }
+
+    /// Create, export or use a wallet. All but plain phrases also need a state that permits ``deriveSeed``.
+    package static var wallet: EnclaveOperation<WalletRequest, WalletResult> { .init("wallet", 17, in: Phase.working) }
 }
 
 /// The list of all operations.
@@ -156,6 +159,6 @@ package enum Operations {
     package static let all: [any AnyOperation] = [
         Named.info, Named.generateSeed, Named.deriveSeed, Named.validateSeed, Named.genesisBoot, Named.genesisAnswer,
         Named.injectShares, Named.bootStandard, Named.manifest, Named.shareManifest, Named.generateAttestation,
-        Named.exportChallenge, Named.exportKey, Named.injectKey, Named.sealSeed, Named.changeMembers,
+        Named.exportChallenge, Named.exportKey, Named.injectKey, Named.sealSeed, Named.changeMembers, Named.wallet,
     ]
 }

@@ -9,7 +9,7 @@ package enum Version {
     /// What an enclave of this build can do, with the names of the REST API.
     package static let capabilities = [
         "seed_generation", "seed_validation", "genesis_boot", "share_injection", "attestation", "manifest_sharing",
-        "key_export", "key_injection", "sealed_seeds",
+        "key_export", "key_injection", "sealed_seeds", "wallets",
     ]
 
     /// The protocol versions that this build speaks: the newest and the one before it.

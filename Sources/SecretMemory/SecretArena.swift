@@ -20,9 +20,10 @@ package final class SecretArena: Sendable {
         }
     }
 
-    /// For entropy and seeds, for passphrases, and for phrases. Enough for all costly requests that may wait or run.
+    /// For entropy, seeds and keys, for passphrases, and for phrases. Enough for all costly requests that may wait or
+    /// run, and for the keys of the wallets that are kept.
     package static let standard = [
-        SlotClass(bytes: 64, slots: 1024),
+        SlotClass(bytes: 64, slots: 2048),
         SlotClass(bytes: 1024, slots: 320),
         SlotClass(bytes: 4096, slots: 64),
     ]

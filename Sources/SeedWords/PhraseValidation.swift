@@ -2,14 +2,13 @@
 // Copyright (c) the renclave authors
 
 import Primitives
-import Protocol
-import SecretMemory
-import SeedWords
+package import Protocol
+package import SecretMemory
 
 /// Validates a phrase as a client sent it: finds its word list and what is wrong with it.
-struct PhraseValidation: ~Copyable {
+package struct PhraseValidation: ~Copyable {
     /// No word of any list has more bytes in NFKD; `WordlistTests` checks it.
-    static let longestWordBytes = 64
+    package static let longestWordBytes = 64
     /// The longest spelling to try: no word has more than 20 code points in NFKD, each of at most four bytes.
     private static let longestTokenBytes = 160
     private static let scratchBytes = UnicodeText.scratchBytes(for: longestTokenBytes)
@@ -22,7 +21,7 @@ struct PhraseValidation: ~Copyable {
     private var scratch: SecretBytes
     private var bits: SecretBytes
 
-    init(library: WordlistLibrary, arena: SecretArena) throws(EnclaveError) {
+    package init(library: WordlistLibrary, arena: SecretArena) throws(EnclaveError) {
         let words = try arena.lend(SeedStrength.bits256.wordCount * Self.longestWordBytes)
         let scratch = try arena.lend(Self.scratchBytes)
         let bits = try arena.lend(SeedStrength.bits256.entropyBytes + 1)
@@ -38,7 +37,7 @@ struct PhraseValidation: ~Copyable {
     ///   - phrase: UTF-8 as received.
     ///   - language: the only list to try; if `nil`, all in the order of the REST API.
     /// - Throws: ``EnclaveError/Reason/outOfRange`` for a phrase that is empty or not UTF-8.
-    mutating func verdict(
+    package mutating func verdict(
         on phrase: borrowing Span<UInt8>,
         language: SeedLanguage?
     ) throws(EnclaveError) -> SeedVerdict {
@@ -51,6 +50,11 @@ struct PhraseValidation: ~Copyable {
             normalize(phrase.extracting(token), at: index)
         }
         return judge(strength, candidates: language.map { [library[$0]] } ?? library.lists)
+    }
+
+    /// Lends the entropy of a phrase that was found valid.
+    package func withEntropy<Result>(_ body: (borrowing Span<UInt8>) throws -> Result) rethrows -> Result {
+        try bits.withBytes { try body($0.extracting(first: lengths.count / 3 * 4)) }
     }
 
     // MARK: Words

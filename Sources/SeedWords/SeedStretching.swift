@@ -2,19 +2,20 @@
 // Copyright (c) the renclave authors
 
 import Primitives
-import Protocol
-import SecretMemory
-import SeedWords
+package import Protocol
+package import SecretMemory
 
 /// BIP39's derivation of the 64-byte seed from a phrase and a passphrase: PBKDF2-HMAC-SHA512 with 2048 rounds. The salt
 /// is `mnemonic` followed by the passphrase, both in NFKD.
-enum SeedStretching {
-    static let rounds: Int32 = 2048
-    static let seedBytes = 64
+package enum SeedStretching {
+    /// Rounds of PBKDF2.
+    package static let rounds: Int32 = 2048
+    /// The length of a seed.
+    package static let seedBytes = 64
     private static let saltPrefix = Array("mnemonic".utf8)
 
     /// Bytes of scratch memory for the longest passphrase.
-    static let scratchBytes = saltPrefix.count + UnicodeText.scratchBytes(for: Limits.passphraseBytes)
+    package static let scratchBytes = saltPrefix.count + UnicodeText.scratchBytes(for: Limits.passphraseBytes)
 
     /// Derives the seed.
     ///
@@ -23,7 +24,7 @@ enum SeedStretching {
     ///   - passphrase: UTF-8 as received, at most ``Limits/passphraseBytes`` bytes.
     ///   - scratch: at least ``scratchBytes`` bytes; zeroed before this returns.
     /// - Throws: ``EnclaveError/Reason/outOfRange`` for a passphrase that is too long or not UTF-8.
-    static func seed(
+    package static func seed(
         phrase: borrowing SecretBytes,
         passphrase: borrowing SecretBytes,
         scratch: inout SecretBuffer,

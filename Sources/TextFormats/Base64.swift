@@ -20,6 +20,11 @@ package enum Base64 {
         return String(decoding: text, as: UTF8.self)
     }
 
+    /// The same in the alphabet of section 5, without padding.
+    package static func encodeForURL(_ bytes: [UInt8]) -> String {
+        String(encode(bytes).compactMap { $0 == "=" ? nil : $0 == "+" ? "-" : $0 == "/" ? "_" : $0 })
+    }
+
     /// The bytes of a text, for public data; `nil` for anything but base64.
     package static func decode(_ text: borrowing Span<UInt8>) -> [UInt8]? {
         guard let count = byteCount(of: text) else { return nil }

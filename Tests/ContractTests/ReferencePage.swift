@@ -40,6 +40,7 @@ struct ReferencePage {
                 + Reason.allCases.flatMap { reason in
                     reason.meanings.map { ($0.status, "| \($0.status) | `\(reason.rawValue)` | \($0.meaning) |") }
                 }.sorted { $0.0 < $1.0 }.map(\.1)
+        case "wallet": return request(Fields(WalletCalls.source))
         case "errors": return answer(Fields(ErrorAnswer.keys))
         case "request", "answer", "other":
             let call = Contract.calls.first {
@@ -52,7 +53,8 @@ struct ReferencePage {
                 return answer(others)
             }
             if case .either(let fields, _) = call.body { return request(fields) }
-            return request(call.request)
+            let shared = call.request.names.contains("wallet") ? Fields(WalletCalls.source).names : []
+            return request(Fields(call.request.all.filter { !shared.contains($0.name) }))
         default: return nil
         }
     }

@@ -23,7 +23,8 @@ struct EnclavePolicyTests {
                 + "\"fixesManifest\":false,\"refusesDebugEnclaves\":false,\"requiresApprovals\":false,"
                 + "\"requiresChallenge\":false,\"requiresCommitments\":false,\"requiresExportApprovals\":false,"
                 + "\"requiresRole\":false,"
-                + "\"requiresSealedShares\":false,\"sealsSeeds\":false},\"trustedRoot\":\"own\"}"),
+                + "\"requiresSealedShares\":false,\"requiresSigningRules\":false,"
+                + "\"sealsSeeds\":false},\"trustedRoot\":\"own\"}"),
         Golden(
             testDescription: "a rehearsal", policy: EnclavePolicy.development.rehearsingProduction,
             text:
@@ -32,14 +33,16 @@ struct EnclavePolicyTests {
                 + "\"fixesManifest\":true,\"refusesDebugEnclaves\":true,\"requiresApprovals\":true,"
                 + "\"requiresChallenge\":true,\"requiresCommitments\":true,\"requiresExportApprovals\":true,"
                 + "\"requiresRole\":false,"
-                + "\"requiresSealedShares\":true,\"sealsSeeds\":true},\"trustedRoot\":\"own\"}"),
+                + "\"requiresSealedShares\":true,\"requiresSigningRules\":true,"
+                + "\"sealsSeeds\":true},\"trustedRoot\":\"own\"}"),
         Golden(
             testDescription: "production", policy: .production,
             text: "{\"attestation\":\"nitro\",\"mode\":\"production\",\"refusesSteeringEnvironment\":true,\"rules\":{"
                 + "\"fixesManifest\":true,\"refusesDebugEnclaves\":true,\"requiresApprovals\":true,"
                 + "\"requiresChallenge\":true,\"requiresCommitments\":true,\"requiresExportApprovals\":true,"
                 + "\"requiresRole\":true,"
-                + "\"requiresSealedShares\":true,\"sealsSeeds\":true},"
+                + "\"requiresSealedShares\":true,\"requiresSigningRules\":true,"
+                + "\"sealsSeeds\":true},"
                 + "\"trustedRoot\":\"641a0321a3e244efe456463195d606317ed7cdcc3c1756e09893f3c68f79bb5b\"}"),
     ]
 

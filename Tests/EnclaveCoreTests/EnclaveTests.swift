@@ -36,7 +36,7 @@ struct EnclaveTests {
                     enclaveIdentifier: Array(0..<16),
                     capabilities: [
                         "seed_generation", "seed_validation", "genesis_boot", "share_injection", "attestation",
-                        "manifest_sharing", "key_export", "key_injection", "sealed_seeds",
+                        "manifest_sharing", "key_export", "key_injection", "sealed_seeds", "wallets",
                     ],
                     phase: .waitingForBootInstruction,
                     history: [.init(phase: .waitingForBootInstruction, enteredAt: 1234)],

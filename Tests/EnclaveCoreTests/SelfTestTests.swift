@@ -35,6 +35,8 @@ struct SelfTestTests {
         "BIP39", "random source", "constant-time comparison", "AES-256-GCM", "P-256 points", "P-256 agreement",
         "envelope", "ECDSA signature", "ECDSA verification", "key check", "derived seed", "GF(256)",
         "share splitting", "share combining", "ceremony",
+        "an address of bitcoin", "an address of ethereum", "an address of sui", "signatures on secp256k1",
+        "signatures on Ed25519",
     ]
 
     @Test("each primitive is tested once")

@@ -46,7 +46,8 @@ extension TwoProcesses {
             #expect(
                 body["capabilities"] == [
                     "seed_generation", "seed_validation", "genesis_boot", "share_injection", "attestation",
-                    "manifest_sharing", "key_export", "key_injection", "sealed_seeds", "network_connectivity",
+                    "manifest_sharing", "key_export", "key_injection", "sealed_seeds", "wallets",
+                    "network_connectivity",
                 ])
             let enclave = try expectSuccess(gateway.get("/enclave/info"))
             #expect(body["enclave_id"] == enclave["enclave_id"])

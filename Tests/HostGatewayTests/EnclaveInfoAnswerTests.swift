@@ -91,7 +91,7 @@ struct EnclaveInfoAnswerTests {
             text.contains(
                 #""capabilities":["seed_generation","seed_validation","genesis_boot","share_injection","#
                     + #""attestation","manifest_sharing","key_export","key_injection","#
-                    + #""sealed_seeds","network_connectivity"],"#
+                    + #""sealed_seeds","wallets","network_connectivity"],"#
                     + #""network_status":"disconnected""#))
     }
 }

@@ -130,7 +130,7 @@ struct SecretArenaTests {
     @Test("the standard arena has the expected size and 320 slots for passphrases")
     func standard() throws {
         let arena = try SecretArena()
-        #expect(arena.lockedBytes == 64 * 1024 + 1024 * 320 + 4096 * 64)
+        #expect(arena.lockedBytes == 64 * 2048 + 1024 * 320 + 4096 * 64)
         let passphrases = SecretArena.standard.filter { $0.bytes == 1024 }.map(\.slots)
         #expect(passphrases == [320])
     }

@@ -68,4 +68,24 @@ enum renclave_outcome renclave_aes256gcm_open(
     const uint8_t key[32], const uint8_t nonce[12], const uint8_t *data, size_t data_count, const uint8_t *sealed,
     size_t count, uint8_t *plain);
 
+/// Zeroes what the calls before it may have left on the stack: libcrypto does not clear every local copy.
+void renclave_wipe_stack(void);
+
+/// RIPEMD-160, for public bytes.
+void renclave_ripemd160(const uint8_t *message, size_t count, uint8_t digest[20]);
+
+/// Keccak for public bytes. The padding is 0x01 for Ethereum, and 0x06 for SHA3-256.
+void renclave_keccak256(const uint8_t *message, size_t count, uint8_t padding, uint8_t digest[32]);
+
+// secp256k1 by libsecp256k1; Secp256k1.swift describes the calls. Those that return a number return 1 or 0.
+
+enum renclave_outcome renclave_k256_public_point(const uint8_t scalar[32], uint8_t point[65]);
+enum renclave_outcome renclave_k256_add(uint8_t scalar[32], const uint8_t other[32]);
+enum renclave_outcome renclave_k256_sign(const uint8_t digest[32], const uint8_t scalar[32], uint8_t signature[65]);
+int renclave_k256_verify(const uint8_t signature[64], const uint8_t digest[32], const uint8_t *point, size_t count);
+enum renclave_outcome renclave_k256_schnorr(
+    const uint8_t digest[32], const uint8_t scalar[32], const uint8_t tweak[32], const uint8_t randomness[32],
+    uint8_t signature[64]);
+int renclave_k256_tweak_point(const uint8_t x[32], const uint8_t tweak[32], uint8_t tweaked[32]);
+
 #endif

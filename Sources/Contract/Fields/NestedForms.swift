@@ -48,6 +48,21 @@ package struct Sealed: Form {
     }
 }
 
+/// A text or an object that only the enclave reads. The value is its JSON.
+package struct Unread: Form {
+    package var rule: String { "a text or an object" }
+    package func schema(_ side: Side) -> JSONValue { ["type": ["string", "object"]] }
+
+    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> [UInt8] {
+        body.bytes(
+            of: try body.require(place, name, place?.kind == .object ? .object : .string, "a string or an object"))
+    }
+
+    package func write(_ value: [UInt8], to buffer: inout ByteBuffer) {
+        buffer.writeBytes(value)
+    }
+}
+
 /// A list of values of one form.
 package struct List<Element: Form>: Form {
     let element: Element

@@ -89,6 +89,14 @@ extension JSONBody {
         return value
     }
 
+    /// Reads these fields, and those inside them, only for the errors.
+    func check(_ fields: Fields) throws(RequestError) {
+        for field in fields.all {
+            let value = try field.anyForm.read(place(field.name), of: field.name, in: self)
+            for inner in value as? [JSONBody] ?? [] { try inner.check(field.anyForm.nested ?? .none) }
+        }
+    }
+
     /// Whether a field is present and not `null`.
     package func has<Content>(_ field: Field<Maybe<Content>>) -> Bool {
         place(field.name).map { $0.kind != .null } ?? false

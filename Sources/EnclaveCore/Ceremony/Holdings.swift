@@ -4,6 +4,7 @@
 import Protocol
 import Quorum
 import SecretMemory
+import Wallets
 
 /// A manifest that the enclave has accepted, with its approvals and commitments.
 struct AdoptedManifest: Sendable {
@@ -68,6 +69,8 @@ final class HeldShare: Sendable {
 final class ProvisionedKey: Sendable {
     let pair: QuorumKeyPair
     let seeds: SeedDerivation
+    let seal: WalletSeal
+    let wallets: WalletCache
     /// 8 bytes.
     let check: [UInt8]
 
@@ -75,6 +78,8 @@ final class ProvisionedKey: Sendable {
         self.pair = pair
         seeds = try SeedDerivation(from: pair, namespaceName: namespaceName)
         check = pair.keyCheck(namespaceName: namespaceName)
+        wallets = try WalletCache()
+        seal = WalletSeal(pair, namespaceName: namespaceName)
     }
 }
 

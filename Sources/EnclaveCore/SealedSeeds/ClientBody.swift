@@ -6,6 +6,7 @@ import Protocol
 import Quorum
 import SecretMemory
 import TextFormats
+import Wallets
 
 /// The JSON object of a client, which only the enclave reads. It accepts what the gateway accepts in other calls, and
 /// the gateway explains what is wrong with a refused field.
@@ -17,20 +18,49 @@ struct ClientBody {
     /// Checks the grammar and the names of the fields.
     ///
     /// - Throws: ``EnclaveError/Reason/badBody``, as everything in this type does.
-    init(_ text: Span<UInt8>, fields: [StaticString]) throws(EnclaveError) {
-        var scanner = JSONScanner(fields: fields.map { "\($0)" })
+    init(_ text: Span<UInt8>, fields: [String], passesOver: Bool = false) throws(EnclaveError) {
+        var scanner = JSONScanner(fields: fields)
         do {
-            try scanner.scan(text)
+            if !text.isEmpty { try scanner.scan(text) }
         } catch {
-            throw EnclaveError(.badBody)
+            // Some clients send `null` instead of no body.
+            guard error.kind == .notAnObject, text[error.offset] == UInt8(ascii: "n") else {
+                throw EnclaveError(.badBody)
+            }
         }
-        guard scanner.unknown == nil else { throw EnclaveError(.badBody) }
+        guard scanner.unknown == nil || passesOver else { throw EnclaveError(.badBody) }
         members = scanner.members.filter { $0.kind != .null }
+    }
+
+    private func member(_ field: StaticString) -> JSONScanner.Member? {
+        members.first { $0.name.utf8.count == field.utf8CodeUnitCount && $0.name == field.description }
+    }
+
+    func has(_ field: StaticString) -> Bool { member(field) != nil }
+
+    /// Which of these fields is present.
+    ///
+    /// - Throws: a refusal if two are.
+    func one(of fields: [StaticString]) throws(WalletRefusal) -> StaticString? {
+        var found: StaticString?
+        for field in fields where has(field) {
+            if let found { throw WalletRefusal(.unknownField, "\(field)", "cannot be combined with \"\(found)\"") }
+            found = field
+        }
+        return found
+    }
+
+    /// A copy of a value that is not secret.
+    func node(_ field: StaticString, in text: Span<UInt8>) -> JSONNode? {
+        guard let member = member(field) else { return nil }
+        // The buffer is copied during the call.
+        let copy = unsafe text.extracting(member.value).withUnsafeBufferPointer { unsafe Array($0) }
+        return JSONNode(checked: copy, kind: member.kind, name: member.name)
     }
 
     /// The value of a field, if it has this type.
     func value(_ field: StaticString, _ kind: JSONKind) throws(EnclaveError) -> JSONWalker.Value? {
-        guard let member = members.first(where: { $0.name == "\(field)" }) else { return nil }
+        guard let member = member(field) else { return nil }
         guard member.kind == kind else { throw EnclaveError(.badBody, field: field) }
         return JSONWalker.Value(kind: kind, range: member.value)
     }
@@ -58,7 +88,7 @@ struct ClientBody {
 
     /// Bytes that are not secret, in any form of the API.
     func bytes(_ field: StaticString, _ count: Int, in text: Span<UInt8>) throws(EnclaveError) -> [UInt8]? {
-        guard let member = members.first(where: { $0.name == "\(field)" }) else { return nil }
+        guard let member = member(field) else { return nil }
         let value = JSONWalker.Value(kind: member.kind, range: member.value)
         guard let bytes = value.bytes(count, in: text) else { throw EnclaveError(.badBody, field: field) }
         return bytes
@@ -69,7 +99,7 @@ struct ClientBody {
     /// - Parameter limit: the most bytes in UTF-8.
     func secret(
         _ field: StaticString, atMost limit: Int, in text: Span<UInt8>, arena: SecretArena
-    ) throws(EnclaveError) -> SecretBytes? {
+    ) throws(EnclaveError) -> LentSecret? {
         guard let value = try value(field, .string) else { return nil }
         let written = JSONText(string: value.range)
         // An escape takes at most six bytes for each byte of text.
@@ -79,12 +109,54 @@ struct ClientBody {
             var secret = try supply.take(written.range.count)
             secret.truncate(to: secret.withMutableBytes { written.unescape(in: text, into: &$0) })
             guard secret.count <= limit else { throw SecretMemoryError.tooLarge }
-            return try SecretSupply.arena(arena).copied(secret)
+            return LentSecret(try SecretSupply.arena(arena).copied(secret))
         } catch .tooLarge {
             throw EnclaveError(.badBody, field: field)
         } catch {
             throw EnclaveError(lower: error)
         }
+    }
+}
+
+// MARK: Fields that several calls have
+
+extension ClientBody {
+    func strength(in text: Span<UInt8>) throws(EnclaveError) -> SeedStrength {
+        guard let bits = try number("strength", in: text) else { return .bits256 }
+        guard let strength = UInt16(exactly: bits).flatMap(SeedStrength.init) else {
+            throw EnclaveError(.badBody, field: "strength")
+        }
+        return strength
+    }
+
+    func language(in text: Span<UInt8>) throws(EnclaveError) -> SeedLanguage? {
+        guard let name = try string("language", 1...64, in: text) else { return nil }
+        // Compares bytes, because Swift's `==` treats some different texts as equal.
+        guard let language = SeedLanguage.allCases.first(where: { $0.rawValue.utf8.elementsEqual(name.utf8) }) else {
+            throw EnclaveError(.badBody, field: "language")
+        }
+        return language
+    }
+
+    func origin(in text: Span<UInt8>) throws(EnclaveError) -> SealedSeedOrder.Origin? {
+        let type = try string("seed_type", Limits.seedTypeBytes, in: text)
+        let data = try string("seed_data", Limits.seedDataBytes, in: text)
+        guard type != nil || data != nil else { return nil }
+        guard let type else { throw EnclaveError(.badBody, field: "seed_type") }
+        guard let data else { throw EnclaveError(.badBody, field: "seed_data") }
+        return .init(type: type, data: data)
+    }
+
+    func recipient(
+        in text: Span<UInt8>
+    ) throws(EnclaveError) -> QuorumPublicKey {
+        guard let bytes = try bytes("recipient", Limits.publicKeyBytes, in: text) else {
+            throw EnclaveError(.badBody, field: "recipient")
+        }
+        guard let key = try? QuorumPublicKey(bytes), key.encryptionPoint != key.signingPoint else {
+            throw EnclaveError(.badPublicKey, field: "recipient")
+        }
+        return key
     }
 }
 

@@ -32,9 +32,7 @@ extension Enclave {
         } else {
             source = .fresh
         }
-        let seed = try seed(source, order, scratch: &scratch)
-        let text = try SeedAnswerText.text(of: seed, for: order)
-        return SealSeedResult(try seal(text, for: order, by: holdings.bootKeys?.live))
+        return SealSeedResult(try seal(source, for: order, by: holdings.bootKeys?.live, scratch: &scratch))
     }
 
     private func seed(
@@ -49,9 +47,10 @@ extension Enclave {
     }
 
     /// - Parameter liveKey: signs the proof; nil in development without a manifest.
-    private func seal(
-        _ text: borrowing SecretBytes, for order: SealedSeedOrder, by liveKey: QuorumKeyPair?
+    func seal(
+        _ source: SeedOrder.Source, for order: SealedSeedOrder, by liveKey: QuorumKeyPair?, scratch: inout SecretBuffer
     ) throws(EnclaveError) -> SealedPhrase {
+        let text = try SeedAnswerText.text(of: seed(source, order, scratch: &scratch), for: order)
         do throws(QuorumError) {
             let envelope = try text.withBytes { text throws(QuorumError) in
                 try Envelope.seal(text, to: order.recipient, entropy: entropy, memory: .arena(arena))

@@ -34,8 +34,10 @@ struct SealedSeedOrder: Sendable {
     let validUntil: Int64?
     /// SHA-256 of the client's JSON, which the proof covers.
     let digest: [UInt8]
+}
 
-    private static let fields: [StaticString] = [
+extension SealedSeedOrder {
+    private static let fields = [
         "strength", "passphrase", "language", "seed_type", "seed_data", "recipient", "approvals", "valid_until_ms",
     ]
 
@@ -46,58 +48,17 @@ struct SealedSeedOrder: Sendable {
     ///   ``EnclaveError/Reason/outOfSecureMemory``.
     init(_ text: Span<UInt8>, arena: SecretArena) throws(EnclaveError) {
         let body = try ClientBody(text, fields: Self.fields)
-        strength = try Self.strength(of: body, in: text)
-        language = try Self.language(of: body, in: text)
-        origin = try Self.origin(of: body, in: text)
-        recipient = try Self.recipient(of: body, in: text)
+        strength = try body.strength(in: text)
+        language = try body.language(in: text)
+        origin = try body.origin(in: text)
+        recipient = try body.recipient(in: text)
         validUntil = try body.number("valid_until_ms", in: text)
         approvals = try Self.approvals(of: body, in: text)
         guard approvals.isEmpty || validUntil != nil else { throw EnclaveError(.badBody, field: "valid_until_ms") }
         guard validUntil == nil || origin != nil else { throw EnclaveError(.badBody, field: "seed_type") }
         guard validUntil ?? 0 >= 0 else { throw EnclaveError(.badBody, field: "valid_until_ms") }
         digest = SHA256.digest(text)
-        switch try body.secret("passphrase", atMost: Limits.passphraseBytes, in: text, arena: arena) {
-        case .some(let secret): passphrase = LentSecret(secret)
-        case .none: passphrase = nil
-        }
-    }
-
-    private static func strength(of body: ClientBody, in text: Span<UInt8>) throws(EnclaveError) -> SeedStrength {
-        guard let bits = try body.number("strength", in: text) else { return .bits256 }
-        guard let strength = UInt16(exactly: bits).flatMap(SeedStrength.init) else {
-            throw EnclaveError(.badBody, field: "strength")
-        }
-        return strength
-    }
-
-    private static func language(of body: ClientBody, in text: Span<UInt8>) throws(EnclaveError) -> SeedLanguage? {
-        guard let name = try body.string("language", 1...64, in: text) else { return nil }
-        // Compares bytes, because Swift's `==` treats some different texts as equal.
-        guard let language = SeedLanguage.allCases.first(where: { $0.rawValue.utf8.elementsEqual(name.utf8) }) else {
-            throw EnclaveError(.badBody, field: "language")
-        }
-        return language
-    }
-
-    private static func origin(of body: ClientBody, in text: Span<UInt8>) throws(EnclaveError) -> Origin? {
-        let type = try body.string("seed_type", Limits.seedTypeBytes, in: text)
-        let data = try body.string("seed_data", Limits.seedDataBytes, in: text)
-        guard type != nil || data != nil else { return nil }
-        guard let type else { throw EnclaveError(.badBody, field: "seed_type") }
-        guard let data else { throw EnclaveError(.badBody, field: "seed_data") }
-        return Origin(type: type, data: data)
-    }
-
-    private static func recipient(
-        of body: ClientBody, in text: Span<UInt8>
-    ) throws(EnclaveError) -> QuorumPublicKey {
-        guard let bytes = try body.bytes("recipient", Limits.publicKeyBytes, in: text) else {
-            throw EnclaveError(.badBody, field: "recipient")
-        }
-        guard let key = try? QuorumPublicKey(bytes), key.encryptionPoint != key.signingPoint else {
-            throw EnclaveError(.badPublicKey, field: "recipient")
-        }
-        return key
+        passphrase = try body.secret("passphrase", atMost: Limits.passphraseBytes, in: text, arena: arena)
     }
 
     private static func approvals(of body: ClientBody, in text: Span<UInt8>) throws(EnclaveError) -> [Approval] {

@@ -30,6 +30,7 @@ struct HandlerTable: Sendable {
         table.add(.info, Enclave.info)
         table.add(.manifest, Enclave.heldManifest)
         table.addSeeds()
+        table.addWallets()
         table.addCeremony()
         table.addForwarding()
         return table
@@ -43,6 +44,14 @@ struct HandlerTable: Sendable {
             try enclave.validateSeed(request, phrase: secrets.extracting(request.phrase.range))
         } work: { _, verdict in
             verdict
+        }
+    }
+
+    private mutating func addWallets() {
+        let operation = EnclaveOperation<WalletRequest, WalletResult>.wallet
+        entries[Int(operation.tag)] = Entry(name: operation.name) {
+            handler, payload, secrets, caller throws(FrameError) in
+            handler.useWallet(try payload.request(of: operation), secrets, for: caller)
         }
     }
 

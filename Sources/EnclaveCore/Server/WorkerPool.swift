@@ -3,6 +3,7 @@
 
 import Protocol
 import SecretMemory
+import SeedWords
 import Synchronization
 
 /// Work that takes long enough to delay cheap requests.

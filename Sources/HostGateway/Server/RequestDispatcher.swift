@@ -30,6 +30,10 @@ struct RequestDispatcher: Sendable {
         switch table.match(head.method, path) {
         case .route(let index): return .route(index)
         case .otherMethods(let routes): return .otherMethods(routes)
+        case .none where path == "/derive-key":
+            throw RequestError(
+                .notFound, message: "Private keys do not leave the enclave.",
+                hint: "POST /derive-address gives addresses and public keys, and POST /sign signs")
         case .none:
             throw RequestError(
                 .notFound, message: "There is no such path.",

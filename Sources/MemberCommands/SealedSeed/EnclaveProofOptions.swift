@@ -41,6 +41,11 @@ struct EnclaveProofOptions: ParsableArguments {
             session.output.remark("Warning: Nothing is verified. Others may know this phrase.")
             return nil
         }
+        if !accepted.isGiven, manifest != "-", let own = try ownManifest(in: session),
+            let trust = try? ReleaseTrust(of: own, accepted, in: session)
+        {
+            return trust.vouching
+        }
         return EnclaveVouching(policy: try accepted.read(in: session), clock: session.clock)
     }
 

@@ -41,7 +41,7 @@ struct SeedValidateCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(sending: "the phrase", in: session)
-        let phrase = try phrase(in: session)
+        let phrase = try WrittenPhrase(from: file, in: session)
         let looksShortened = phrase.looksShortened
         let request = PhraseRequest(phrase: RedactedText(phrase.text), language: language)
         let answer = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
@@ -55,21 +55,5 @@ struct SeedValidateCommand: MemberCommand {
             try session.output.lines(verdict.lines(looksShortened: looksShortened))
         }
         return verdict.isValid ? .done : .failed
-    }
-
-    private func phrase(in session: CommandSession) throws(CommandFailure) -> WrittenPhrase {
-        guard file != nil || session.input.isTerminal else {
-            throw .misuse("Name the file that holds the phrase, or - for standard input.")
-        }
-        let written: SecretBytes
-        do {
-            let origin = file.map { SecretOrigin($0) } ?? .terminal
-            written = try origin.read(
-                prompt: "Seed phrase (not shown; if it has several lines, end with an empty one): ",
-                isWhole: WrittenPhrase.isWhole, in: session)
-        } catch {
-            throw error.failure(of: "The phrase")
-        }
-        return try written.withBytes { written throws(CommandFailure) in try WrittenPhrase(written) }
     }
 }

@@ -163,3 +163,22 @@ extension WrittenPhrase {
             .map { $0..<($0 + sought.count) }
     }
 }
+
+extension WrittenPhrase {
+    /// Reads a file, or standard input for `-`. Without either, it asks at the terminal.
+    init(from file: String?, in session: CommandSession) throws(CommandFailure) {
+        guard file != nil || session.input.isTerminal else {
+            throw .misuse("Name the file that holds the phrase, or - for standard input.")
+        }
+        let written: SecretBytes
+        do {
+            let origin = file.map { SecretOrigin($0) } ?? .terminal
+            written = try origin.read(
+                prompt: "Seed phrase (not shown; if it has several lines, end with an empty one): ",
+                isWhole: WrittenPhrase.isWhole, in: session)
+        } catch {
+            throw error.failure(of: "The phrase")
+        }
+        self = try written.withBytes { written throws(CommandFailure) in try WrittenPhrase(written) }
+    }
+}

@@ -61,3 +61,10 @@ extension String {
         }
     }
 }
+
+extension LabelledLines {
+    init(_ rows: [(label: String, text: String)]) {
+        self.init()
+        for (label, text) in rows { add(label, text) }
+    }
+}

@@ -41,6 +41,7 @@ struct StateTableTests {
         "injectKey": "---+---",
         "sealSeed": "++++++-",
         "changeMembers": "-----b-",
+        "wallet": "++++++-",
     ]
 
     private static let allowed: [String: [Phase]] = [
@@ -65,6 +66,7 @@ struct StateTableTests {
             .quorumKeyProvisioned, .applicationReady,
         ],
         "changeMembers": [.applicationReady],
+        "wallet": Phase.allCases.dropLast(),
     ]
 
     /// Operations that change the state.
@@ -135,6 +137,9 @@ struct StateTableTests {
             let request = ChangeMembersRequest(
                 manifestEnvelope: envelope, approvals: [], validUntil: 1, commitments: nil)
             return (Payload(.changeMembers, request: request), [])
+        case "wallet":
+            let body = Array(#"{"chain":"tron","seed_phrase":"\#(Self.phrase)"}"#.utf8)
+            return (Payload(.wallet, request: WalletRequest(.address, body: SecretField(count: body.count))), body)
         case "validateSeed":
             let phrase = Array(Self.phrase.utf8)
             let request = ValidateSeedRequest(phrase: SecretField(count: phrase.count), language: nil)
@@ -232,7 +237,7 @@ struct StateTableTests {
         let enclave = try scene(in: phase).enclave
         let before = enclave.appearance
         let peer = try Peer.greeted(enclave)
-        for tag in [0, 17, 18, 200, 255] as [UInt8] {
+        for tag in [0, 100, 101, 200, 255] as [UInt8] {
             try peer.send(Peer.frame(try Peer.request(5, tag: tag, count: 0)))
             #expect(try peer.next() == peer.refusal(5, .unknownOperation))
         }

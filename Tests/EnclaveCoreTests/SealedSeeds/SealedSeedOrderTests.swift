@@ -66,7 +66,8 @@ struct SealedSeedOrderTests {
     @Test(
         "an invalid body is refused with the name of its field",
         arguments: [
-            ("", nil), ("null", nil), ("[]", nil), (#"{"recipient":"KEY""#, nil), (#"{"recipient":"KEY"} x"#, nil),
+            ("", "recipient"), ("null", "recipient"), ("[]", nil), (#"{"recipient":"KEY""#, nil),
+            (#"{"recipient":"KEY"} x"#, nil),
             (#"{"recipient":"KEY","recipient":"KEY"}"#, nil), (#"{"recipient":"KEY","other":1}"#, nil),
             ("{}", "recipient"), (#"{"recipient":"04"}"#, "recipient"), (#"{"recipient":[1,256]}"#, "recipient"),
             (#"{"recipient":5}"#, "recipient"), (#"{"recipient":"KEY","strength":100}"#, "strength"),

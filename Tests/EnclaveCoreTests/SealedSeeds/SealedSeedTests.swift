@@ -5,6 +5,7 @@ import Primitives
 import Protocol
 import Quorum
 import SecretMemory
+import SeedWords
 import Testing
 import TextFormats
 

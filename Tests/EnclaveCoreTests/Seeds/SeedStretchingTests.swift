@@ -5,6 +5,7 @@ import Foundation
 import Primitives
 import Protocol
 import SecretMemory
+import SeedWords
 import Testing
 import TextFormats
 

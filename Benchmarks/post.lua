@@ -5,6 +5,15 @@ wrk.method = "POST"
 wrk.headers["Content-Type"] = "application/json"
 wrk.body = os.getenv("BENCH_BODY") or '{"strength":256}'
 
+-- COUNT in the body stands for a number that differs in each request.
+if wrk.body:find("COUNT") then
+  local count = 0
+  function request()
+    count = count + 1
+    return wrk.format(nil, nil, nil, (wrk.body:gsub("COUNT", count)))
+  end
+end
+
 -- Prints one machine-readable line. Times are in microseconds, as in wrk.
 function done(summary, latency, requests)
   local e = summary.errors

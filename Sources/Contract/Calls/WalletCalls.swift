@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import NIOCore
+package import Protocol
+
+/// The calls that use a wallet. The enclave reads their bodies and writes their answers. The gateway uses these
+/// declarations only to explain a body that the enclave has refused.
+package enum WalletCalls {
+    /// The fields that name a wallet.
+    package struct Source: FieldSet {
+        package let wallet = Field("wallet", Text().optional, "A sealed wallet from `POST /wallets`.")
+        let otherName = Field("encrypted_seed_phrase", Text().optional, "Another name for `wallet`.")
+        package let seedType = GenerateSeed.request.seedType
+        package let seedData = GenerateSeed.request.seedData
+        package let strength = Field(
+            "strength", Choice<SeedStrength>().optional, "Only with `seed_type`. If absent: 256.")
+        package let phrase = Field(
+            "seed_phrase", Secret(0...Limits.walletPhraseBytes).optional, "A plain phrase. Only in development.")
+        package let language = Field(
+            "language", Choice<SeedLanguage>().optional, "Only with `seed_phrase`. If absent: any.")
+        package let passphrase = Field(
+            "passphrase", Secret(0...Limits.passphraseBytes).optional,
+            "The BIP39 passphrase. Each one gives another wallet.")
+    }
+
+    /// The other fields of the requests.
+    package struct Request: Sendable {
+        package let label = Field(
+            "label", Text(0...Limits.walletLabelBytes).optional, "A note, which is sealed with the wallet.")
+        package let sealedPhrase = Field(
+            "sealed_phrase", Text().optional,
+            "Imports a phrase: an envelope to the enclave's live key in hexadecimal digits, with "
+                + "`{\"seed_phrase\":…}` inside."
+        )
+        package let recipient = Field(
+            "recipient", Bytes("a public key", Limits.publicKeyBytes), "The phrase is encrypted to it.")
+        package let chain = Field("chain", Choice<Chain>().optional, "If absent, the coin type of `path` decides.")
+        package let path = Field(
+            "path", Text(Limits.pathBytes).optional,
+            "Up to 10 steps, hardened with `'` or `h`. If absent: the chain's first one.")
+        let curve = Field(
+            "curve", Word("secp256k1", "ed25519", "CURVE_SECP256K1", "CURVE_ED25519").optional,
+            "Must be the chain's curve.")
+        package let count = Field(
+            "count", Whole(Limits.addresses).optional,
+            "Asks for several addresses. It raises the last step, on Ed25519 the third.")
+        /// What can be signed.
+        package let contents = [
+            Field(
+                "transaction", Unread().optional,
+                "Ethereum: an object as for `eth_signTransaction`, or the unsigned bytes in hexadecimal digits. "
+                    + "Bitcoin: a "
+                    + "PSBT in base64. Solana: a serialized message in base64."),
+            Field("message", Unread().optional, "A text, or bytes as `{\"hex\":…}`."),
+            Field("typed_data", Unread().optional, "Ethereum: the object of EIP-712."),
+            Field(
+                "digest", Unread().optional,
+                "32 bytes in hexadecimal digits, for chains that the enclave "
+                    + "cannot read."),
+        ]
+    }
+
+    /// The fields of the answers.
+    package struct Answer: Sendable {
+        package let wallet = Field("wallet", Text(), "The sealed wallet. Keep it: the enclave does not.")
+        package let identifier = Field("wallet_id", Digits(32), "The name of the wallet with this passphrase.")
+        package let fingerprint = Field("fingerprint", Digits(4), "BIP32's short name of the wallet. It can be forged.")
+        package let address = Field("address", Text(), "The address of the key.")
+        package let addresses = Field("addresses", List(Text()).optional, "With `count`: all addresses, in order.")
+        package let xpub = Field(
+            "xpub", Text(), "The extended public key, with the version that wallet apps expect, such as `zpub`.")
+        package let descriptor = Field("descriptor", Text().optional, "Bitcoin: the receiving addresses (BIP380).")
+        package let changeDescriptor = Field("change_descriptor", Text().optional, "Bitcoin: the change addresses.")
+        package let signature = Field(
+            "signature", Text().optional, "In hexadecimal digits; for a Bitcoin message in base64. Absent for a PSBT.")
+        package let transaction = Field(
+            "signed_transaction", Text().optional,
+            "For the network: Ethereum with `0x`, Bitcoin in hexadecimal digits, Solana in base64.")
+        package let transactionID = Field(
+            "transaction_id", Text().optional, "The id on the network. On Solana, only if this key pays the fee.")
+        package let proof = Field(
+            "proof", Digits(64).optional, "The enclave's signature over request and answer; absent without a manifest.")
+        let path = Field("path", Text(), "The path of the key.")
+        let publicKey = Field("public_key", Digits(32...33), "The public key; on secp256k1 compressed.")
+    }
+
+    /// The fields that name a wallet.
+    package static let source = Source()
+    /// The other fields of the requests.
+    package static let request = Request()
+    /// The fields of the answers.
+    package static let answer = Answer()
+
+    private static let sourceReasons: [Reason] = [.wrongState, .badWallet, .badPhrase, .sealedSeedRequired]
+    private static let pathReasons = sourceReasons + [.unknownChain, .badPath, .pathTooDeep, .pathNotHardened]
+
+    private static func body(_ fields: [any DeclaredField]) -> Call.Body {
+        .required(Fields(Fields(source).all + fields))
+    }
+
+    static let create = Call(
+        .post, "/wallets", "Creates or imports a wallet, and seals it with the quorum key.",
+        body: .optional(
+            Fields([
+                GenerateSeed.request.strength, GenerateSeed.request.language, request.label, request.sealedPhrase,
+                source.phrase,
+                source.passphrase,
+            ])),
+        answer: .object(Fields([answer.wallet, answer.identifier, answer.fingerprint, request.label, answer.proof])),
+        reasons: [.wrongState, .entropyFailed, .badPhrase, .sealedSeedRequired])
+
+    static let export = Call(
+        .post, "/wallets/export", "Encrypts the phrase of a wallet to a recipient.", body: body([request.recipient]),
+        sample: #"'{"wallet":"rw1_…","recipient":"04…"}'"#, answer: .object(Fields(SealedSeed.answer)),
+        reasons: sourceReasons + [.badPublicKey, .entropyFailed, .rulesRequired])
+
+    static let address = Call(
+        .post, "/derive-address", "Gives addresses of a wallet.",
+        body: body([request.chain, request.path, request.curve, request.count]),
+        sample: #"'{"wallet":"rw1_…","chain":"ethereum"}'"#,
+        answer: .object(
+            Fields([
+                answer.address, answer.path, Field("curve", Text(), "As in the request, or the chain's."),
+                Field("chain", Choice<Chain>(), "The chain of the address."), answer.publicKey, answer.addresses,
+                answer.proof,
+            ])), reasons: pathReasons + [.badCurve])
+
+    static let account = Call(
+        .post, "/derive-account", "Gives the extended public key of an account, for a watch-only wallet.",
+        body: body([request.chain, request.path]), sample: #"'{"wallet":"rw1_…","chain":"bitcoin"}'"#,
+        answer: .object(
+            Fields([
+                answer.xpub, answer.path, answer.fingerprint, answer.descriptor, answer.changeDescriptor, answer.proof,
+            ])),
+        reasons: pathReasons + [.notSupported])
+
+    static let sign = Call(
+        .post, "/sign", "Signs a transaction, a message, typed data or a digest.",
+        body: body(
+            [Field("chain", Choice<Chain>(), "Every EVM chain is `ethereum`."), request.path] + request.contents),
+        sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
+        answer: .object(
+            Fields([
+                answer.signature, Field("psbt", Text().optional, "The PSBT with its signatures, in base64."),
+                answer.publicKey,
+                answer.address, answer.transaction, answer.transactionID,
+            ])),
+        reasons: pathReasons + [
+            .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,
+            .missingUTXO, .wrongUTXO, .foreignKey, .badSighash, .messageIsTransaction, .entropyFailed, .rulesRequired,
+        ])
+}
+
+extension WalletRequest.Call {
+    /// The call in the REST API.
+    package var declaration: Call {
+        switch self {
+        case .create: WalletCalls.create
+        case .export: WalletCalls.export
+        case .address: WalletCalls.address
+        case .account: WalletCalls.account
+        case .sign: WalletCalls.sign
+        }
+    }
+}
+
+extension Call {
+    /// Reads every field of a body.
+    ///
+    /// - Throws: ``RequestError`` for the first invalid one.
+    package func check(_ bytes: ByteBuffer) throws(RequestError) {
+        try JSONBody(bytes, request).check(request)
+    }
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Primitives
+import Protocol
+import SecretMemory
+import TextFormats
+import Wallets
+
+extension SelfTest {
+    /// Each address needs a derivation, a curve and the hash functions of its chain.
+    static var walletAnswers: [KnownAnswer] {
+        let addresses: [(Chain, String)] = [
+            (.bitcoin, "bc1qcr8te4kr609gcawutmrza0j4xv80jy8z306fyu"),
+            (.ethereum, "0x9858EfFD232B4033E47d90003D41EC34EcaEda94"),
+            (.sui, "0x5e93a736d04fbb25737aa40bee40171ef79f65fae833749e3c089fe7cc2161f1"),
+        ]
+        let (secret, digest) = ([UInt8](repeating: 1, count: 32), [UInt8](repeating: 2, count: 32))
+        return addresses.map { chain, address in
+            KnownAnswer("an address of \(chain.rawValue)", address) { means in
+                let seed = Hex.decode(seedOfZeros) ?? []
+                let wallet = try Wallet(seed: seed.span, memory: .arena(means.arena))
+                return try wallet.key(at: chain.firstPath, on: chain.curve).address(on: chain)
+            }
+        } + [
+            KnownAnswer("signatures on secp256k1", "true") { _ in
+                let signature = try Secp256k1.sign(digest: digest, scalar: secret.span)
+                let point = try Secp256k1.publicPoint(of: secret.span)
+                return "\(Secp256k1.verify(signature.dropLast(), digest: digest, point: point))"
+            },
+            KnownAnswer("signatures on Ed25519", "true") { _ in
+                let signature = try Ed25519.sign(digest, secret: secret.span)
+                return "\(Ed25519.verify(signature, of: digest, publicKey: try Ed25519.publicKey(of: secret.span)))"
+            },
+        ]
+    }
+
+    /// The seed of BIP39's all-zero phrase, without a passphrase.
+    private static let seedOfZeros =
+        "5eb00bbddcf069084889a8ab9155568165f5c453ccb85e70811aaed6f6da5fc1"
+        + "9a5ac40b389cd370d086206dec8aa6c43daea6690f20ad3d8d48b2d2ce9e38e4"
+}

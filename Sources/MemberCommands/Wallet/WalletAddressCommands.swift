@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Contract
+import Protocol
+import Quorum
+import TextFormats
+import Wallets
+
+// Both commands print only what is proven, or computed from that.
+
+/// `renclave wallet address`
+struct WalletAddressCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "address", abstract: "Show addresses of a wallet, proven to be from the enclave.")
+
+    @OptionGroup var wallet: WalletSourceOptions
+    @OptionGroup var place: ChainOptions
+
+    @Option(help: ArgumentHelp("Show up to 100 addresses, each with its path.", valueName: "number"))
+    var count: Int?
+
+    @OptionGroup var access: WalletClientOptions
+
+    func validate() throws {
+        guard Limits.addresses.contains(count ?? 1) else { throw ValidationError("--count must be from 1 to 100.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let (chain, source) = (place.chain, try wallet.read(in: session))
+        let paths = try CommandFailure.explaining {
+            try (place.path() ?? chain.firstPath).following(count ?? 1, on: chain.curve)
+        }
+        let addresses = try await access.withClient(in: session) { client in
+            let exchange = try await client.ask(.address, source) {
+                place.write(to: &$0)
+                $0.write(WalletCalls.request.count, paths.count)
+            }
+            let addresses = try exchange[WalletCalls.answer.addresses] ?? []
+            guard addresses.count == paths.count else { throw CommandFailure.forged }
+            try await client.check(addresses.joined(separator: "\n"), of: exchange)
+            return addresses
+        }
+        if access.json {
+            try session.output.json(
+                JSONValue.fields([
+                    "address": .string(addresses[0]), "path": .string("\(paths[0])"), "chain": .string(chain.rawValue),
+                    "addresses": count.map { _ in .array(addresses.map(JSONValue.string)) },
+                ]).line)
+        } else {
+            try session.output.lines(count == nil ? addresses : zip(addresses, paths).map { "\($0)  \($1)" })
+        }
+        return .done
+    }
+}
+
+/// `renclave wallet account`
+struct WalletAccountCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "account", abstract: "Show the extended public key of an account, for a watch-only wallet.")
+
+    @OptionGroup var wallet: WalletSourceOptions
+    @OptionGroup var place: ChainOptions
+    @OptionGroup var access: WalletClientOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let (source, path) = (try wallet.read(in: session), try place.path() ?? place.chain.firstPath.account)
+        let (key, names) = try await access.withClient(in: session) { client in
+            try await (client.account(of: source, on: place.chain, at: path), client.names(of: source))
+        }
+        let values =
+            [key.text, "\(path)", Hex.encode(names.identifier), Hex.encode(names.fingerprint)]
+            + key.descriptors(fingerprint: names.fingerprint)
+        if access.json {
+            let fields = ["xpub", "path", "wallet_id", "fingerprint", "descriptor", "change_descriptor"]
+            try session.output.json(
+                JSONValue.object(zip(fields, values).map { JSONMember(name: $0, value: .string($1)) }).line)
+        } else {
+            let labels = ["Account key", "Path", "Wallet id", "Fingerprint", "Receiving", "Change"]
+            try session.output.lines(LabelledLines(Array(zip(labels, values))).lines)
+        }
+        return .done
+    }
+}

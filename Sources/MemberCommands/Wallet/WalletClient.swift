@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Contract
+import NIOCore
+import Primitives
+import Protocol
+import Quorum
+import TextFormats
+import Wallets
+
+/// How a wallet command reaches the enclave, and checks its answers.
+struct WalletClientOptions: ParsableArguments {
+    private static let variable = "RENCLAVE_QUORUM"
+
+    @Option(
+        name: [.long, .customLong("manifest")],
+        help: ArgumentHelp(
+            "Your quorum file or manifest, to verify the enclave. (default: \(variable))", valueName: "file"),
+        completion: .file())
+    var quorum: String?
+
+    @OptionGroup var accepted: AttestationOptions
+
+    @Flag(help: "Believe the gateway: nothing is verified. For experiments only.")
+    var insecureDevelopment = false
+
+    @Flag(help: "Print the answer as one line of JSON.")
+    var json = false
+
+    @OptionGroup var gateway: GatewayOptions
+
+    /// The user's own manifest; nil if none is named.
+    func manifest(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
+        guard let path = quorum ?? session.environment(Self.variable) else { return nil }
+        return try OfferedManifest.read(path, in: session).checked()
+    }
+
+    /// Provides a client.
+    ///
+    /// - Parameter needsProof: false for signatures, which a gateway cannot forge.
+    func withClient<Result>(
+        needsProof: Bool = true, in session: CommandSession, _ body: (WalletClient) async throws -> Result
+    ) async throws -> Result {
+        let trust = needsProof ? try trust(in: session) : nil
+        let address = try gateway.address(sending: "wallets and passphrases", in: session)
+        return try await GatewayClient.withClients(of: [address], timeLimit: session.timeLimit) { clients in
+            try await body(WalletClient(gateway: clients[0], trust: trust))
+        }
+    }
+
+    private func trust(in session: CommandSession) throws(CommandFailure) -> WalletClient.Trust? {
+        guard !insecureDevelopment else {
+            session.output.remark("Warning: Nothing is verified. The gateway may have made up the answer.")
+            return nil
+        }
+        guard let manifest = try manifest(in: session) else {
+            throw .misuse(
+                "Name your quorum file with --quorum or in \(Self.variable), so that the enclave can be verified.",
+                hint: "For experiments, --insecure-development verifies nothing.")
+        }
+        let release = try ReleaseTrust(of: manifest, accepted, in: session)
+        if release.isTrial { session.output.remark("Note: This is a trial. Do not use it for real money.") }
+        return (release.vouching, manifest)
+    }
+}
+
+/// Makes wallet calls, and checks their proofs.
+struct WalletClient {
+    typealias Trust = (vouching: EnclaveVouching, manifest: CheckedManifest)
+
+    /// A request as it was sent, and its answer.
+    struct Exchange {
+        let call: WalletRequest.Call
+        let request: [UInt8]
+        let answer: GatewayAnswer
+        fileprivate let address: GatewayAddress
+
+        /// A field of the answer; throws if the call was refused.
+        subscript<Content: Form>(field: Field<Content>) -> Content.Value {
+            get throws(CommandFailure) {
+                try answer.read(call.declaration, from: address) { body throws(RequestError) in try body[field] }
+            }
+        }
+    }
+
+    /// Behind a load balancer, the next request may reach another enclave.
+    static let attempts = 16
+
+    let gateway: GatewayClient
+    /// nil if nothing is verified.
+    let trust: Trust?
+
+    func ask(
+        _ call: WalletRequest.Call, _ source: WalletSource, _ fields: (inout JSONObject) -> Void
+    ) async throws -> Exchange {
+        var object = JSONObject(capacity: 16_384)
+        fields(&object)
+        source.write(to: &object)
+        let body = object.finished()
+        let answer = try await gateway.call(call.declaration, body)
+        return Exchange(call: call, request: Array(buffer: body), answer: answer, address: gateway.address)
+    }
+
+    /// Checks that an attested enclave gave this text as its answer to this request.
+    func check(_ text: String, of exchange: Exchange) async throws {
+        guard let trust else { return }
+        let message = AnswerProof.message(requestDigest: SHA256.digest(exchange.request), text: text)
+        if let proof = try exchange[WalletCalls.answer.proof] {
+            for _ in 0..<Self.attempts {
+                let live = try await trust.vouching.liveKey(from: gateway, under: trust.manifest)
+                if (try? live.key.verify(proof, of: message)) != nil { return }
+            }
+        }
+        throw CommandFailure.forged
+    }
+
+    /// The key of an account, proven.
+    func account(of source: WalletSource, on chain: Chain, at path: DerivationPath) async throws -> ExtendedPublicKey {
+        let exchange = try await ask(.account, source) {
+            $0.write(WalletCalls.request.chain, chain)
+            $0.write(WalletCalls.request.path, "\(path)")
+        }
+        let text = try exchange[WalletCalls.answer.xpub]
+        try await check(text, of: exchange)
+        guard let key = ExtendedPublicKey(text, chain: chain, path: path) else { throw CommandFailure.forged }
+        return key
+    }
+
+    /// The names of a wallet. No proof covers them, so they are computed from its proven master key.
+    func names(of source: WalletSource) async throws -> WalletNames {
+        WalletNames(masterKey: try await account(of: source, on: .bitcoin, at: DerivationPath("m")).publicKey)
+    }
+}
+
+extension CommandFailure {
+    static var forged: Self {
+        .failed(
+            "The answer is not proven to be the enclave's, so it is not shown. The gateway may have changed it.",
+            hint: "If the enclave has just restarted, try again. Otherwise do not trust this gateway.")
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Contract
+import Primitives
+import Protocol
+import Quorum
+
+/// `renclave wallet export`
+struct WalletExportCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "export", abstract: "Get the seed phrase of a wallet, encrypted on its way.",
+        discussion: """
+            Without --recipient, the command shows the phrase. With it, the command prints the encrypted answer, which \
+            only that key's owner can read, with renclave wallet open.
+            """)
+
+    @OptionGroup var wallet: WalletSourceOptions
+
+    @Option(help: ArgumentHelp("The public key to encrypt the phrase to.", valueName: "file"), completion: .file())
+    var recipient: String?
+
+    @Option(
+        help: ArgumentHelp("Save the request, which wallet open needs to check the proof.", valueName: "file"),
+        completion: .file())
+    var saveRequest: String?
+
+    @OptionGroup var access: WalletClientOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        if let saveRequest { try NewSecretOptions.demandRoom(for: saveRequest, force: true) }
+        let source = try wallet.read(in: session)
+        let own = try CommandFailure.explaining { try QuorumKeyPair.generate(from: EntropySource()) }
+        let key = try recipient.map { try PublicKeyFile.read($0, "recipient's key", in: session) } ?? own.publicKey
+        let exchange = try await access.withClient(in: session) { client in
+            let exchange = try await client.ask(.export, source) { $0.write(WalletCalls.request.recipient, key.bytes) }
+            try await client.check(exchange[SealedSeed.answer.phrase], of: exchange)
+            return exchange
+        }
+        if let saveRequest {
+            try FileBatch.write(
+                exchange.request.span, to: saveRequest, mode: 0o600, force: true, remarkingOn: session.output)
+        }
+        if recipient == nil {
+            try OpenedSeed(SealedAnswer(exchange.answer.body).open(with: own))
+                .give(json: access.json, showingEntropy: false, to: session.output)
+        } else {
+            try session.output.json(exchange.answer.json ?? "")
+        }
+        return .done
+    }
+}
+
+/// `renclave wallet open`
+struct WalletOpenCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "open", abstract: "Decrypt an exported phrase, and check that it is from the enclave.",
+        discussion: "FILE is the answer of renclave wallet export --recipient, or of POST /wallets/export.")
+
+    @OptionGroup var opening: SeedOpenCommand
+
+    func run(in session: CommandSession) async throws -> CommandStatus { try await opening.run(in: session) }
+}

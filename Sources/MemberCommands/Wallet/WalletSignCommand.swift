@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Contract
+import Protocol
+import Quorum
+import TextFormats
+import Wallets
+
+/// `renclave wallet sign`
+struct WalletSignCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "sign", abstract: "Show a transaction or a message in words, and sign it.",
+        discussion: """
+            A transaction for Ethereum is JSON as for eth_signTransaction, or the unsigned bytes in hexadecimal \
+            digits. For Bitcoin it is a PSBT, binary or in base64, and for Solana a serialized message in base64. The \
+            command prints the signed transaction or the signature, and sends nothing to any chain.
+            """)
+
+    @OptionGroup var wallet: WalletSourceOptions
+    @OptionGroup var place: ChainOptions
+
+    @Option(help: ArgumentHelp("The transaction, or - for standard input.", valueName: "file"), completion: .file())
+    var transaction: String?
+
+    @Option(help: ArgumentHelp("A message.", valueName: "text"))
+    var message: String?
+
+    @Option(help: ArgumentHelp("A message: exactly the bytes of a file.", valueName: "file"), completion: .file())
+    var messageFile: String?
+
+    @Option(help: ArgumentHelp("Typed data of EIP-712, in JSON.", valueName: "file"), completion: .file())
+    var typedData: String?
+
+    @Option(help: ArgumentHelp("32 bytes, for a chain whose transactions cannot be read.", valueName: "hex"))
+    var digest: String?
+
+    @Flag(help: "Sign without asking.")
+    var yes = false
+
+    @OptionGroup var access: WalletClientOptions
+
+    func validate() throws {
+        guard [transaction, message, messageFile, typedData, digest].count(where: { $0 != nil }) == 1 else {
+            throw ValidationError(
+                "Use exactly one of --transaction, --message, --message-file, --typed-data and --digest.")
+        }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try MemberFiles.demandOneStandardInput([transaction, messageFile, typedData] + wallet.files)
+        let source = try wallet.read(in: session)
+        let (kind, text) = try content(in: session)
+        let node = try JSONNode(file: text, kind.rawValue, name: kind.rawValue)
+        let order = try CommandFailure.explaining { try SigningOrder(kind, node, on: place.chain, path: place.path()) }
+        for line in LabelledLines(order.words).lines { session.output.remark(line) }
+        try Confirmation.demandPossible(isGiven: yes, in: session)
+        try Confirmation.ask("Sign this?", isGiven: yes, in: session)
+        let signed = try await access.withClient(needsProof: false, in: session) { client in
+            try await client.ask(.sign, source) { object in
+                place.write(to: &object)
+                for field in WalletCalls.request.contents where field.name == kind.rawValue {
+                    object.write(field, node.written)
+                }
+            }
+        }
+        let keys = WalletCalls.answer
+        let result = try signed[keys.transaction] ?? signed[keys.signature.required()]
+        session.output.remark("Signed by \(try signed[keys.address]).")
+        if let identifier = try signed[keys.transactionID] { session.output.remark("Its id is \(identifier).") }
+        try access.json ? session.output.json(signed.answer.json ?? "") : session.output.lines([result])
+        return .done
+    }
+
+    /// What is signed, in JSON.
+    private func content(in session: CommandSession) throws(CommandFailure) -> (SigningOrder.Kind, [UInt8]) {
+        if let message { return (.message, JSONValue.string(message).compact()) }
+        if let digest { return (.digest, JSONValue.string(digest).compact()) }
+        if let typedData { return (.typedData, try MemberFiles.read(typedData, "typed data", in: session)) }
+        if let messageFile {
+            let bytes = try MemberFiles.read(messageFile, "message", in: session)
+            return (.message, JSONValue.fields(["hex": .string(Hex.encode(bytes))]).compact())
+        }
+        let bytes = try MemberFiles.read(transaction ?? "-", "transaction", in: session)
+        if bytes.beginsAsObject || bytes.withoutLayout.first == UInt8(ascii: "\"") { return (.transaction, bytes) }
+        let text =
+            bytes.starts(with: "psbt".utf8)
+            ? Base64.encode(bytes) : String(decoding: bytes.withoutLayout, as: UTF8.self)
+        return (.transaction, JSONValue.string(text).compact())
+    }
+}
+
+extension JSONNode {
+    /// Reads the text of a file.
+    ///
+    /// - Parameter content: what it holds, for the error.
+    init(file text: [UInt8], _ content: String, name: String = "") throws(CommandFailure) {
+        do {
+            try self.init(parsing: text, name: name)
+        } catch {
+            throw .failed("The \(content) is not valid JSON: \(error.words(in: text.span)).")
+        }
+    }
+}

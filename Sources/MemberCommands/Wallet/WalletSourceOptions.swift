@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Contract
+import Protocol
+import SecretMemory
+import TextFormats
+import Wallets
+
+/// Which wallet a command uses: a sealed one, or one that is derived from the quorum key.
+struct WalletSourceOptions: ParsableArguments {
+    @Argument(
+        help: ArgumentHelp("The sealed wallet, from wallet new or import.", valueName: "wallet"), completion: .file())
+    var file: String?
+
+    @Option(name: .customLong("type"), help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
+    var seedType: String?
+
+    @Option(name: .customLong("data"), help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
+    var seedData: String?
+
+    @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
+    var strength: SeedStrength?
+
+    @OptionGroup var passphrase: WalletPassphraseOptions
+
+    var files: [String?] { [file, passphrase.passphraseFile] }
+
+    func validate() throws {
+        let isDerived = seedType != nil && seedData != nil
+        guard file == nil ? isDerived : seedType == nil && seedData == nil && strength == nil else {
+            throw ValidationError("Name either the file of a wallet, or a derived wallet with --type and --data.")
+        }
+    }
+
+    func read(in session: CommandSession) throws(CommandFailure) -> WalletSource {
+        var source = WalletSource(seedType: seedType, seedData: seedData, strength: strength)
+        if let file {
+            let bytes = try MemberFiles.read(file, "wallet", isNamed: false, in: session)
+            if case .string(let text) = (try? JSONValue(parsing: bytes))?.member("wallet") {
+                source.sealed = text
+            } else {
+                source.sealed = String(decoding: bytes.withoutLayout, as: UTF8.self)
+            }
+            // A phrase or a key that was named by mistake must not reach the gateway.
+            guard source.sealed?.hasPrefix(WalletSeal.mark) == true else {
+                throw .failed("This file is not a sealed wallet.", hint: "renclave wallet new or import creates one.")
+            }
+        }
+        source.passphrase = try passphrase.read(in: session)
+        return source
+    }
+}
+
+/// The BIP39 passphrase of a wallet.
+struct WalletPassphraseOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Read the wallet's BIP39 passphrase from a file. The gateway sees it.", valueName: "file"),
+        completion: .file())
+    var passphraseFile: String?
+
+    @Flag(help: "Ask for that passphrase, without showing it.")
+    var passphrasePrompt = false
+
+    /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a word of a phrase.
+    @Argument(help: .hidden) var misplaced: [String] = []
+
+    func validate() throws {
+        guard misplaced.isEmpty else {
+            throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
+        }
+    }
+
+    func read(in session: CommandSession) throws(CommandFailure) -> RedactedText? {
+        guard let secret = try NewPassphrase.read(file: passphraseFile, prompt: passphrasePrompt, in: session) else {
+            return nil
+        }
+        return RedactedText(secret)
+    }
+}
+
+/// The fields of a request that name a wallet.
+struct WalletSource: Sendable {
+    var sealed: String?
+    var seedType: String?
+    var seedData: String?
+    var strength: SeedStrength?
+    var passphrase: RedactedText?
+
+    func write(to object: inout JSONObject) {
+        let keys = WalletCalls.source
+        object.write(keys.wallet, sealed)
+        object.write(keys.seedType, seedType)
+        object.write(keys.seedData, seedData)
+        object.write(keys.strength, strength)
+        object.write(keys.passphrase, passphrase)
+    }
+}
+
+/// Which key of a wallet a command uses.
+struct ChainOptions: ParsableArguments {
+    @Option(help: "The chain. Every EVM chain is ethereum.")
+    var chain: Chain
+
+    @Option(
+        name: .customLong("path"),
+        help: ArgumentHelp("Such as m/44h/60h/0h/0/7. (default: the chain's first)", valueName: "path"))
+    var pathText: String?
+
+    func path() throws(CommandFailure) -> DerivationPath? {
+        try CommandFailure.explaining { try pathText.map { try DerivationPath($0) } }
+    }
+
+    func write(to object: inout JSONObject) {
+        object.write(WalletCalls.request.chain, chain)
+        object.write(WalletCalls.request.path, pathText)
+    }
+}
+
+extension Chain: ExpressibleByArgument {}
+
+extension [UInt8] {
+    /// A saved text without its byte order mark and white space.
+    var withoutLayout: [UInt8] { dropFirst(SavedText.markLength(span)).filter { !SavedText.isWhiteSpace($0) } }
+}
+
+extension CommandFailure {
+    /// Runs code that the tool shares with the enclave, and puts its errors into words.
+    static func explaining<Value>(_ body: () throws -> Value) throws(CommandFailure) -> Value {
+        do {
+            return try body()
+        } catch let refusal as WalletRefusal {
+            throw .failed(refusal.message, hint: refusal.hint)
+        } catch {
+            throw error as? CommandFailure
+                ?? .failed(
+                    "This machine cannot work with secrets.",
+                    hint: "To see how much memory may be locked, run: ulimit -l")
+        }
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Synchronization
+
+/// Keeps the values that were used last.
+package final class RecentlyUsed<Key: Hashable & Sendable, Value: Sendable>: Sendable {
+    private struct Entry {
+        let hash: Int
+        let key: Key
+        let value: Value
+    }
+
+    /// The last one is the newest. A search from there is short, because there are few.
+    private let entries = Mutex<[Entry]>([])
+    private let limit: Int
+
+    package init(limit: Int) {
+        self.limit = limit
+    }
+
+    /// The value, which then counts as the newest.
+    package subscript(key: Key) -> Value? {
+        let hash = key.hashValue
+        return entries.withLock { entries in
+            guard let place = entries.lastIndex(where: { $0.hash == hash && $0.key == key }) else { return nil }
+            if place < entries.count - 1 { entries.append(entries.remove(at: place)) }
+            return entries.last?.value
+        }
+    }
+
+    /// Adds a value, and releases the oldest one if there are too many.
+    package func keep(_ value: Value, for key: Key) {
+        entries.withLock { entries in
+            if entries.count >= limit { entries.removeFirst() }
+            entries.append(Entry(hash: key.hashValue, key: key, value: value))
+        }
+    }
+}

@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+#
+# Gives the instance of `make run` a quorum key for trying wallets. All three members are on this machine, and have no
+# passphrases. After a restart of the same build, it loads the same key again.
+#
+#   scripts/trial-key.sh TOOL FOLDER
+set -euo pipefail
+
+tool=$(realpath "$1")
+mkdir -p "$2"
+cd "$2"
+export XDG_DATA_HOME=$PWD/keys XDG_STATE_HOME=$PWD/state
+
+# Shows the tool's remarks only if it fails.
+run() {
+    "$tool" "$@" 2>remarks && return
+    cat remarks >&2
+    printf 'To start with a new key, restart make run, and remove %s\n' "$PWD" >&2
+    exit 1
+}
+
+if [[ ! -f trial.quorum ]]; then
+    for name in alice bob carol; do run join trial --name "$name" --no-passphrase >/dev/null; done
+    words=$(run ceremony start trial --need 2 --trial --json alice.pub bob.pub carol.pub | grep -oP '"words":"\K[^"]+')
+    for name in alice bob; do run approve trial.quorum --as "$name" --words "$words" >/dev/null; done
+fi
+for name in alice bob; do run unlock trial.quorum --as "$name" >/dev/null; done
+printf 'The trial key is loaded. To use the tool with it:\n  export PATH=%q:$PATH RENCLAVE_QUORUM=%q\n' \
+    "$(dirname "$tool")" "$PWD/trial.quorum"
