@@ -89,6 +89,7 @@ def test_refusals(_, instance):
             ("bad_wallet", "wallet", {"wallet": wallet.source["wallet"][:-2]}),
             ("bad_phrase", "seed_phrase", {"wallet": None, "seed_phrase": "abandon " * 12})):
         assert wallet.refuses(reason, "/derive-address", **{"chain": "ethereum"} | fields)["field"] == field
+    assert "cannot sign" in wallet.call("/derive-address", chain="bitcoin", path="m/84h/1h/0h/0/0")["hint"]
     wallet.refuses("not_supported", "/derive-account", chain="solana")
     wallet.refuses("unknown_field", "/sign", chain="ethereum", message="a", digest="00")
     assert "/sign" in wallet.refuses("not_found", "/derive-key")["hint"]
@@ -159,7 +160,13 @@ def test_lies(trial, instance):
     """the tool shows and saves nothing that a gateway has changed"""
     other = sealed(instance).source
     address = "address old.wallet --chain ethereum"
+    payment = json.loads((trial.folder / "payment.json").read_text())
+    psbt = wallet_chains.psbt_of(sealed(instance), random.Random(9), [84])
+    sign = "sign old.wallet --yes --chain"
     for command, request, answer in (
+            (f"{sign} ethereum --transaction payment.json", {"transaction": payment | {"value": 1}}, {}),
+            (f"{sign} bitcoin --transaction psbt", {"transaction": str(psbt)}, {}),
+            ("new lie.wallet", {}, json.loads(ask(instance.port, "POST", "/wallets", '{"strength":256}')[2])),
             (address, {}, {"addresses": ["0x" + "1" * 40]}), (address, other, {}), (address, {}, {"proof": None}),
             ("new lie.wallet", {}, other), ("new lie.wallet", {}, {"wallet_id": "00" * 32}),
             ("account old.wallet --chain bitcoin", {"path": "m/1"}, {}), ("export old.wallet", other, {})):

@@ -99,6 +99,38 @@ package struct SigningOrder: Sendable {
     }
 }
 
+extension SigningOrder {
+    /// The id of a signed transaction from an answer; nil unless it is this very transaction. On Solana the id has no
+    /// meaning before the payer of the fee has signed.
+    package func identifier(ofSigned text: String, signature: [UInt8]) -> String? {
+        switch content {
+        case .ethereum(let transaction) where signature.count == 65:
+            let signed = transaction.encoded(signature: signature)
+            return Hex.decode(text) == signed ? "0x" + Hex.encode(ChainHash.keccak256(signed)) : nil
+        case .bitcoin(let spending):
+            guard var signed = try? BitcoinTransaction(Hex.decode(text) ?? [], mayHaveWitnesses: true) else {
+                return nil
+            }
+            let hash = signed.hash
+            for index in signed.inputs.indices { signed.inputs[index].script = [] }
+            return signed.hash == spending.psbt.transaction.hash ? Hex.encode(hash.reversed()) : nil
+        case .solana(let message):
+            let digits = Array(text.utf8)
+            guard let signed = Base64.decode(digits.span),
+                signed.dropFirst(1 + 64 * Int(signed.first ?? 0)) == message.bytes[...]
+            else { return nil }
+            return Base58.usual.encode(Array(signed.dropFirst().prefix(64)))
+        default: return nil
+        }
+    }
+
+    /// Whether a PSBT from an answer has this very transaction.
+    package func isThat(ofPSBT text: String) -> Bool {
+        guard case .bitcoin(let spending) = content, case let digits = Array(text.utf8) else { return false }
+        return (try? PSBT(Base64.decode(digits.span) ?? []))?.transaction.hash == spending.psbt.transaction.hash
+    }
+}
+
 /// A signature, in the texts that its chain uses.
 package struct Signed {
     /// For a PSBT, the key of its first input.

@@ -163,7 +163,7 @@ struct MessageTests {
 
     @Test(
         "a request with an unknown operation keeps its head, whatever follows",
-        arguments: [0, 100, 18, 200, 255] as [UInt8])
+        arguments: [0, 100, 101, 200, 255] as [UInt8])
     func unknownOperation(tag: UInt8) throws {
         let head = RequestHead(identifier: 9, deadlineMilliseconds: 8, requestIdentifier: "r")
         var encoded = try Message.request(head, Payload(.info, request: NoFields())).encoded()

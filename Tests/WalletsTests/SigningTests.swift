@@ -63,6 +63,20 @@ struct SigningTests {
         #expect(refusal { try SigningOrder(.transaction, "\"\(digits)\"", on: .ethereum) } == .notShortest)
     }
 
+    @Test("bytes without a recipient and without code are refused, because they would burn their value")
+    func burning() {
+        #expect(
+            refusal { try SigningOrder(.transaction, #""c9010101800180018080""#, on: .ethereum) }?.field
+                == "transaction.to")
+    }
+
+    @Test("further bytes or accounts do not hide the price of a Solana transaction")
+    func price() throws {
+        let program = SolanaAccount.key(
+            try #require(Base58.usual.decode("ComputeBudget111111111111111111111111111111")))
+        #expect(SolanaInstruction(program, [program], [3, 9, 0, 0, 0, 0, 0, 0, 0, 1]) == .unitPrice(9))
+    }
+
     @Test("a call of a token is shown as such only with exactly its arguments")
     func token() throws {
         let (zeros, spender) = (String(repeating: "0", count: 24), String(repeating: "1", count: 40))

@@ -28,6 +28,8 @@ package enum WalletCalls {
     package struct Request: Sendable {
         package let label = Field(
             "label", Text(0...Limits.walletLabelBytes).optional, "A note, which is sealed with the wallet.")
+        package let nonce = Field(
+            "nonce", Text(0...128).optional, "Any random text. With it, the proof shows that the wallet is new.")
         package let sealedPhrase = Field(
             "sealed_phrase", Text().optional,
             "Imports a phrase: an envelope to the enclave's live key in hexadecimal digits, with "
@@ -81,6 +83,8 @@ package enum WalletCalls {
             "transaction_id", Text().optional, "The id on the network. On Solana, only if this key pays the fee.")
         package let proof = Field(
             "proof", Digits(64).optional, "The enclave's signature over request and answer; absent without a manifest.")
+        package let psbt = Field("psbt", Text().optional, "The PSBT with its signatures, in base64.")
+        let hint = Field("hint", Text().optional, "A warning if the enclave cannot sign for this path.")
         let path = Field("path", Text(), "The path of the key.")
         let publicKey = Field("public_key", Digits(32...33), "The public key; on secp256k1 compressed.")
     }
@@ -104,6 +108,7 @@ package enum WalletCalls {
         body: .optional(
             Fields([
                 GenerateSeed.request.strength, GenerateSeed.request.language, request.label, request.sealedPhrase,
+                request.nonce,
                 source.phrase,
                 source.passphrase,
             ])),
@@ -123,6 +128,7 @@ package enum WalletCalls {
             Fields([
                 answer.address, answer.path, Field("curve", Text(), "As in the request, or the chain's."),
                 Field("chain", Choice<Chain>(), "The chain of the address."), answer.publicKey, answer.addresses,
+                answer.hint,
                 answer.proof,
             ])), reasons: pathReasons + [.badCurve])
 
@@ -131,7 +137,8 @@ package enum WalletCalls {
         body: body([request.chain, request.path]), sample: #"'{"wallet":"rw1_…","chain":"bitcoin"}'"#,
         answer: .object(
             Fields([
-                answer.xpub, answer.path, answer.fingerprint, answer.descriptor, answer.changeDescriptor, answer.proof,
+                answer.xpub, answer.path, answer.fingerprint, answer.descriptor, answer.changeDescriptor, answer.hint,
+                answer.proof,
             ])),
         reasons: pathReasons + [.notSupported])
 
@@ -142,7 +149,7 @@ package enum WalletCalls {
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
         answer: .object(
             Fields([
-                answer.signature, Field("psbt", Text().optional, "The PSBT with its signatures, in base64."),
+                answer.signature, answer.psbt,
                 answer.publicKey,
                 answer.address, answer.transaction, answer.transactionID,
             ])),

@@ -65,7 +65,7 @@ struct WalletOrder: Sendable {
         let shared = ["strength", "language", "seed_phrase", "passphrase"]
         let source = ["wallet", "seed_type", "seed_data", "encrypted_seed_phrase"] + shared
         return [
-            .create: ["label", "sealed_phrase"] + shared, .export: ["recipient"] + source,
+            .create: ["label", "nonce", "sealed_phrase"] + shared, .export: ["recipient"] + source,
             .address: ["chain", "path", "curve", "count"] + source, .account: ["chain", "path"] + source,
             .sign: ["chain", "path"] + SigningOrder.Kind.allCases.map(\.rawValue) + source,
         ]
@@ -101,7 +101,9 @@ struct WalletOrder: Sendable {
         let name = try body.string("chain", 0...Int.max, in: text)
         let path = try body.string("path", Limits.pathBytes, in: text).map { try DerivationPath($0) }
         switch call {
-        case .create: return .create(label: try body.string("label", 0...Limits.walletLabelBytes, in: text))
+        case .create:
+            _ = try body.string("nonce", 0...128, in: text)
+            return .create(label: try body.string("label", 0...Limits.walletLabelBytes, in: text))
         case .export: return .export(to: try body.recipient(in: text))
         case .account:
             let chain = try Chain(named: name, path: path)

@@ -131,6 +131,7 @@ final class WalletWork: Sendable {
                 "address": .string(all[0]), "path": .string("\(path)"), "curve": .string(curve ?? chain.curve.rawValue),
                 "chain": .string(chain.rawValue), "public_key": .string(Hex.encode(try first.publicKey())),
                 "addresses": count.map { _ in .array(all.map(JSONValue.string)) },
+                "hint": chain.warning(for: path).map(JSONValue.string),
                 "proof": try proof(of: all.joined(separator: "\n")),
             ])
         case .account(let chain, let path):
@@ -139,7 +140,9 @@ final class WalletWork: Sendable {
                 "xpub": .string(xpub), "path": .string("\(path)"),
                 "fingerprint": .string(Hex.encode(wallet.names.fingerprint)),
                 "descriptor": descriptors.first.map(JSONValue.string),
-                "change_descriptor": descriptors.last.map(JSONValue.string), "proof": try proof(of: xpub),
+                "change_descriptor": descriptors.last.map(JSONValue.string),
+                "hint": chain.warning(for: path).map(JSONValue.string),
+                "proof": try proof(of: xpub),
             ])
         case .sign(let kind, let node, let chain, let path):
             let signed = try SigningOrder(kind, node, on: chain, path: path).sign(

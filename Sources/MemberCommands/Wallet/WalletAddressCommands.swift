@@ -32,6 +32,7 @@ struct WalletAddressCommand: MemberCommand {
         let paths = try CommandFailure.explaining {
             try (place.path() ?? chain.firstPath).following(count ?? 1, on: chain.curve)
         }
+        if let warning = chain.warning(for: paths[0]) { session.output.remark("Warning: \(warning).") }
         let addresses = try await access.withClient(in: session) { client in
             let exchange = try await client.ask(.address, source) {
                 place.write(to: &$0)
@@ -66,6 +67,7 @@ struct WalletAccountCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let (source, path) = (try wallet.read(in: session), try place.path() ?? place.chain.firstPath.account)
+        if let warning = place.chain.warning(for: path) { session.output.remark("Warning: \(warning).") }
         let (key, names) = try await access.withClient(in: session) { client in
             try await (client.account(of: source, on: place.chain, at: path), client.names(of: source))
         }

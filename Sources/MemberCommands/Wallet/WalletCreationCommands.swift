@@ -27,7 +27,11 @@ struct WalletNewCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let source = WalletSource(strength: strength, passphrase: try target.prepare(in: session))
         return try await access.withClient(in: session) { client in
-            let created = try await client.ask(.create, source, target.write)
+            let nonce = Hex.encode(try AttestationNonce.fresh())
+            let created = try await client.ask(.create, source) {
+                target.write(to: &$0)
+                $0.write(WalletCalls.request.nonce, nonce)
+            }
             return try await target.save(created, source.passphrase, client, json: access.json, in: session)
         }
     }

@@ -22,7 +22,8 @@ struct WalletExportCommand: MemberCommand {
     var recipient: String?
 
     @Option(
-        help: ArgumentHelp("Save the request, which wallet open needs to check the proof.", valueName: "file"),
+        help: ArgumentHelp(
+            "Save the request, for wallet open. It holds any passphrase in the clear.", valueName: "file"),
         completion: .file())
     var saveRequest: String?
 

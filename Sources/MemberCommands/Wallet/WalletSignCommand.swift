@@ -66,9 +66,17 @@ struct WalletSignCommand: MemberCommand {
             }
         }
         let keys = WalletCalls.answer
-        let result = try signed[keys.transaction] ?? signed[keys.signature.required()]
-        session.output.remark("Signed by \(try signed[keys.address]).")
-        if let identifier = try signed[keys.transactionID] { session.output.remark("Its id is \(identifier).") }
+        let result = try signed[(kind == .transaction ? keys.transaction : keys.signature).required()]
+        // A gateway could answer with another transaction that it has seen signed.
+        let identifier = order.identifier(
+            ofSigned: result, signature: try signed[keys.signature].flatMap(Hex.decode) ?? [])
+        let (stated, psbt) = (try signed[keys.transactionID], try signed[keys.psbt])
+        guard kind != .transaction || identifier != nil, stated ?? identifier == identifier,
+            psbt.map(order.isThat) ?? true
+        else {
+            throw CommandFailure.forged
+        }
+        if let stated { session.output.remark("Signed. The id of the transaction is \(stated).") }
         try access.json ? session.output.json(signed.answer.json ?? "") : session.output.lines([result])
         return .done
     }

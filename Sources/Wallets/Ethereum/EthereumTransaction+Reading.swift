@@ -47,6 +47,8 @@ extension EthereumTransaction {
                 .badChainID, "transaction.chainId", "must be present, and from 1 to 2^64 - 1",
                 hint: "without it, the transaction would be valid on every chain; Ethereum's main network has 1")
         }
+        // A forgotten recipient would burn the value in an empty contract.
+        guard to != nil || !data.isEmpty else { throw WalletRefusal(.missingField, "transaction.to", "is required") }
         guard priorityFee <= price else {
             throw WalletRefusal(.outOfRange, "transaction.maxPriorityFeePerGas", "must not be above maxFeePerGas")
         }
@@ -101,8 +103,7 @@ extension EthereumTransaction {
         gas = try (Self.either("gas", "gasLimit", in: object) ?? object.required("gas")).amount(bits: 64)
         value = try object["value"]?.amount() ?? .zero
         data = try Self.either("data", "input", in: object)?.hex() ?? []
-        // A forgotten recipient would burn the value in an empty contract.
-        to = try (data.isEmpty ? object.required("to") : object["to"]).map { try EthereumAddress($0) }
+        to = try object["to"].map { try EthereumAddress($0) }
         sender = try object["from"].map { try EthereumAddress($0) }
         accessList = try access?.elements(atMost: 4096).map(Self.access) ?? []
     }

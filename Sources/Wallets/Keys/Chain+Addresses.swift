@@ -71,6 +71,12 @@ extension Chain {
             hint: "the second step of a path for \(rawValue) is \(coinType)', as in \(firstPath)")
     }
 
+    /// A warning if the enclave would not sign for the addresses at a path.
+    package func warning(for path: DerivationPath) -> String? {
+        guard path.coinType != coinType || signs.isEmpty || self == .litecoin && path.purpose == 86 else { return nil }
+        return "the enclave cannot sign for this path on \(rawValue): to spend its money, you must export the phrase"
+    }
+
     /// The address of a key on the chain's curve.
     func address(of key: ExtendedKey) throws -> String {
         let point = try key.publicKey()

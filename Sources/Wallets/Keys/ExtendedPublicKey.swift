@@ -31,9 +31,9 @@ package struct ExtendedPublicKey {
         return Base58.usual.checked(version.byteSwapped.littleEndianBytes + body)
     }
 
-    /// For Bitcoin: the descriptors of the receiving and the change addresses (BIP380).
+    /// For an account of Bitcoin: the descriptors of the receiving and the change addresses (BIP380).
     package func descriptors(fingerprint: [UInt8]) -> [String] {
-        guard chain == .bitcoin || chain == .bitcoinTestnet else { return [] }
+        guard chain == .bitcoin || chain == .bitcoinTestnet, path.steps.count == 3 else { return [] }
         let origin = Hex.encode(fingerprint) + path.description.dropFirst().map { $0 == "'" ? "h" : $0 }
         return [0, 1].map { Base32.descriptor(ScriptKind(path).descriptor("[\(origin)]\(text(purpose: nil))/\($0)/*")) }
     }

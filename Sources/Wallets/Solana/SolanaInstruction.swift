@@ -73,8 +73,9 @@ package enum SolanaInstruction: Equatable, Sendable {
         case (.tokenAccounts, _, 0...1, 6...7) where data.first ?? 0 <= 1 && Self.programs[accounts[5]] == .token:
             self = .createTokenAccount(accounts[1], payer: accounts[0], owner: accounts[2], mint: accounts[3])
         case (.memo, _, _, _): self = .memo(data)
-        case (.budget, 2, 5, 0): self = .unitLimit(UInt32(number(1..<5)))
-        case (.budget, 3, 9, 0): self = .unitPrice(number(1..<9))
+        // The network ignores further bytes and accounts here, so they must not hide a price.
+        case (.budget, 2, 5..., _): self = .unitLimit(UInt32(number(1..<5)))
+        case (.budget, 3, 9..., _): self = .unitPrice(number(1..<9))
         case (.budget, 1, 5, 0), (.budget, 4, 5, 0): self = .memoryLimit(UInt32(number(1..<5)))
         default: self = .unknown(program: program, accounts: accounts, data: data)
         }
