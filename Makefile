@@ -143,7 +143,7 @@ test-deb: deb ## Test the Debian packages in a booted container (needs root, pod
 bench: build ## Compare the speed with other servers, and of ceremonies with their curve operations
 	@scripts/setup.sh --check --bench || scripts/setup.sh --bench
 	@RENCLAVE_BENCH=1 scripts/build.sh bare-hummingbird curve-floor
-	@scripts/bench.py $(ARGS)
+	@.build/python/bin/python scripts/bench.py $(ARGS)
 
 clean: ## Remove all build output
 	@rm -rf .build

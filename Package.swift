@@ -47,6 +47,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
@@ -61,6 +62,7 @@ let package = Package(
         .target(name: "CConstantTime"),
         .target(name: "CPrimitives", dependencies: ["COpenSSL"], linkerSettings: [.linkedLibrary("secp256k1")]),
         .target(name: "CNetwork"),
+        .target(name: "CTokenHash"),
 
         // MARK: What both processes share
 
@@ -83,6 +85,7 @@ let package = Package(
 
         .target(name: "SeedWords", dependencies: ["Primitives", "Protocol", "SecretMemory"]),
         .target(name: "Wallets", dependencies: ["Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"]),
+        .target(name: "Rules", dependencies: ["Primitives", "Protocol", "Quorum", "TextFormats", "Wallets"]),
 
         // MARK: Attestation, for enclaves, members and other people's clients
 
@@ -111,7 +114,7 @@ let package = Package(
             name: "EnclaveCore",
             dependencies: [
                 "Attestation", "CLinux", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords", "TextFormats",
-                "Wallets",
+                "Rules", "Wallets",
                 .product(name: "Logging", package: "swift-log"),
             ]
         ),
@@ -153,7 +156,8 @@ let package = Package(
         .target(
             name: "HostGateway",
             dependencies: [
-                "CLinux", "Contract", "ProcessStart", "Protocol", "Settings", "TAPNetwork", "TextFormats",
+                "CLinux", "CTokenHash", "Contract", "ProcessStart", "Protocol", "Settings", "TAPNetwork", "TextFormats",
+                .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -185,12 +189,13 @@ let package = Package(
             name: "MemberCommands",
             dependencies: [
                 "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
-                "TAPNetwork", "TextFormats", "Wallets",
+                "TAPNetwork", "TextFormats", "Rules", "Wallets",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
                 .product(name: "X509", package: "swift-certificates"),
             ]
@@ -242,6 +247,9 @@ let package = Package(
         .testTarget(
             name: "WalletsTests",
             dependencies: ["Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats", "VectorKit", "Wallets"]),
+        .testTarget(
+            name: "RulesTests",
+            dependencies: ["Primitives", "Protocol", "Quorum", "Rules", "TextFormats", "VectorKit", "Wallets"]),
         .testTarget(
             name: "AttestationTests",
             dependencies: [
@@ -297,6 +305,7 @@ let package = Package(
             name: "MemberCommandsTests",
             dependencies: [
                 "Attestation", "Contract", "EmulatedAttestation", "MemberCommands", "Primitives", "Protocol", "Quorum",
+                "Rules",
                 "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -365,11 +374,11 @@ var fuzzTargets: [Target] = [
     ),
 ]
 
-for name in ["Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path"] {
+for name in ["Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path", "Rules"] {
     fuzzTargets.append(
         .executableTarget(
             name: "Fuzz\(name)",
-            dependencies: ["FuzzKit", "Primitives", "Protocol", "Quorum", "SecretMemory", "Wallets"]))
+            dependencies: ["FuzzKit", "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory", "Wallets"]))
 }
 
 if Context.environment["RENCLAVE_FUZZ"] != nil {

@@ -3,6 +3,7 @@
 
 wrk.method = "POST"
 wrk.headers["Content-Type"] = "application/json"
+wrk.headers["Authorization"] = os.getenv("BENCH_AUTHORIZATION")
 wrk.body = os.getenv("BENCH_BODY") or '{"strength":256}'
 
 -- COUNT in the body stands for a number that differs in each request.

@@ -46,11 +46,14 @@ RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/de
 FROM scratch AS image
 ARG RUNTIME_IMAGE
 COPY --from=system / /
-RUN install -d -o renclave-enclave -g renclave -m 0750 /run/renclave
+# New volumes take their owners and contents from here; see start-gateway.sh.
+RUN install -d -o renclave-enclave -g renclave -m 0750 /run/renclave && touch /run/renclave/new-installation \
+    && install -d -o renclave-host -g renclave -m 0700 /var/lib/renclave \
+    && mkdir /etc/renclave && ln -s /var/lib/renclave/token /etc/renclave/token
 
 COPY LICENSE THIRD-PARTY-NOTICES.md /app/
 COPY docker/scripts/ask.sh docker/scripts/check-network.sh docker/scripts/healthcheck.sh \
-    docker/scripts/start-services.sh /app/scripts/
+    docker/scripts/start-gateway.sh docker/scripts/start-services.sh /app/scripts/
 
 # A gateway on loopback cannot be reached from outside the container. The documentation maps either port.
 ENV PATH=/app/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \

@@ -10,7 +10,7 @@
 #   docker-compose --profile fleet up           … and three instances on 9000 to 9002 that share a key, behind a load
 #                                               balancer
 #
-# These are development instances, and their gateways have no authentication. Ports are published on PUBLISH_ADDRESS, by
+# These are development instances, and only the first one demands a token. Ports are published on PUBLISH_ADDRESS, by
 # default 127.0.0.1. FLEET_PORT is the load balancer's port. RUST_LOG applies to gateways in a container without
 # enclave.
 #
@@ -85,6 +85,7 @@ services:
   renclave-v2:
     <<: [*image, *confined, *gateway]
     container_name: renclave-v2-testing
+    command: ["/app/scripts/start-gateway.sh", "/var/lib/renclave"]
     environment:
       HOST_PORT: "3000"
       ENCLAVE_SOCKET: /run/renclave/enclave.sock
@@ -94,6 +95,7 @@ services:
       - "${PUBLISH_ADDRESS:-127.0.0.1}:3000:3000"
     volumes:
       - enclave-socket:/run/renclave:ro
+      - gateway-files:/var/lib/renclave
     networks:
       - renclave-net
     depends_on:
@@ -292,6 +294,8 @@ networks:
         - subnet: 192.0.2.0/24
 
 # It takes owner and mode from the image's directory: only the enclave's user may write, and the group may enter. It
-# contains a socket and an empty file.
+# contains a socket and empty files.
 volumes:
   enclave-socket:
+  # Tokens and the account.
+  gateway-files:

@@ -24,6 +24,7 @@ import bench_forwarding
 import bench_machine
 import bench_network
 import bench_ratios
+import bench_rules
 import bench_seeds
 import bench_wallets
 from instances import ROOT, Failure
@@ -42,6 +43,7 @@ PARTS = {
     "requests": ("seeds of renclave and the other servers", bench_seeds.measure),
     "pair": ("seeds of renclave alone", bench_seeds.measure),
     "wallets": ("signatures and addresses", bench_wallets.measure),
+    "rules": ("rules, the account, tokens and TLS", bench_rules.measure),
     "ceremony": ("ceremonies and derived seeds", bench_ceremony.measure),
     "forwarding": ("key forwarding", bench_forwarding.measure),
     "fleet": ("instances behind HAProxy", bench_fleet.measure),
@@ -69,6 +71,10 @@ GOALS = (
     ("signatures a second over node with libsecp256k1", "> 1.5", "sign_ratio_node"),
     ("CPU of 100 addresses over 100 derivations", "≤ 1.5", "addresses_ratio"),
     ("errors of signatures and addresses", "= 0", "wallet_errors"),
+    ("CPU of a signature with caller, 50 rules and account, over without", "≤ 2", "rules_ratio"),
+    ("throughput with TLS over without", "≥ 0.8", "tls_ratio"),
+    ("throughput with a token over without", "≥ 0.95", "token_ratio"),
+    ("errors with rules, tokens and TLS", "= 0", "rules_errors"),
     ("genesis 2 of 3 over its curve operations", "≤ 2", "genesis_2of3_ratio"),
     # Shares need so few operations that the call over two sockets takes longer. What is left to gain is the rest.
     ("sealed shares 2 of 3 over their curve operations", "reported", "inject_sealed_2of3_ratio"),

@@ -44,12 +44,13 @@ def start_ms(server):
         return (time.perf_counter() - began) * 1000
 
 
-def run_wrk(servers, connections, seconds, body=RANDOM_SEED, route="/generate-seed"):
+def run_wrk(servers, connections, seconds, body=RANDOM_SEED, route="/generate-seed", authorization=None):
     """Load the first of these servers. Return the figures, with the CPU time of all servers for each request."""
     command = ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--latency", "-s",
                ROOT / "Benchmarks/post.lua", servers[0].url + route]
     before = cpu_seconds(servers)
-    ran = subprocess.run(command, capture_output=True, text=True, check=False, env=ENVIRONMENT | {"BENCH_BODY": body})
+    given = {"BENCH_BODY": body} | ({"BENCH_AUTHORIZATION": authorization} if authorization else {})
+    ran = subprocess.run(command, capture_output=True, text=True, check=False, env=ENVIRONMENT | given)
     after = cpu_seconds(servers)
     figures = re.search(r"^figures (.+)", ran.stdout, re.MULTILINE)
     run = json.loads(figures[1]) if figures else {}

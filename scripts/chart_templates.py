@@ -11,6 +11,7 @@ import json
 import operator
 import pathlib
 import re
+import secrets
 import textwrap
 
 import yaml
@@ -60,16 +61,16 @@ def sources():
     return {path.name: path.read_text() for path in (CHART / "templates").iterdir()}
 
 
-def objects(values, name="tee", namespace="vault", files=None):
-    """The objects of a release. Values that are not given have their defaults."""
+def objects(values, name="tee", namespace="vault", files=None, secret=None):
+    """The objects of a release. Missing values have their defaults. An upgrade finds `secret`, which may be empty."""
     chart = read("Chart.yaml")
     root = {
         "Values": merged(read("values.yaml"), values),
         "Chart": {"Name": chart["name"], "Version": chart["version"], "AppVersion": chart["appVersion"]},
-        "Release": {"Name": name, "Namespace": namespace, "Service": "Helm"},
+        "Release": {"Name": name, "Namespace": namespace, "Service": "Helm", "IsInstall": secret is None},
     }
     found = []
-    for file, text in Templates(files or sources()).rendered(root).items():
+    for file, text in Templates(files or sources(), secret).rendered(root).items():
         if file.endswith(".yaml"):
             found += documents(text)
     return found
@@ -78,9 +79,10 @@ def objects(values, name="tee", namespace="vault", files=None):
 class Templates:
     """Parsed templates. A node is a text, or an action: its first word, the others, and what it encloses."""
 
-    def __init__(self, files):
+    def __init__(self, files, secret):
         self.defined = {}
-        self.functions = FUNCTIONS | {"include": lambda name, dot: self.text(self.defined[name], dot, dot)}
+        self.functions = FUNCTIONS | {"include": lambda name, dot: self.text(self.defined[name], dot, dot),
+                                      "lookup": lambda _version, _kind, _namespace, _name: secret}
         self.files = {file: self.parse(source) for file, source in files.items()}
 
     def rendered(self, root):
@@ -173,6 +175,7 @@ def printed(value):
 
 FUNCTIONS = {
     "add": operator.add,
+    "and": lambda one, other: one and other,
     "contains": lambda part, text: part in text,
     "default": lambda fallback, value: value or fallback,
     "eq": operator.eq,
@@ -182,9 +185,12 @@ FUNCTIONS = {
     "ne": operator.ne,
     "nindent": lambda count, text: "\n" + textwrap.indent(text, " " * count),
     "not": operator.not_,
+    "or": lambda one, other: one or other,
     "printf": lambda form, *values: form % values,
     "quote": lambda value: json.dumps(printed(value), ensure_ascii=False),
+    "randAlphaNum": lambda count: secrets.token_hex(count // 2),
     "sha256sum": lambda text: hashlib.sha256(text.encode()).hexdigest(),
+    "substr": lambda start, end, text: text[start:end],
     "toYaml": lambda value: yaml.safe_dump(value).rstrip("\n"),
     "trimSuffix": lambda suffix, text: text.removesuffix(suffix),
     "trunc": lambda count, text: text[:count],

@@ -29,6 +29,8 @@ VALUES = jsonschema.Draft7Validator(json.loads((CHART / "values.schema.json").re
 
 SETS = {
     "default": {},
+    "no tokens": {"tokens": "none"},
+    "tokens of the operator": {"tokens": "existing"},
     "production": {"mode": "production", "expectedQuorumKey": FINGERPRINT, "image": {"digest": "sha256:" + 64 * "a"}},
     "required anti-affinity": {"antiAffinity": "required", "replicas": 5},
     "anywhere": {"antiAffinity": "none", "topologySpread": {"enabled": False}},
@@ -159,6 +161,12 @@ def check():
             yield f"values.schema.json accepts {name}"
     for values, name, namespace in random_sets():
         yield from (f"{json.dumps(values)}: {problem}" for problem in problems(values, name, namespace))
+    if chart_templates.objects({}, secret={}) != chart_templates.objects({"tokens": "none"}):
+        yield "an upgrade adds tokens"
+    first, later = (chart_objects.Release(chart_templates.objects({}, secret=each))
+                    for each in (None, {"data": {"peer": "YQ=="}}))
+    if later.set != first.set or later.of("Secret")[0].get("data") != {"peer": "YQ=="}:
+        yield "an upgrade changes the tokens or the pods"
     if helm := shutil.which("helm"):
         yield from check_with(helm)
 
@@ -184,7 +192,8 @@ def check_with(helm):
 
 
 def ordered(objects):
-    return sorted(json.dumps(one, sort_keys=True) for one in objects)
+    """Without the random tokens."""
+    return sorted(json.dumps(one | {"stringData": None}, sort_keys=True) for one in objects)
 
 
 def self_check():

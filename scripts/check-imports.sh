@@ -35,7 +35,7 @@ tool_libraries="^(?!($common|$secrets|libz\.so\.1)$)"
 gateway_symbols='^(sodium_|crypto_|EVP_|OPENSSL_(?!memory_(alloc|free|get_size)$)|utf8proc_|renclave_(p256|aes256gcm)_)'
 gateway_symbols+='|^\$s(11EnclaveCore|14EnclaveCommand|12SecretMemory|6Quorum|11Attestation|16NitroAttestation'
 gateway_symbols+='|19EmulatedAttestation|7CSodium|8COpenSSL|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
-gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets)|^(secp256k1|renclave_k256)_'
+gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|5Rules)|^(secp256k1|renclave_k256)_'
 # Symbols that must not be in an enclave: network code.
 enclave_symbols='^\$s[0-9]+_?(NIO|Hummingbird|AsyncHTTPClient|HostGateway|TAPNetwork)'
 enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'

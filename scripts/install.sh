@@ -42,7 +42,7 @@ files() {
     printf "$prefix/bin %s\n" "${programs[@]/#/$executables/}"
     printf "$prefix/share/man/man1 %s.1\n" "${programs[@]/#/$made/}"
     printf "$prefix/share/renclave %s\n" "$policy"
-    printf "$prefix/lib/renclave %s\n" packaging/systemd/make-users
+    printf "$prefix/lib/renclave %s\n" packaging/systemd/make-{users,token}
     printf "$prefix/lib/sysusers.d %s\n" packaging/systemd/sysusers.d/renclave.conf
     printf "$units %s\n" packaging/systemd/*.service
     printf "$units/nftables.service.d %s\n" packaging/systemd/nftables.service.d/renclave.conf
@@ -89,7 +89,8 @@ install_all() {
     fi
     "${make_users[@]}" || fail "cannot create the users of the services"
     ! runs_systemd || systemctl daemon-reload
-    printf 'Installed in %s. To start the services now and at boot:\n' "$prefix"
+    printf 'Installed in %s. To demand a token, and start the services now and at boot:\n' "$prefix"
+    printf '    %s/lib/renclave/make-token\n' "$prefix"
     printf '    systemctl enable --now renclave-enclave renclave-host\n'
 }
 

@@ -6,6 +6,7 @@ All servers listen on free ports of 127.0.0.1. Their sockets, logs and keys are 
 """
 
 import contextlib
+import functools
 import http.client
 import json
 import os
@@ -52,9 +53,17 @@ def wait_until(what, condition, interval=0.002, patience=PATIENCE):
         time.sleep(interval)
 
 
-def ask(port, method, path, body=None, headers=None):
+def make_certificate(name):
+    """Write NAME.crt for this machine, signed by its own NAME.key."""
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", f"/CN={name.name}", "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost",
+                    "-keyout", f"{name}.key", "-out", f"{name}.crt"], check=True, capture_output=True)
+
+
+def ask(port, method, path, body=None, headers=None, tls=None):
     """Send one request on a new connection. Return status, headers and body; the status is 0 without an answer."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE)) as connection:
+    kind = functools.partial(http.client.HTTPSConnection, context=tls) if tls else http.client.HTTPConnection
+    with contextlib.closing(kind("127.0.0.1", port, timeout=PATIENCE)) as connection:
         try:
             connection.request(method, path, body, {"Content-Type": "application/json"} | (headers or {}))
             answer = connection.getresponse()

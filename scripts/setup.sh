@@ -28,6 +28,8 @@ zlib1g-dev|-|compressed answers in the HTTP client of the gateway and the rencla
 for_testing='
 curl|curl|sends the requests of the API test
 jq|jq|reads the answers of the API test
+openssl|openssl|makes certificates for the tests of TLS
+strace|strace|stops a process at each step of a signature, in a test
 valgrind|valgrind|checks that operations on secrets run in constant time
 python3|python3|runs the benchmark and the generators
 iproute2|ip|creates the network namespaces of the network tests
@@ -50,6 +52,8 @@ python3-venv|-|creates the environment for tools from PyPI
 for_bench='
 wrk|wrk|puts load on the servers
 python3|python3|runs the benchmark
+python3-venv|-|creates the environment for tools from PyPI
+openssl|openssl|makes a certificate
 haproxy|-|balances the load of a fleet
 '
 for_image='
@@ -156,7 +160,7 @@ wanted=$for_building$for_testing
 for option in "$@"; do
     case $option in
         --check) check=true ;;
-        --bench) wanted=$for_bench needs_python_tools=false needs_machine=false ;;
+        --bench) wanted=$for_bench needs_machine=false ;;
         --image) wanted=$for_image needs_python_tools=false needs_machine=false ;;
         --build-only) wanted=$for_building needs_python_tools=false needs_machine=false ;;
         *)

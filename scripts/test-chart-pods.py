@@ -22,12 +22,13 @@ sys.dont_write_bytecode = True  # the imports below must leave nothing in the so
 
 import chart_templates
 from chart_objects import Release
-from instances import Failure, Quorum
+from instances import ENVIRONMENT, Failure, Quorum
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PATIENCE_SECONDS = 60
 # The image's environment. The settings must override it.
 IMAGE = {"PATH": "/app/bin:/usr/bin:/bin", "HOST_ADDRESS": "127.0.0.1", "HOST_PORT": "3000,8080"}
+TOKENS = Release(chart_templates.objects({})).of("Secret")[0]["stringData"]
 
 
 def expect(what, holds, got=""):
@@ -105,24 +106,25 @@ class Pod:
                     "--clear-groups", "--inh-caps=-all", "--bounding-set=-all", "--"]
         with open(self.folder / f"{container['name']}.log", "a") as log:
             return subprocess.Popen([*sandbox, *(command or container["command"])], stdout=log, stderr=log,
-                                    env=IMAGE | self.release.settings)
+                                    env=IMAGE | self.release.settings
+                                    | {one["name"]: one["value"] for one in container.get("env", [])})
 
     def stop(self):
         """Stop the gateway and then the enclave, as preStop does."""
         codes = [end(self.gateway, "TERM"), end(self.enclave, "TERM")]
         expect(f"pod {self.ordinal} stops with exit codes 0", codes == [0, 0], codes)
 
-    def ask(self, path):
+    def ask(self, path, *options):
         """The answer to a request like a kubelet's, or nothing if it is no success."""
         url = f"http://{address(self.ordinal)}:{self.release.settings['HOST_PORT']}{path}"
-        return subprocess.run(["curl", "--silent", "--fail", "--max-time", "5", "--noproxy", "*", url],
+        return subprocess.run(["curl", "--silent", "--fail", "--max-time", "5", "--noproxy", "*", *options, url],
                               capture_output=True, check=False).stdout
 
     def passes(self, probe):
         return bool(self.ask(self.release.gateway[probe]["httpGet"]["path"]))
 
     def information(self):
-        return json.loads(self.ask("/enclave/info") or "{}")
+        return json.loads(self.ask("/enclave/info", "--oauth2-bearer", TOKENS["monitor"]) or "{}")
 
 
 def end(process, signal):
@@ -142,6 +144,9 @@ def test_socket(pod):
 
 def test(executables, folder):
     connect_pods(3)
+    for name, content in TOKENS.items():
+        (folder / name).write_text(content)
+    ENVIRONMENT["RENCLAVE_TOKEN"] = TOKENS["operator"]
     values = {"replicas": 3, "drainSeconds": 1}
     pods = [Pod(values, ordinal, executables, folder) for ordinal in range(3)]
 
@@ -152,6 +157,7 @@ def test(executables, folder):
         until("an instance is alive", lambda pod=pod: pod.passes("startupProbe") and pod.passes("livenessProbe"))
         until("its gateway finds the enclave", pod.information)
     expect("without a key no instance is ready", not any(are_ready()))
+    expect("a call needs a token", not pods[0].ask("/enclave/info"))
     test_socket(pods[0])
 
     Quorum("chart", folder, pathlib.Path(executables)).create_key(f"http://{address(0)}:3000")

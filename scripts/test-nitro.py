@@ -111,6 +111,20 @@ class People:
                            "--policy", self._policy, "--json", "--yes", "--member-key", *keys)
         return json.loads(derived)["seed_phrase"]
 
+    def sign(self, url):
+        quorum, status = ("--quorum", "treasury.quorum"), json.loads(self.run(url, "status", "--json"))
+        (self._folder / "rules.json").write_text(json.dumps({
+            "format": "renclave/rules/v1", "quorum_key": status["enclave"]["quorum_key_fingerprint"], "version": 1,
+            "namespace": "treasury", "valid_until": "2100-01-01T00:00:00Z",
+            "callers": [json.loads(self.run(url, "caller", "create", "login"))],
+            "rules": [{"name": "login", "callers": ["login"], "seed_types": ["wallet"], "chain": "ethereum",
+                       "allows": ["message"]}]}))
+        for name in "alice", "bob":
+            self.run(url, "rules", "approve", "rules.json", "--as", name, "--yes", *quorum)
+        self.run(url, "rules", "load", "rules.json")
+        return self.run(url, "wallet", "sign", "--type", "wallet", "--data", 1, "--chain", "ethereum", "--message", "a",
+                        "--caller", "login.pem", "--manifest", "treasury.quorum", "--yes", "--json")
+
 
 def test_image(folder):
     expected = json.loads((IMAGE / "renclave.policy.json").read_text())["measurements"][0]
@@ -136,7 +150,7 @@ class Gateway(Server):
 
 def gateway_of(machine, kind=Server):
     return kind("gateway", machine.folder, {"gateway": [find_executables() / "renclave-host"]},
-                {"ENCLAVE_SOCKET": machine.address})
+                {"ENCLAVE_SOCKET": machine.address, "AUDIT_FILE": str(machine.folder / "account")})
 
 
 def signing_image(folder):
@@ -175,6 +189,9 @@ def test_production(folder):
         people.run(urls[1], "unlock", "treasury.quorum", "--from", urls[0])
         assert people.phrase(urls[1]) == phrase, "the phrase is another one"
         print("ok   the key moves to another machine, which derives the same phrase")
+        people.run(urls[1], "audit", "verify", "first/account", "second/account", "--quorum", "treasury.quorum",
+                   "--head", "--receipt", people.sign(urls[1]))
+        print("ok   with approved rules it signs for a caller, and its account proves that")
 
 
 def main():

@@ -34,7 +34,7 @@ make_stand_ins() {
 # expected_files <prefix> <folder of the units>
 expected_files() {
     local documents=(docs/*.md CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md)
-    printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1/lib/renclave/make-users"
+    printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1"/lib/renclave/make-{users,token}
     printf "644 $1/share/man/man1/%s.1\n" "${programs[@]}"
     printf "644 $2/%s\n" renclave-{enclave,host,network}.service nftables.service.d/renclave.conf
     printf "644 $1/share/doc/renclave/%s\n" "${documents[@]##*/}" examples/{nitro,private-root,production,renclave}.conf
@@ -157,7 +157,7 @@ test_packages() {
         dpkg-deb -R "$file" "$root"
         clean "all files of $package belong to root" "$(dpkg-deb -c "$file" | grep -v ' root/root ')"
         clean "its files have the right modes" "$(cd "$root" && find . -type f ! -perm 644 \
-            ! \( -perm 755 \( -path './usr/bin/*' -o -path './DEBIAN/p*' -o -name make-users \) \))"
+            ! \( -perm 755 \( -path './usr/bin/*' -o -path './DEBIAN/p*' -o -name 'make-*' \) \))"
         clean "its checksums are correct and complete" "$(cd "$root" && md5sum --quiet -c DEBIAN/md5sums 2>&1
             diff <(find . -type f ! -path './DEBIAN/*' -printf '%P\n' | sort) <(cut -c 35- DEBIAN/md5sums | sort))"
         # For the members' https, and for the services' users.

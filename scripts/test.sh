@@ -18,6 +18,7 @@ ceremonies=(
     'scripts/check-format.sh'
     'scripts/check-docs.sh'
     'scripts/check-promises.py'
+    'python3 -B -m doctest scripts/bench_ratios.py'
     'scripts/test-running.sh'
     'scripts/test-openapi.sh'
     'scripts/test-ceremony.py'
@@ -32,6 +33,8 @@ ceremonies=(
 )
 # Networks, containers, services, fleets.
 deployments=(
+    '.build/python/bin/python scripts/test-rules.py'
+    '.build/python/bin/python scripts/test-lock.py'
     'scripts/test_fleet.sh'
     'scripts/test-balancer.py'
     'scripts/test_tap_network.sh'

@@ -27,5 +27,6 @@ if [[ ! -f trial.quorum ]]; then
     for name in alice bob; do run approve trial.quorum --as "$name" --words "$words" >/dev/null; done
 fi
 for name in alice bob; do run unlock trial.quorum --as "$name" >/dev/null; done
-printf 'The trial key is loaded. To use the tool with it:\n  export PATH=%q:$PATH RENCLAVE_QUORUM=%q\n' \
-    "$(dirname "$tool")" "$PWD/trial.quorum"
+printf 'The trial key is loaded. To use the tool as its members in this terminal:\n'
+printf '  export PATH=%q:$PATH RENCLAVE_QUORUM=%q XDG_DATA_HOME=%q XDG_STATE_HOME=%q\n' \
+    "$(dirname "$tool")" "$PWD/trial.quorum" "$XDG_DATA_HOME" "$XDG_STATE_HOME"

@@ -26,6 +26,7 @@ class Trial:
     def environment(self, url):
         return {"PATH": f"{find_executables()}:{ROOT}/.build/python/bin:{ENVIRONMENT['PATH']}", "RENCLAVE_URL": url,
                 "RENCLAVE_QUORUM": str(self.folder / "trial.quorum"), "HOME": str(self.folder),
+                "GOCACHE": f"{ROOT}/.build/go",
                 "XDG_DATA_HOME": str(self.folder / "keys"), "XDG_STATE_HOME": str(self.folder / "state")}
 
     def unlock(self, instance):
@@ -48,7 +49,7 @@ class Trial:
     def follow(self, url, page):
         """Run the marked commands of a page, and return what they print."""
         blocks = re.findall(r"<!-- run -->\n```sh\n(.*?)```", (ROOT / page).read_text(), re.DOTALL)
-        return self.run(url, "".join(blocks).replace("http://localhost:3000", url)).stdout
+        return self.run(url, "".join(blocks).replace("http://localhost:3000", url).replace("/tmp/", "")).stdout
 
     def write(self, name, content):
         (self.folder / name).write_text(content if isinstance(content, str) else json.dumps(content))

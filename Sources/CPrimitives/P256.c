@@ -106,3 +106,16 @@ enum renclave_outcome renclave_p256_check_point(const uint8_t point[65]) {
     EC_POINT_free(read);
     return renclave_ended(outcome);
 }
+
+enum renclave_outcome renclave_p256_expand_point(const uint8_t compressed[33], uint8_t point[65]) {
+    enum renclave_outcome outcome = renclave_start_libcrypto();
+    if (outcome != RENCLAVE_OUTCOME_DONE) {
+        return outcome;
+    }
+    const EC_GROUP *group = renclave_constants.p256;
+    EC_POINT *read = EC_POINT_new(group);
+    int done = read != NULL && EC_POINT_oct2point(group, read, compressed, 33, NULL) &&
+               EC_POINT_point2oct(group, read, POINT_CONVERSION_UNCOMPRESSED, point, 65, NULL) == 65;
+    EC_POINT_free(read);
+    return renclave_ended(done ? RENCLAVE_OUTCOME_DONE : RENCLAVE_OUTCOME_BAD_POINT);
+}

@@ -103,6 +103,8 @@ package struct Call: Sendable {
         var all = Set([Reason].anyCall + ownReasons)
         if case .ignored = body {} else { all.formUnion([Reason].anyBody) }
         if access != .gateway { all.formUnion([Reason].anyEnclaveCall) }
+        if roles != nil { all.formUnion([.tokenRequired, .badToken, .wrongRole, .rateLimited]) }
+        if needsEntry { all.insert(.auditUnavailable) }
         return Reason.allCases.filter(all.contains)
     }
 }

@@ -28,6 +28,7 @@ package enum Contract {
         EnclaveInformation.call, Service.metrics, Service.openAPI,
         GenerateSeed.call, ValidateSeed.call,
         WalletCalls.create, WalletCalls.export, WalletCalls.address, WalletCalls.account, WalletCalls.sign,
+        RulesCalls.load, RulesCalls.held, RulesCalls.head,
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,
         ChangeMembers.call,

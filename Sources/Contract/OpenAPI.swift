@@ -30,6 +30,7 @@ package enum OpenAPI {
                     )
                 }),
             "components": [
+                "securitySchemes": ["token": ["type": "http", "scheme": "bearer"]],
                 "responses": [
                     "Refusal": [
                         "description": "The call is refused.",
@@ -55,6 +56,8 @@ package enum OpenAPI {
         return
             named
             .adding("parameters", call.option.map { [parameter($0)] })
+            // A gateway without tokens needs none.
+            .adding("security", call.roles.map { _ in [[:], ["token": []]] })
             .adding("requestBody", body(call))
             .adding("responses", .members(answers(call) + refusals(call)))
     }

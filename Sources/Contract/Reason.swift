@@ -73,6 +73,17 @@ package enum Reason: String, CaseIterable, Sendable {
     case foreignKey = "foreign_key"
     case badSighash = "bad_sighash"
     case messageIsTransaction = "message_is_transaction"
+    case tokenRequired = "token_required"
+    case badToken = "bad_token"
+    case wrongRole = "wrong_role"
+    case callerRequired = "caller_required"
+    case badCaller = "bad_caller"
+    case notPermitted = "not_permitted"
+    case rulesExpired = "rules_expired"
+    case olderRules = "older_rules"
+    case badRules = "bad_rules"
+    case rateLimited = "rate_limited"
+    case auditUnavailable = "audit_unavailable"
     case headersTooLarge = "headers_too_large"
     case `internal`
     case enclaveUnavailable = "enclave_unavailable"
@@ -92,7 +103,7 @@ package enum Reason: String, CaseIterable, Sendable {
         case .headersTooLarge: [(414, "The path with its query is longer than 16 KiB."), facts]
         case .requestTimeout: [(408, "The complete request did not arrive in time."), facts]
         case .approvalRequired:
-            [(403, "In production: members must approve that a derived phrase is given out."), facts]
+            [(403, "Members must approve this signature or export first."), facts]
         default: [facts]
         }
     }
@@ -154,13 +165,14 @@ package enum Reason: String, CaseIterable, Sendable {
         case .notEnoughApprovals:
             (
                 422,
-                "Too few members of the manifest set have approved the manifest. Production requires approvals for "
+                "Too few members of the manifest set have approved the manifest or the rules. Production "
+                    + "requires approvals for "
                     + "every manifest, development only for a later one."
             )
         case .manifestMismatch: (422, "The manifest is not the one that the enclave holds, or that the document names.")
         case .lowerNonce: (422, "The nonce of the other manifest is not higher than that of the enclave's manifest.")
-        case .otherQuorumKey: (422, "The other manifest has another quorum key.")
-        case .otherNamespace: (422, "The other manifest has another namespace.")
+        case .otherQuorumKey: (422, "The other manifest, or the rules, have another quorum key.")
+        case .otherNamespace: (422, "The other manifest, or the rules, have another namespace.")
         case .otherManifestSet: (422, "The other manifest has another manifest set.")
         case .shareSetChanged: (422, "The other manifest has another share set.")
         case .badAttestation: (422, "The attestation document is malformed, or its signature is not valid.")
@@ -188,7 +200,8 @@ package enum Reason: String, CaseIterable, Sendable {
         case .trailingBytes: (400, "The transaction has bytes after its end.")
         case .badChainID: (400, "The chain id of an Ethereum transaction is missing, zero or too high.")
         case .badTypedData: (400, "The types of EIP-712 are invalid.")
-        case .rulesRequired: (403, "In production: signatures and exports need rules.")
+        case .rulesRequired:
+            (403, "The enclave holds no rules, and is in production or knows that the key has had some.")
         case .badWallet: (422, "The sealed wallet was changed or cut, or belongs to another quorum key.")
         case .badPhrase: (422, "The phrase is invalid, or not encrypted to this enclave.")
         case .missingUTXO: (422, "An input of the PSBT lacks its previous transaction.")
@@ -196,6 +209,17 @@ package enum Reason: String, CaseIterable, Sendable {
         case .foreignKey: (422, "The transaction needs or names a key that this wallet does not have.")
         case .badSighash: (422, "An input of the PSBT has a sighash type other than ALL or DEFAULT.")
         case .messageIsTransaction: (422, "A Solana message could be a transaction.")
+        case .tokenRequired: (401, "The gateway has tokens, and the call has none.")
+        case .badToken: (401, "The gateway does not know the token.")
+        case .wrongRole: (403, "The role of the token may not make this call.")
+        case .callerRequired: (401, "The enclave holds rules, and the call has no caller's signature.")
+        case .badCaller: (401, "The caller is unknown, its signature is wrong, or its clock is off.")
+        case .notPermitted: (403, "No rule permits it. `error` has the first failed condition of each.")
+        case .rulesExpired: (403, "The time of the rules is over.")
+        case .olderRules: (409, "The enclave or its members have seen newer rules.")
+        case .badRules: (422, "The rules cannot be read, or a condition does not fit.")
+        case .rateLimited: (429, "The token, address or caller has made too many calls.")
+        case .auditUnavailable: (503, "The account cannot be written, or production has no `AUDIT_FILE`.")
         case .headersTooLarge: (431, "The header block is too large, or has too many fields.")
         case .internal: (500, "An unexpected failure of the gateway or the enclave.")
         case .enclaveUnavailable: (503, "The enclave cannot be reached, or the connection broke before the answer.")

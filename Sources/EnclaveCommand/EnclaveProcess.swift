@@ -221,6 +221,7 @@ package enum EnclaveProcess {
         if policy.trustedRoot == nil, settings.attestationRootFile == nil {
             logger.warning("attestation uses the development root, whose key is public: anyone can forge it")
         }
+        if !policy.rules.requiresSigningRules { logger.warning("until rules are loaded, it signs everything") }
         if settings.rehearsesProduction { logger.notice("rehearsal: production's trust rules apply") }
         let strangers = settings.allowedUsers.subtracting([geteuid(), 0])
         if !strangers.isEmpty, settings.socketGroup == nil {

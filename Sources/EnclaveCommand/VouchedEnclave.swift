@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Synchronization
 import Attestation
 import EnclaveCore
 import Primitives
@@ -80,14 +81,22 @@ struct VouchedEnclave {
     }
 
     /// The clock, in milliseconds since 1970. In development it is the host's clock, which the host can set. In
-    /// production it starts with the security module's time and continues with a clock that cannot be set.
+    /// production it takes the security module's time every ten minutes, and between those a clock that cannot be set.
     ///
     /// - Throws: ``StartFailure`` if the module returns no time.
     func clock(_ policy: EnclavePolicy) throws(StartFailure) -> @Sendable () -> Int64 {
         guard policy.mode == .production else { return { WallClock.milliseconds() } }
         do {
-            let start = try module.milliseconds() - WallClock.uptimeMilliseconds()
-            return { start + WallClock.uptimeMilliseconds() }
+            let last = Mutex((time: try module.milliseconds(), uptime: WallClock.uptimeMilliseconds()))
+            return { [module] in
+                last.withLock { last in
+                    // Over months, the drift would be more than a caller's clock may differ.
+                    if WallClock.uptimeMilliseconds() - last.uptime > 600_000, let time = try? module.milliseconds() {
+                        last = (time, WallClock.uptimeMilliseconds())
+                    }
+                    return last.time + WallClock.uptimeMilliseconds() - last.uptime
+                }
+            }
         } catch {
             throw StartFailure("the security module returned no time", .protectionMissing)
         }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Rules
+import TextFormats
 import Primitives
 import Protocol
 import Quorum
@@ -38,21 +40,28 @@ extension Enclave {
             identity: identity, module: module, challenges: challenges, manifest: manifest,
             succession: succession)
         let receiver = try checks.receiver(of: request)
-        let exported = try export(key.pair, to: receiver.key)
+        let exported = try export(key.pair, with: read { $0.holdings }, to: receiver.key)
         // Close the challenge only now: a refusal does not use it up, and of two requests with the same challenge one
         // succeeds.
         if let challenge = receiver.challenge, !challenges.close(challenge) {
             throw EnclaveError(.badNonce, field: "attestation_doc.nonce")
         }
+        note(
+            "forwarded the quorum key to the enclave with the setup key \(Hex.encode(receiver.key.fingerprint))",
+            kind: .export)
         return exported
     }
 
-    private func export(_ pair: QuorumKeyPair, to key: QuorumPublicKey) throws(EnclaveError) -> ExportedKey {
+    private func export(
+        _ pair: QuorumKeyPair, with holdings: Holdings, to key: QuorumPublicKey
+    ) throws(EnclaveError) -> ExportedKey {
         do throws(QuorumError) {
             let ciphertext = try pair.withSeed { seed throws(QuorumError) in
                 try Envelope.seal(seed, to: key, entropy: entropy, memory: .arena(arena))
             }
-            return ExportedKey(ciphertext: ciphertext, signature: try pair.sign(ciphertext))
+            return ExportedKey(
+                ciphertext: ciphertext, signature: try pair.sign(ciphertext),
+                rules: try forwardedRules(of: holdings, to: key))
         } catch {
             throw EnclaveError(lower: error)
         }
@@ -79,6 +88,7 @@ extension Enclave {
             guard pair.publicKey == manifest.checked.quorumKey else {
                 throw EnclaveError(.keyMismatch, field: "encrypted_quorum_key")
             }
+            let (floor, rules) = try receivedRules(request.rules, from: pair.publicKey, to: setupKey.publicKey)
             let key: ProvisionedKey
             do throws(QuorumError) {
                 key = try ProvisionedKey(pair, namespaceName: manifest.checked.manifest.namespace.name)
@@ -89,7 +99,8 @@ extension Enclave {
                 try state.machine.enter(.quorumKeyProvisioned, at: now)
                 try state.machine.enter(.applicationReady, at: now)
                 state.holdings = Holdings(
-                    manifest: manifest, bootKeys: keys.provisioned, key: key, forwarded: request)
+                    manifest: manifest, bootKeys: keys.provisioned, key: key, forwarded: request, floor: floor,
+                    rules: rules)
             }
         }
     }

@@ -29,6 +29,7 @@ extension Enclave {
                 let commitments = try ShareCommitments(
                     to: split.shares.map(\.shareHash), of: next, key: key.pair, after: present.successions + [step])
                 let result = ChangeMembersResult(next, split, commitments)
+                note("split the quorum key among other members")
                 return Change(value: result) { state, _ in
                     state.holdings.memberChange = AnsweredMemberChange(result: result, succession: step)
                 }

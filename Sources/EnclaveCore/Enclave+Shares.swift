@@ -38,15 +38,21 @@ extension Enclave {
             }
             let held = judge.held
             guard held.count >= manifest.checked.shareSet.threshold, held.count > state.holdings.shares.count else {
-                return Self.keeping(held, manifest, judgements)
+                return Self.keeping(held, judge.floor, manifest, judgements)
             }
             guard let pair = try rebuild(from: held), pair.publicKey == manifest.checked.quorumKey else {
                 return Self.dropping(state.holdings, manifest, judgements)
             }
             do throws(QuorumError) {
                 let key = try ProvisionedKey(pair, namespaceName: manifest.checked.manifest.namespace.name)
+                let names = held.keys.sorted().map { manifest.checked.shareSet.set.members[$0].alias }
+                note(
+                    "rebuilt the key from the shares of \(names.joined(separator: ", ")); lowest version of the "
+                        + "rules: \(judge.floor.version)"
+                )
                 return Self.providing(
-                    key, from: digest, sharesUsed: held.count, manifest, keys: state.holdings.bootKeys, judgements)
+                    key, from: digest, sharesUsed: held.count, judge.floor, manifest, keys: state.holdings.bootKeys,
+                    judgements)
             } catch {
                 throw EnclaveError(lower: error)
             }
@@ -110,6 +116,7 @@ extension Enclave {
     /// Too few shares so far, or nothing new.
     private static func keeping(
         _ held: [Int: HeldShare],
+        _ floor: RulesFloor,
         _ manifest: AdoptedManifest,
         _ judgements: [InjectSharesResult.Judgement]
     ) -> Outcome {
@@ -121,7 +128,9 @@ extension Enclave {
             quorumPublicKey: nil,
             isOtherKey: false
         )
-        return Change(value: .success(result)) { state, _ in state.holdings.shares = held }
+        return Change(value: .success(result)) { state, _ in
+            (state.holdings.shares, state.holdings.floor) = (held, floor)
+        }
     }
 
     /// The shares rebuild a different key. Without commitments, it is unknown which share is wrong. Submitted
@@ -153,6 +162,7 @@ extension Enclave {
         _ key: ProvisionedKey,
         from digest: [UInt8],
         sharesUsed: Int,
+        _ floor: RulesFloor,
         _ manifest: AdoptedManifest,
         keys: BootKeys?,
         _ judgements: [InjectSharesResult.Judgement]
@@ -170,7 +180,7 @@ extension Enclave {
             try state.machine.enter(.applicationReady, at: now)
             state.holdings = Holdings(
                 manifest: manifest, bootKeys: keys?.provisioned, sharesUsed: sharesUsed, key: key,
-                completion: Completion(digest: digest, result: result))
+                completion: Completion(digest: digest, result: result), floor: floor)
         }
     }
 }

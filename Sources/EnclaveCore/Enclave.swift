@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Rules
+import Quorum
+import TextFormats
 package import Attestation
 package import Primitives
 import Protocol
@@ -14,6 +17,20 @@ package final class Enclave: Sendable {
     struct State: Sendable {
         var machine: EnclaveStateMachine
         var holdings = Holdings()
+
+        /// What the account tells about a change.
+        var summary: String {
+            guard let manifest = holdings.manifest else { return machine.phase.rawValue }
+            let members = manifest.checked.shareSet.set.members
+            let facts = [
+                ("manifest", [Hex.encode(manifest.checked.hash)]),
+                ("approved by", manifest.approvals.map(\.member.alias)),
+                ("shares of", holdings.shares.keys.sorted().map { members[$0].alias }),
+            ]
+            return facts.filter { !$1.isEmpty }.reduce(machine.phase.rawValue) {
+                "\($0); \($1.0) \($1.1.joined(separator: ", "))"
+            }
+        }
 
         /// Enters the final error state and zeroes every secret. Only a failed internal check leads here, never a
         /// request.
@@ -35,6 +52,7 @@ package final class Enclave: Sendable {
     let arena: SecretArena
     let entropy: EntropySource
     let library: WordlistLibrary
+    let account = Account()
     let challenges: ExportChallenges
     private let now: @Sendable () -> Int64
     private let state: Mutex<State>
@@ -104,21 +122,37 @@ package final class Enclave: Sendable {
             try before.machine.admit(operation)
             let change = try work(before)
             let moment = now()
-            try state.withLock { state throws(EnclaveError) in
+            let after = try state.withLock { state throws(EnclaveError) in
                 var next = state
                 try change.commit(&next, moment)
                 state = next
+                return next.summary
             }
+            if after != before.summary { note("\(operation.name): \(after)") }
             return change.value
         }
     }
 
-    /// Milliseconds since 1970, UTC, by the host's clock.
+    /// Replaces the rules, one change at a time.
+    ///
+    /// - Parameter work: returns the new rules, or nil to keep the old ones.
+    func changeRules(_ work: (Holdings) throws -> HeldRules?) throws {
+        try change.withLock { _ in
+            guard let held = try work(read { $0.holdings }) else { return }
+            state.withLock {
+                ($0.holdings.rules, $0.holdings.floor) = (
+                    held, RulesFloor(version: held.rules.version, hash: held.rules.hash)
+                )
+            }
+        }
+    }
+
+    /// Milliseconds since 1970, UTC: by the host's clock, and in production by the security module's.
     var wallMilliseconds: Int64 { now() }
 
     /// The enclave's public information.
     func info() -> EnclaveInfo {
-        let (phase, history, quorum) = state.withLock { ($0.machine.phase, $0.machine.history, $0.holdings.status) }
+        let (phase, history, holdings) = state.withLock { ($0.machine.phase, $0.machine.history, $0.holdings) }
         return EnclaveInfo(
             version: Version.product,
             enclaveIdentifier: identity.identifier,
@@ -129,8 +163,9 @@ package final class Enclave: Sendable {
             attestation: identity.policy.attestation,
             attestationRoot: identity.attestationRoot.bytes,
             applicationHash: identity.applicationHash,
-            quorum: quorum,
-            sandbox: identity.sandbox
+            quorum: holdings.status,
+            sandbox: identity.sandbox,
+            rules: holdings.key.map { _ in rulesStatus(of: holdings) }
         )
     }
 }

@@ -18,9 +18,10 @@ package enum Gateway {
     /// The services in the order in which they start. They stop in reverse order.
     package static func services(
         _ settings: GatewaySettings,
+        account file: AccountFile?,
         eventLoopGroup: MultiThreadedEventLoopGroup,
         logger: Logger
-    ) -> [any Service] {
+    ) throws(FileProblem) -> [any Service] {
         // Each connection needs a file descriptor. If the kernel refuses, the limit stays as it is.
         _ = renclave_raise_open_files()
         let registry = PrometheusRegistry()
@@ -46,13 +47,21 @@ package enum Gateway {
             drain,
             lastWords: { reports.lastWords }
         )
-        let gateway = context(settings, table, enclave, registry, drain, logger)
+        let own = OwnEnclave(client: enclave, timeout: .milliseconds(settings.enclaveTimeout))
+        let lock = try GatewayLock(settings.lock, logger: logger)
+        let account = file.map { AccountWriter($0, enclave: own, registry: registry, logger: logger) }
+        registry.gauge(
+            "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without a lock: 1 or 0."
+        ) {
+            settings.isUnprotected ? 1 : 0
+        }
+        let gateway = context(settings, table, enclave, lock, account, registry, drain, logger)
         let servers = settings.ports.map { port in
             server(settings, port: port, gateway, eventLoopGroup)
         }
-        let services: [any Service] = [network, reports, enclave] + servers
+        let services: [any Service] = [network, reports, lock, enclave] + (account.map { [$0] } ?? []) + servers
         guard let joining else { return services + [drain] }
-        return services + [joiningService(settings, enclave, eventLoopGroup, registry, joining, logger), drain]
+        return services + fleetServices(settings, own, eventLoopGroup, registry, joining, logger) + [drain]
     }
 
     private static func networkRoutes(
@@ -76,23 +85,26 @@ package enum Gateway {
         )
     }
 
-    private static func joiningService(
+    private static func fleetServices(
         _ settings: GatewaySettings,
-        _ enclave: EnclaveClient,
+        _ enclave: OwnEnclave,
         _ eventLoopGroup: MultiThreadedEventLoopGroup,
         _ registry: PrometheusRegistry,
         _ status: JoinStatus,
         _ logger: Logger
-    ) -> JoiningService {
-        JoiningService(
-            directory: PeerDirectory(peers: settings.peers, resolver: SystemResolver()),
-            expectedKey: settings.expectedKey,
-            enclave: OwnEnclave(client: enclave, timeout: .milliseconds(settings.enclaveTimeout)),
-            eventLoopGroup: eventLoopGroup,
-            status: status,
-            metrics: JoinMetrics(registry: registry),
-            logger: logger
-        )
+    ) -> [any Service] {
+        let directory = PeerDirectory(peers: settings.peers, resolver: SystemResolver())
+        let patience = PeerClient.Patience(credentials: { try PeerCredentials(settings.lock) })
+        return [
+            JoiningService(
+                directory: directory, expectedKey: settings.expectedKey, enclave: enclave,
+                eventLoopGroup: eventLoopGroup,
+                manner: .init(patience: patience), status: status, metrics: JoinMetrics(registry: registry),
+                logger: logger),
+            RulesFollower(
+                directory: directory, enclave: enclave, patience: patience, eventLoopGroup: eventLoopGroup,
+                logger: logger),
+        ]
     }
 
     private static func routes(
@@ -112,6 +124,7 @@ package enum Gateway {
             registry: registry,
             enclaveMetrics: enclaveMetrics,
             startedAt: .now,
+            isUnprotected: settings.isUnprotected,
             joining: joining,
             drain: drain,
             lastNetworkTest: { network.test.last }
@@ -127,6 +140,8 @@ package enum Gateway {
         _ settings: GatewaySettings,
         _ table: RouteTable,
         _ enclave: EnclaveClient,
+        _ lock: GatewayLock,
+        _ account: AccountWriter?,
         _ registry: PrometheusRegistry,
         _ drain: Drain,
         _ logger: Logger
@@ -148,6 +163,8 @@ package enum Gateway {
             admission: Admission(inFlightLimit: settings.inFlightLimit, queueLimit: settings.queueLimit),
             bodyBudget: BodyBudget(),
             enclave: enclave,
+            lock: lock,
+            account: account,
             drain: drain,
             metrics: GatewayMetrics(
                 routes: table.routes.map { .init(method: $0.method.rawValue, path: $0.path) },
@@ -171,7 +188,11 @@ package enum Gateway {
                 backlog: 1024
             ),
             onServerRunning: { _ in
-                gateway.logger.info("listening", metadata: ["url": "http://\(settings.shownAddress):\(port)"])
+                gateway.logger.info(
+                    "listening",
+                    metadata: [
+                        "url": "\(settings.lock.tls == nil ? "http" : "https")://\(settings.shownAddress):\(port)"
+                    ])
             },
             eventLoopGroup: eventLoopGroup,
             logger: quiet

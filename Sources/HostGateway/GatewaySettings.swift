@@ -25,6 +25,7 @@ package struct GatewaySettings: Sendable {
     /// How long to keep serving after a signal to stop.
     package let drainTime: Duration
     let network: NetworkTargets
+    let lock: LockSettings
     package let logLevel: LogLevel
     package let logLevelWarning: String?
     package let logFormat: LogFormat
@@ -48,6 +49,7 @@ package struct GatewaySettings: Sendable {
         inFlightLimit = try reader.value(Self.inFlightLimit, default: 512)
         queueLimit = try reader.value(Self.queueLimit, default: 512)
         drainTime = .milliseconds(try reader.value(Self.drainTime, default: 0))
+        lock = try LockSettings(from: reader)
         network = try NetworkSettings.targets(from: reader)
         (logLevel, logLevelWarning) = try LogLevelSetting.read(from: reader)
         logFormat = try reader.value(LogFormat.setting, default: .text)
@@ -71,8 +73,7 @@ extension GatewaySettings {
     /// `HOST_ADDRESS`.
     package static let address = Setting<String>(
         name: "HOST_ADDRESS",
-        summary: "The address that the gateway listens on; if others can reach it, protect it: the gateway has no "
-            + "authentication",
+        summary: "The address that the gateway listens on; if others can reach it, set API_TOKENS_FILE",
         allowed: "an IPv4 or IPv6 address, or localhost",
         defaultText: "127.0.0.1",
         parse: { NetworkAddress(text: $0)?.text }
@@ -119,7 +120,9 @@ extension GatewaySettings {
         name: "PEERS",
         summary: "The gateways of the fleet; an enclave without a key gets the manifest and the quorum key from one "
             + "that is ready",
-        allowed: "comma-separated http://HOST:PORT; a name with several addresses stands for all of them",
+        allowed:
+            "comma-separated http://HOST:PORT or https://HOST:PORT; a name with several addresses stands for "
+            + "all of them",
         parse: { PeerAddress.list($0) }
     )
 
@@ -189,4 +192,7 @@ extension GatewaySettings {
     package var isLoopbackOnly: Bool {
         NetworkAddress(text: address)?.isLoopback ?? false
     }
+
+    /// Whether others on the network can make any call.
+    package var isUnprotected: Bool { !isLoopbackOnly && lock.tokensFile == nil && lock.clientAuthorityFile == nil }
 }

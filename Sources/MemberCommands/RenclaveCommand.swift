@@ -14,13 +14,16 @@ package struct RenclaveCommand: ParsableCommand {
             A quorum key takes five commands: join, ceremony start, approve, unlock, status.
 
             The gateway's address comes from --url, else from RENCLAVE_URL, else it is \(GatewayAddress.standard.text).
+            A token comes from RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN. For https, RENCLAVE_CA_FILE names the \
+            authority, and RENCLAVE_CERT_FILE and RENCLAVE_KEY_FILE your own certificate.
 
             Exit status: 0 success, 1 refused or failed, 2 wrong usage.
             """,
         version: Version.product,
         subcommands: [
             JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
-            DrillCommand.self, RecoverCommand.self, WalletCommand.self, KeyCommand.self, BootCommand.self,
+            DrillCommand.self, RecoverCommand.self, WalletCommand.self, RulesCommand.self, CallerCommand.self,
+            AuditCommand.self, TokenCommand.self, KeyCommand.self, BootCommand.self,
             ManifestCommand.self,
             ShareCommand.self, ForwardCommand.self,
             AttestationCommand.self, SeedCommand.self, ApproveOperationCommand.self, NetworkCommand.self,
@@ -41,6 +44,34 @@ struct WalletCommand: ParsableCommand {
             WalletSignCommand.self, WalletExportCommand.self, WalletOpenCommand.self,
         ]
     )
+}
+
+/// `renclave rules …`
+struct RulesCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rules", abstract: "Decide who may sign what.",
+        subcommands: [RulesCheckCommand.self, RulesApproveCommand.self, RulesLoadCommand.self, RulesShowCommand.self])
+}
+
+/// `renclave caller …`
+struct CallerCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "caller", abstract: "Create the key with which a program signs its calls.",
+        subcommands: [CallerCreateCommand.self])
+}
+
+/// `renclave audit …`
+struct AuditCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "audit", abstract: "Check and read the account of what enclaves did.",
+        subcommands: [AuditVerifyCommand.self, AuditShowCommand.self, AuditFollowCommand.self])
+}
+
+/// `renclave token …`
+struct TokenCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "token", abstract: "Create tokens for a gateway.",
+        subcommands: [TokenCreateCommand.self])
 }
 
 /// `renclave key …`

@@ -64,3 +64,16 @@ package enum P256 {
         try CryptoLibraries.demand(outcome)
     }
 }
+
+extension P256 {
+    /// A point in either form of SEC 1, uncompressed; nil if it is not on the curve.
+    package static func uncompressed(_ bytes: [UInt8]) -> [UInt8]? {
+        guard bytes.count == 33 else { return isPoint(bytes) ? bytes : nil }
+        var point = [UInt8](repeating: 0, count: pointBytes)
+        // Both have the lengths that the call expects.
+        return unsafe renclave_p256_expand_point(bytes, &point) == .done ? point : nil
+    }
+
+    /// The 33 bytes for an uncompressed point.
+    package static func compressed(_ point: [UInt8]) -> [UInt8] { [2 + point[64] & 1] + point[1..<33] }
+}

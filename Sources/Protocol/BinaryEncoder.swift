@@ -192,7 +192,8 @@ private struct Fields<Key: CodingKey>: KeyedEncodingContainerProtocol {
     private func present<T>(_ value: T?, _ key: Key, _ write: (T) throws -> Void) throws {
         guard !encoder.layout.lacks(key) else {
             // An enclave that does not see the field would not do what was requested.
-            if value != nil { throw unsupported(key) }
+            // The rules are the exception: production signs nothing without them.
+            if value != nil, key.stringValue != "rules" { throw unsupported(key) }
             return
         }
         try encoder.append(optional: value, write)

@@ -71,30 +71,47 @@ extension WalletRequest: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         try self.init(
             fields.readWord(), body: fields.readOptionalSecret(),
-            largeBody: fields.readPresence() ? Array(fields.readBytes()) : nil)
+            largeBody: fields.readPresence() ? Array(fields.readBytes()) : nil, context: fields.readOptional())
     }
 
     package func write(fields: BinaryEncoder) throws {
         fields.append(call.rawValue)
         fields.append(optional: body) { fields.append($0) }
         try fields.append(optional: largeBody, fields.write)
+        try fields.append(optional: context, fields.write)
     }
 }
 
 extension WalletResult: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         (answer, usesKey) = (Array(try fields.readBytes()), try fields.readBool())
-        refusal = try fields.readOptional()
+        (refusal, decision) = try (fields.readOptional(), fields.readOptional())
     }
 
     package func write(fields: BinaryEncoder) throws {
         try fields.write(answer)
         fields.append(presence: usesKey)
         try fields.append(optional: refusal, fields.write)
+        try fields.append(optional: decision, fields.write)
+    }
+}
+
+extension Decision: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        (caller, rule, chain) = try (fields.readOptionalText(), fields.readOptionalText(), fields.readOptionalText())
+        (operation, receipt) = try (fields.readOptional(), fields.readOptional())
+    }
+
+    package func write(fields: BinaryEncoder) throws {
+        for text in [caller, rule, chain] { fields.append(optional: text) { fields.append($0) } }
+        try fields.append(optional: operation, fields.write)
+        try fields.append(optional: receipt, fields.write)
     }
 }
 
 extension BinaryDecoder {
+    fileprivate func readOptionalText() throws(FrameError) -> String? { try readPresence() ? readString() : nil }
+
     fileprivate func readOptional<Value: Decodable>() throws(FrameError) -> Value? {
         try readPresence() ? decode(Value.self) : nil
     }

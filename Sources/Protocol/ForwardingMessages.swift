@@ -97,8 +97,11 @@ package struct ExportedKey: Codable, Equatable, Sendable {
     package let ciphertext: [UInt8]
     /// r ‖ s, 64 bytes, by the quorum key over `ciphertext`.
     package let signature: [UInt8]
+    /// JSON: the signed floor of the rules, and the rules themselves.
+    package let rules: [UInt8]?
 
-    package init(ciphertext: [UInt8], signature: [UInt8]) {
+    package init(ciphertext: [UInt8], signature: [UInt8], rules: [UInt8]? = nil) {
+        self.rules = rules
         self.ciphertext = ciphertext
         self.signature = signature
     }
@@ -110,8 +113,11 @@ package struct InjectKeyRequest: Codable, Equatable, Sendable {
     package let ciphertext: [UInt8]
     /// ``Limits/forwardedKeyBytes`` bytes.
     package let signature: [UInt8]
+    /// JSON: the signed floor of the rules, and the rules themselves.
+    package let rules: [UInt8]?
 
-    package init(ciphertext: [UInt8], signature: [UInt8]) {
+    package init(ciphertext: [UInt8], signature: [UInt8], rules: [UInt8]? = nil) {
+        self.rules = rules
         self.ciphertext = ciphertext
         self.signature = signature
     }

@@ -55,6 +55,12 @@ package enum Limits {
     /// Bytes of a derivation path.
     package static let pathBytes = 0...1024
 
+    /// Bytes of a document of rules.
+    package static let rulesBytes = 262_144
+
+    /// Bytes of the nonce in a head of the account.
+    package static let headNonceBytes = 16...64
+
     /// Addresses in one answer.
     package static let addresses = 1...100
 

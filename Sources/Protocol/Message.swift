@@ -49,7 +49,7 @@ package struct RequestHead: Codable, Equatable, Sendable {
     package let identifier: UInt64
     /// Milliseconds from arrival after which the caller no longer waits for the answer.
     package let deadlineMilliseconds: UInt32
-    /// The client's `X-Request-Id`, for the log.
+    /// The client's `X-Request-Id`, for the log. The id of its trace may follow, after a space.
     package let requestIdentifier: String
 
     package init(identifier: UInt64, deadlineMilliseconds: UInt32, requestIdentifier: String) {

@@ -149,6 +149,24 @@ extension EnclaveOperation {
 
     /// Create, export or use a wallet. All but plain phrases also need a state that permits ``deriveSeed``.
     package static var wallet: EnclaveOperation<WalletRequest, WalletResult> { .init("wallet", 17, in: Phase.working) }
+
+    /// Load approved rules.
+    package static var loadRules: EnclaveOperation<RulesText, WalletResult> {
+        .init("loadRules", 18, resultTag: 17, in: [.applicationReady], on: .ceremony)
+    }
+
+    /// The rules that the enclave holds.
+    package static var rules: EnclaveOperation<NoFields, RulesText> { .init("rules", 19, in: Phase.allCases) }
+
+    /// The entries of the account that are not written yet.
+    package static var entries: EnclaveOperation<EntriesRequest, EntriesResult> {
+        .init("entries", 20, in: Phase.allCases)
+    }
+
+    /// The signed head of the account.
+    package static var head: EnclaveOperation<HeadRequest, WalletResult> {
+        .init("head", 21, resultTag: 17, in: [.applicationReady])
+    }
 }
 
 /// The list of all operations.
@@ -160,5 +178,6 @@ package enum Operations {
         Named.info, Named.generateSeed, Named.deriveSeed, Named.validateSeed, Named.genesisBoot, Named.genesisAnswer,
         Named.injectShares, Named.bootStandard, Named.manifest, Named.shareManifest, Named.generateAttestation,
         Named.exportChallenge, Named.exportKey, Named.injectKey, Named.sealSeed, Named.changeMembers, Named.wallet,
+        Named.loadRules, Named.rules, Named.entries, Named.head,
     ]
 }

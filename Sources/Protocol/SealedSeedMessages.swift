@@ -5,16 +5,25 @@
 package struct SealSeedRequest: Codable, Equatable, Sendable {
     /// The client's JSON as it came. The enclave reads it, because its proof covers these bytes.
     package let body: SecretField
+    package let context: CallContext?
 
-    package init(body: SecretField) {
+    package init(body: SecretField, context: CallContext? = nil) {
+        self.context = context
         self.body = body
     }
 }
 
-/// The encrypted phrase, or what is still needed for it: exactly one of the two.
+/// The encrypted phrase, what is still needed for it, or why rules refuse it: exactly one of the three.
 package struct SealSeedResult: Codable, Equatable, Sendable {
     package let phrase: SealedPhrase?
     package let wanted: WantedApprovals?
+    package private(set) var refusal: WalletRefusal?
+    package var decision: Decision?
+
+    package init(_ refusal: WalletRefusal) {
+        (phrase, wanted) = (nil, nil)
+        self.refusal = refusal
+    }
 
     package init(_ phrase: SealedPhrase) {
         self.phrase = phrase

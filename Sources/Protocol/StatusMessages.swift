@@ -99,6 +99,8 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
     /// Absent until the enclave holds a manifest.
     package let quorum: QuorumStatus?
     package let sandbox: SandboxStatus
+    /// Absent without the quorum key.
+    package let rules: RulesStatus?
 
     package init(
         version: String,
@@ -111,7 +113,8 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
         attestationRoot: [UInt8],
         applicationHash: [UInt8],
         quorum: QuorumStatus?,
-        sandbox: SandboxStatus
+        sandbox: SandboxStatus,
+        rules: RulesStatus? = nil
     ) {
         self.version = version
         self.enclaveIdentifier = enclaveIdentifier
@@ -124,5 +127,6 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
         self.applicationHash = applicationHash
         self.quorum = quorum
         self.sandbox = sandbox
+        self.rules = rules
     }
 }

@@ -7,7 +7,7 @@ import TextFormats
 
 extension StructLayout {
     /// Optional fields that version 1 does not have.
-    private static let later: Set<String> = ["expectedManifest", "isForQuorumOS", "succession"]
+    private static let later: Set<String> = ["expectedManifest", "isForQuorumOS", "succession", "rules"]
 
     /// Whether version 1 lacks this optional field.
     func lacks(_ key: some CodingKey) -> Bool {

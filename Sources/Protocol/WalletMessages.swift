@@ -17,29 +17,34 @@ package struct WalletRequest: Codable, Equatable, Sendable {
     package let body: SecretField?
     /// A longer JSON, which must not contain secrets.
     package let largeBody: [UInt8]?
+    package let context: CallContext?
 
-    package init(_ call: Call, body: SecretField?, largeBody: [UInt8]? = nil) {
+    package init(_ call: Call, body: SecretField?, largeBody: [UInt8]? = nil, context: CallContext? = nil) {
         self.call = call
         self.body = body
         self.largeBody = largeBody
+        self.context = context
     }
 }
 
-/// The answer to a ``WalletRequest``.
+/// The answer to a call about wallets, their rules or their account.
 package struct WalletResult: Codable, Equatable, Sendable {
     /// The JSON for the client; empty with a refusal.
     package let answer: [UInt8]
     /// Whether the wallet came from the quorum key.
     package let usesKey: Bool
     package let refusal: WalletRefusal?
+    package let decision: Decision?
 
-    package init(answer: [UInt8], usesKey: Bool) {
+    package init(answer: [UInt8], usesKey: Bool, _ decision: Decision?) {
+        self.decision = decision
         self.answer = answer
         self.usesKey = usesKey
         refusal = nil
     }
 
-    package init(_ refusal: WalletRefusal) {
+    package init(_ refusal: WalletRefusal, _ decision: Decision?) {
+        self.decision = decision
         answer = []
         usesKey = false
         self.refusal = refusal
@@ -69,6 +74,18 @@ package struct WalletRefusal: Error, Codable, Equatable, Sendable {
         case badChainID = "bad_chain_id"
         case badTypedData = "bad_typed_data"
         case rulesRequired = "rules_required"
+        case callerRequired = "caller_required"
+        case badCaller = "bad_caller"
+        case notPermitted = "not_permitted"
+        case rulesExpired = "rules_expired"
+        case olderRules = "older_rules"
+        case badRules = "bad_rules"
+        case rateLimited = "rate_limited"
+        case auditUnavailable = "audit_unavailable"
+        case approvalRequired = "approval_required"
+        case notEnoughApprovals = "not_enough_approvals"
+        case otherQuorumKey = "other_quorum_key"
+        case otherNamespace = "other_namespace"
         case badWallet = "bad_wallet"
         case badPhrase = "bad_phrase"
         case sealedSeedRequired = "sealed_seed_required"
@@ -83,6 +100,7 @@ package struct WalletRefusal: Error, Codable, Equatable, Sendable {
     package let message: String
     package let field: String?
     package let hint: String?
+    package var wanted: WantedOperation?
 
     /// A refusal of one field.
     ///

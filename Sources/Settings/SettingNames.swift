@@ -6,6 +6,8 @@
 package enum SettingNames {
     /// A test of each process compares its settings with these.
     package static let all: Set<String> = [
+        "API_TOKENS_FILE",
+        "AUDIT_FILE",
         "DEV_ATTESTATION_ROOT_FILE",
         "DRAIN_MS",
         "ENCLAVE_ALLOWED_UIDS",
@@ -32,9 +34,15 @@ package enum SettingNames {
         "NETWORK_TEST_HOSTNAME",
         "NETWORK_TEST_URL",
         "PEERS",
+        "PEER_CA_FILE",
+        "PEER_TOKEN_FILE",
         "QUEUE_LENGTH",
+        "RATE_LIMIT_PER_MINUTE",
         "READY_STATE",
         "REQUEST_TIMEOUT_MS",
         "RUST_LOG",
+        "TLS_CERT_FILE",
+        "TLS_CLIENT_CA_FILE",
+        "TLS_KEY_FILE",
     ]
 }

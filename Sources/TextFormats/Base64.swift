@@ -8,16 +8,30 @@
 package enum Base64 {
     /// The text for public bytes.
     package static func encode(_ bytes: [UInt8]) -> String {
-        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
-        var text: [UInt8] = []
-        text.reserveCapacity((bytes.count + 2) / 3 * 4)
-        for start in stride(from: 0, to: bytes.count, by: 3) {
-            let group = bytes[start..<min(start + 3, bytes.count)]
-            let bits = group.reduce(0) { $0 << 8 | Int($1) } << (8 * (3 - group.count))
-            for place in 0...group.count { text.append(alphabet[bits >> (18 - 6 * place) & 63]) }
-            text.append(contentsOf: repeatElement(UInt8(ascii: "="), count: 3 - group.count))
-        }
+        var text = [UInt8](repeating: 0, count: (bytes.count + 2) / 3 * 4)
+        var span = text.mutableSpan
+        encode(bytes.span, into: &span, at: 0)
         return String(decoding: text, as: UTF8.self)
+    }
+
+    /// Writes the text of `bytes`, without a branch or an index that depends on them.
+    package static func encode(_ bytes: borrowing Span<UInt8>, into text: inout MutableSpan<UInt8>, at offset: Int) {
+        for start in stride(from: 0, to: bytes.count, by: 3) {
+            let count = min(3, bytes.count - start)
+            var bits: Int32 = 0
+            for place in 0..<count { bits |= Int32(bytes[start + place]) << (16 - 8 * place) }
+            for place in 0..<4 {
+                text[offset + start / 3 * 4 + place] =
+                    place > count ? UInt8(ascii: "=") : character(bits >> (18 - 6 * place) & 63)
+            }
+        }
+    }
+
+    /// Each range of the alphabet has its own distance from the values.
+    private static func character(_ value: Int32) -> UInt8 {
+        let letters: Int32 = (65 & mask(value, upTo: 25)) | (71 & mask(value - 26, upTo: 25))
+        let signs: Int32 = (-19 & mask(value - 62, upTo: 0)) | (-16 & mask(value - 63, upTo: 0))
+        return UInt8(truncatingIfNeeded: value + (letters | signs | (-4 & mask(value - 52, upTo: 9))))
     }
 
     /// The same in the alphabet of section 5, without padding.

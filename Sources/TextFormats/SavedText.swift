@@ -144,3 +144,23 @@ extension Span<UInt8> {
         return length
     }
 }
+
+extension SavedText {
+    /// The one word of printable ASCII in a file, such as a token.
+    package static func word(in file: [UInt8]) -> String? {
+        let words = file.dropFirst(markLength(file.span)).split(whereSeparator: isWhiteSpace)
+        guard words.count == 1, words[0].allSatisfy({ (0x21...0x7E).contains($0) }) else { return nil }
+        return String(decoding: words[0], as: UTF8.self)
+    }
+}
+
+extension String {
+    /// What ``isPlainName`` demands, for errors.
+    package static let plainNameRule = "1 to 64 letters, digits, points, hyphens or underscores"
+
+    /// Whether the text can stand in a header, a log and the name of a file.
+    package var isPlainName: Bool {
+        (1...64).contains(utf8.count)
+            && allBytes { ($0 | 0x20) &- 0x61 < 26 || $0 &- 0x30 < 10 || "._-".utf8.contains($0) }
+    }
+}

@@ -64,6 +64,30 @@ struct HostFlags: ParsableCommand {
     @Option(help: ArgumentHelp(GatewaySettings.drainTime.help, valueName: "milliseconds"))
     var drainMs: String?
 
+    @Option(help: ArgumentHelp(LockSettings.tokens.help, valueName: "file"))
+    var apiTokensFile: String?
+
+    @Option(help: ArgumentHelp(LockSettings.audit.help, valueName: "file"))
+    var auditFile: String?
+
+    @Option(help: ArgumentHelp(LockSettings.peerAuthority.help, valueName: "file"))
+    var peerCaFile: String?
+
+    @Option(help: ArgumentHelp(LockSettings.peerToken.help, valueName: "file"))
+    var peerTokenFile: String?
+
+    @Option(help: ArgumentHelp(LockSettings.rateLimit.help, valueName: "number"))
+    var rateLimitPerMinute: String?
+
+    @Option(help: ArgumentHelp(LockSettings.certificate.help, valueName: "file"))
+    var tlsCertFile: String?
+
+    @Option(help: ArgumentHelp(LockSettings.clientAuthority.help, valueName: "file"))
+    var tlsClientCaFile: String?
+
+    @Option(help: ArgumentHelp(LockSettings.key.help, valueName: "file"))
+    var tlsKeyFile: String?
+
     @Option(help: ArgumentHelp(NetworkSettings.interface.help, valueName: "name"))
     var networkTapInterface: String?
 
@@ -115,6 +139,14 @@ struct HostFlags: ParsableCommand {
             GatewaySettings.inFlightLimit.name: maxInFlight,
             GatewaySettings.queueLimit.name: queueLength,
             GatewaySettings.drainTime.name: drainMs,
+            LockSettings.tokens.name: apiTokensFile,
+            LockSettings.audit.name: auditFile,
+            LockSettings.peerAuthority.name: peerCaFile,
+            LockSettings.peerToken.name: peerTokenFile,
+            LockSettings.rateLimit.name: rateLimitPerMinute,
+            LockSettings.certificate.name: tlsCertFile,
+            LockSettings.clientAuthority.name: tlsClientCaFile,
+            LockSettings.key.name: tlsKeyFile,
             NetworkSettings.interface.name: networkTapInterface,
             NetworkSettings.guest.name: networkGuestCidr,
             NetworkSettings.gateway.name: networkGateway,

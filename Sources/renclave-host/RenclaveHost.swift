@@ -19,6 +19,7 @@ enum RenclaveHost {
     static func main() async {
         let flags = CommandLineFlags.parse(HostFlags.self)
         let settings: GatewaySettings
+        let account: AccountFile?
         do {
             let reader = try SettingsReader(
                 flags: flags.bySettingName,
@@ -26,6 +27,7 @@ enum RenclaveHost {
                 knownNames: SettingNames.all
             )
             settings = try GatewaySettings(from: reader)
+            account = try AccountFile(settings)
         } catch {
             end("\(error)", .misuse)
         }
@@ -40,24 +42,27 @@ enum RenclaveHost {
             format: LineFormat(rawValue: settings.logFormat.rawValue) ?? .text
         )
         if let warning = settings.logLevelWarning { logger.warning("\(warning)") }
-        if !settings.isLoopbackOnly {
-            logger.warning("HOST_ADDRESS is not loopback, and the gateway has no authentication")
+        if settings.isUnprotected {
+            logger.warning("HOST_ADDRESS is not loopback, and the gateway has no authentication; set API_TOKENS_FILE")
         }
-        await run(settings, logger)
+        await run(settings, account, logger)
     }
 
-    private static func run(_ settings: GatewaySettings, _ logger: Logger) async {
+    private static func run(_ settings: GatewaySettings, _ account: AccountFile?, _ logger: Logger) async {
         // One core is left for the enclave.
         let threads = min(max(1, System.coreCount - 1), Gateway.mostEventLoops)
         let eventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: threads)
         do {
             var configuration = ServiceGroupConfiguration(
-                services: Gateway.services(settings, eventLoopGroup: eventLoopGroup, logger: logger),
+                services: try Gateway.services(
+                    settings, account: account, eventLoopGroup: eventLoopGroup, logger: logger),
                 gracefulShutdownSignals: [.sigterm, .sigint],
                 logger: logger
             )
             configuration.maximumGracefulShutdownDuration = settings.drainTime + .seconds(5)
             try await ServiceGroup(configuration: configuration).run()
+        } catch let problem as FileProblem {
+            end("\(problem)", .misuse)
         } catch is CancellationError {
             logger.warning("stopped before all requests were answered")
         } catch let failure as IOError {

@@ -41,6 +41,15 @@ struct ReferencePage {
                     reason.meanings.map { ($0.status, "| \($0.status) | `\(reason.rawValue)` | \($0.meaning) |") }
                 }.sorted { $0.0 < $1.0 }.map(\.1)
         case "wallet": return request(Fields(WalletCalls.source))
+        case "roles":
+            let rows = Contract.calls.map { call in
+                ["`\(call.method.rawValue) \(call.path)`"]
+                    + ([call.roles == nil] + Role.allCases.map { call.roles?.contains($0) ?? true }).map {
+                        $0 ? "yes" : "–"
+                    }
+            }
+            return ([["call", "no token"] + Role.allCases.map(\.rawValue), Array(repeating: "---", count: 7)] + rows)
+                .map { "| \($0.joined(separator: " | ")) |" }
         case "errors": return answer(Fields(ErrorAnswer.keys))
         case "request", "answer", "other":
             let call = Contract.calls.first {

@@ -46,7 +46,7 @@ struct EnclaveMetricsTests {
 
     @Test("every metric has a help text and a type")
     func help() {
-        #expect(lines("# HELP").count == 5)
+        #expect(lines("# HELP").count == 7)
         #expect(
             lines("# TYPE") == [
                 "# TYPE renclave_enclave_call_duration_seconds histogram",
@@ -54,6 +54,8 @@ struct EnclaveMetricsTests {
                 "# TYPE renclave_enclave_reconnects_total counter",
                 "# TYPE renclave_quorum_key_loaded gauge",
                 "# TYPE renclave_quorum_shares_missing gauge",
+                "# TYPE renclave_rules_valid_until_seconds gauge",
+                "# TYPE renclave_rules_version gauge",
             ])
     }
 }

@@ -77,9 +77,10 @@ struct GatewayMetricsTests {
     @Test("every metric has a help text and a type")
     func help() {
         metrics.requestFinished(route: 0, status: 200, nanoseconds: 1)
-        #expect(lines("# HELP").count == 3)
+        #expect(lines("# HELP").count == 4)
         #expect(
             lines("# TYPE") == [
+                "# TYPE renclave_approvals_waiting gauge",
                 "# TYPE renclave_http_request_duration_seconds histogram",
                 "# TYPE renclave_http_requests_in_flight gauge",
                 "# TYPE renclave_http_requests_total counter",

@@ -94,7 +94,9 @@ struct GatewaySettingsTests {
             GatewaySettings.expectedKey.name, GatewaySettings.peers.name, SharedSettings.maximumBodyBytes.name,
             GatewaySettings.requestTimeout.name, GatewaySettings.enclaveTimeout.name,
             GatewaySettings.connectionLimit.name, GatewaySettings.inFlightLimit.name, GatewaySettings.queueLimit.name,
-            GatewaySettings.drainTime.name,
+            GatewaySettings.drainTime.name, LockSettings.tokens.name, LockSettings.certificate.name,
+            LockSettings.key.name, LockSettings.clientAuthority.name, LockSettings.peerToken.name,
+            LockSettings.peerAuthority.name, LockSettings.audit.name, LockSettings.rateLimit.name,
             LogLevelSetting.logLevel.name,
             LogLevelSetting.rustLog.name, LogFormat.setting.name, NetworkSettings.interface.name,
             NetworkSettings.guest.name, NetworkSettings.gateway.name, NetworkSettings.nameServers.name,
@@ -159,7 +161,7 @@ struct GatewaySettingsTests {
         "PEERS must be a list of valid addresses, each once",
         arguments: [
             "", "a", "http://a", "http://a:80,", "http://a:80,http://A:80", "http://a:80 http://b:80",
-            "http://a:80,https://b:80", " http://a:80",
+            "http://a:80,ftp://b:80", " http://a:80",
         ])
     func badPeers(value: String) {
         expectBad(GatewaySettings.peers, value)

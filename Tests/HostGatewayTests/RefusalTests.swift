@@ -15,7 +15,8 @@ struct RefusalTests {
         let reason = Reason(rawValue: refusal.reason)
         #expect(reason?.meanings.contains { $0.status == refusal.status.code } == true, "\(refusal.reason)")
         // Errors that ask the client to try again say when.
-        #expect((refusal.retryAfter != nil) == ["busy", "out_of_secure_memory"].contains(refusal.reason))
+        #expect(
+            (refusal.retryAfter != nil) == ["busy", "out_of_secure_memory", "rate_limited"].contains(refusal.reason))
     }
 
     @Test(

@@ -29,6 +29,7 @@ ask() {
     : >"$folder/body"
     : >"$folder/head"
     status=$(curl -sS --noproxy '*' --max-time 30 -X "$method" -o "$folder/body" -D "$folder/head" \
+        ${RENCLAVE_TOKEN:+--oauth2-bearer "$RENCLAVE_TOKEN"} \
         -w '%{http_code}' "$@" "$base$path" 2>"$folder/curl") || status="$status ($(tr '\n' ' ' <"$folder/curl"))"
     grep -qi '^Cache-Control: no-store' "$folder/head" || uncached+=("$method $path: $status")
 }

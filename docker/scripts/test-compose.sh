@@ -27,6 +27,10 @@ test_instance() {
     run "docker-compose up" compose up -d
     container=renclave-v2-testing
     serves "… starts gateway and enclave"
+    ask GET /info
+    expect "a call needs a token" 401 '.reason == "token_required"'
+    local -x RENCLAVE_TOKEN
+    RENCLAVE_TOKEN=$(inside cat /etc/renclave/token)
     works env HOST_ADDRESS=0.0.0.0 docker/scripts/test-api.sh
     equal "the gateway has no capabilities" "renclave-host 10002 $powerless" "$(processes)"
     container=renclave-v2-enclave

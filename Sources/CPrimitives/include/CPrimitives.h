@@ -48,6 +48,9 @@ enum renclave_outcome renclave_p256_public_point(const uint8_t scalar[32], uint8
 /// Whether 65 bytes are 04, X, Y of a point on the curve.
 enum renclave_outcome renclave_p256_check_point(const uint8_t point[65]);
 
+/// 04, X, Y of the point that is given as 02 or 03, and X.
+enum renclave_outcome renclave_p256_expand_point(const uint8_t compressed[33], uint8_t point[65]);
+
 /// The x-coordinate of the scalar's multiple of the point.
 enum renclave_outcome renclave_p256_agree(const uint8_t scalar[32], const uint8_t point[65], uint8_t x[32]);
 

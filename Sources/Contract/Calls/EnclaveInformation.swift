@@ -45,6 +45,8 @@ package struct EnclaveInformation: FieldSet {
         "shares_received", Whole<UInt32>().optional, "How many different shares the enclave holds.")
     package let sandbox = Field(
         "sandbox", Object(Sandbox.keys), "Which kernel protections are active.")
+    package let rules = Field(
+        "rules", Object(RulesCalls.Status.keys).optional, "With the quorum key: what the enclave signs.")
 
     /// A state, and when it began.
     package struct Entry: FieldSet {

@@ -36,13 +36,16 @@ package struct ErrorAnswer: FieldSet {
         "shares", List(Object(InjectShares.Judgement.keys)).optional,
         "If no share was accepted: the result for each share.")
     package let operation = Field(
-        "operation", Object(SealedSeed.Operation.keys).optional,
-        "For `approval_required` with status 403: what members of the manifest set must approve.")
+        "operation", Sealed().optional,
+        "For `approval_required` with status 403: what members must approve. It has `kind`, "
+            + "`quorum_key_fingerprint`, the wallet, and the fields of the request that say what is done."
+    )
     package let approvalsNeeded = Field(
         "approvals_needed", Whole<UInt32>().optional, "How many members must approve `operation`.")
     package let validUntil = Field(
         "valid_until_ms", Whole<Int64>().optional,
         "Until when their approvals are valid, in milliseconds since 1970. Send it with `approvals`.")
+    package let receipt = RulesCalls.receipt
     package let hint = Field("hint", Text().optional, "What to do next, if known.")
 
     /// With `Accept: application/problem+json`.

@@ -104,6 +104,9 @@ package struct ForwardedKey: FieldSet {
     package let signature = Field(
         "signature", Bytes("a signature", Limits.forwardedKeyBytes),
         "The quorum key's signature over `encrypted_quorum_key`.")
+    package let rules = Field(
+        "rules", Sealed().optional,
+        "The rules, and the lowest version that the receiver may take. Without it, production signs nothing.")
 }
 
 /// `POST /enclave/inject-key`.
@@ -137,12 +140,15 @@ extension InjectKeyRequest: BodyOfCall {
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
     package init(_ body: JSONBody) throws(RequestError) {
-        self.init(ciphertext: try body[ForwardedKey.keys.ciphertext], signature: try body[ForwardedKey.keys.signature])
+        self.init(
+            ciphertext: try body[ForwardedKey.keys.ciphertext], signature: try body[ForwardedKey.keys.signature],
+            rules: try body[ForwardedKey.keys.rules])
     }
 
     /// Writes the body.
     package func write(to object: inout JSONObject) {
         object.write(ForwardedKey.keys.ciphertext, ciphertext)
         object.write(ForwardedKey.keys.signature, signature)
+        object.write(ForwardedKey.keys.rules, rules)
     }
 }

@@ -12,9 +12,8 @@ package enum GenerateSeed {
         body: .optional(Fields(request)), sample: #"'{"strength":256}'"#,
         answer: .either(Fields(answer), or: Fields(SealedSeed.answer)),
         reasons: [
-            .wrongState, .entropyFailed, .sealedSeedRequired, .badPublicKey, .noManifest, .approvalRequired,
-            .badApproval, .unknownMember,
-        ])
+            .wrongState, .entropyFailed, .sealedSeedRequired, .badPublicKey, .noManifest,
+        ] + .anyCaller + .anyOperation)
 
     /// The request.
     static let request = Request()
@@ -41,10 +40,10 @@ package enum GenerateSeed {
             "recipient", Bytes("a public key", Limits.publicKeyBytes).optional,
             "Your public key. The answer is encrypted to it, so the gateway cannot read it. Required in production."
         )
-        let approvals = Field(
+        package let approvals = Field(
             "approvals", List(Object(SealedSeed.Approval.keys), 1...Limits.members).optional,
-            "Approvals of this export by the manifest set. In production, derived phrases need them.")
-        let validUntil = Field(
+            "Approvals of this operation by members of the manifest set, after `approval_required`.")
+        package let validUntil = Field(
             "valid_until_ms", Whole<Int64>().optional,
             "Until when the approvals are valid, in milliseconds since 1970. Required with `approvals`.")
 

@@ -57,6 +57,9 @@ package enum InjectShares {
         static let keys = Approval()
 
         let signature = Field("signature", Bytes("a signature", 64), "The signature by the member's key.")
+        let rulesVersion = Field(
+            "rules_version", Whole<Int64>().optional,
+            "The highest version of the rules that the member has seen. If absent: 0.")
     }
 
     /// The answer if at least one share was accepted.
@@ -118,7 +121,7 @@ package struct OfferedShare: Sendable {
                 message: "The field \"\(share.path(keys.sealed))\" is required.",
                 hint: "a development enclave also accepts \"decrypted_share\"")
         }
-        content = .sealed(sealed, approval: try share[keys.approval]?[InjectShares.Approval.keys.signature])
+        content = .sealed(sealed, approval: try share[keys.approval].map(ApprovalOfShare.init)?.bytes)
     }
 }
 
@@ -132,7 +135,7 @@ extension OfferedShare {
         case .sealed(let share, let approval):
             object.write(keys.sealed, share)
             guard let approval else { return }
-            object.write(keys.approval) { $0.write(InjectShares.Approval.keys.signature, approval) }
+            object.write(keys.approval) { ApprovalOfShare(approval).write(to: &$0) }
         }
     }
 }
@@ -202,5 +205,21 @@ package struct SharesBody: BodyOfCall {
     /// The decrypted shares, in their order.
     package var secrets: [RedactedText] {
         shares.compactMap { if case .plain(let secret) = $0.content { secret } else { nil } }
+    }
+}
+
+extension ApprovalOfShare: BodyOfCall {
+    private static var keys: InjectShares.Approval { .keys }
+
+    /// Reads the file of an approval.
+    package init(_ bytes: ByteBuffer) throws(RequestError) { try self.init(JSONBody(bytes, Fields(Self.keys))) }
+
+    fileprivate init(_ body: JSONBody) throws(RequestError) {
+        try self.init(signature: body[Self.keys.signature], rulesVersion: UInt64(body[Self.keys.rulesVersion] ?? 0))
+    }
+
+    package func write(to object: inout JSONObject) {
+        object.write(Self.keys.signature, signature)
+        object.write(Self.keys.rulesVersion, rulesVersion == 0 ? nil : Int64(clamping: rulesVersion))
     }
 }

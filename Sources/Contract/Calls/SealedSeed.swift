@@ -18,6 +18,7 @@ package enum SealedSeed {
             "proof", Digits(64).optional,
             "The enclave's signature over the request and `sealed_phrase`. A development enclave without a manifest "
                 + "gives none.")
+        package let receipt = RulesCalls.receipt
     }
 
     /// One member's approval.
@@ -30,7 +31,7 @@ package enum SealedSeed {
         let signature = Field("signature", Bytes("a signature", 64), "The signature by the member's key.")
     }
 
-    /// What members approve.
+    /// What members approve for a derived phrase.
     package struct Operation: FieldSet {
         /// The fields.
         package static let keys = Operation()
@@ -56,7 +57,7 @@ package struct OperationApproval: Equatable, Sendable {
         self.signature = signature
     }
 
-    fileprivate init(_ body: JSONBody) throws(RequestError) {
+    package init(_ body: JSONBody) throws(RequestError) {
         memberAlias = try body[SealedSeed.Approval.keys.memberAlias]
         signature = try body[SealedSeed.Approval.keys.signature]
     }

@@ -21,6 +21,9 @@ package enum Service {
         package let enclave = Field("enclave", Word("connected", "unreachable"), "Whether the enclave answers.")
         package let version = Service.version
         package let uptime = Service.uptime
+        package let isUnprotected = Field(
+            "unprotected", Truth().optional,
+            "`true` if the gateway listens beyond loopback, without tokens or client certificates.")
     }
 
     /// `GET /livez`.

@@ -47,6 +47,8 @@ package enum WalletCalls {
         package let count = Field(
             "count", Whole(Limits.addresses).optional,
             "Asks for several addresses. It raises the last step, on Ed25519 the third.")
+        package let approvals = GenerateSeed.request.approvals
+        package let validUntil = GenerateSeed.request.validUntil
         /// What can be signed.
         package let contents = [
             Field(
@@ -96,7 +98,8 @@ package enum WalletCalls {
     /// The fields of the answers.
     package static let answer = Answer()
 
-    private static let sourceReasons: [Reason] = [.wrongState, .badWallet, .badPhrase, .sealedSeedRequired]
+    private static let sourceReasons: [Reason] =
+        [.wrongState, .badWallet, .badPhrase, .sealedSeedRequired] + .anyCaller
     private static let pathReasons = sourceReasons + [.unknownChain, .badPath, .pathTooDeep, .pathNotHardened]
 
     private static func body(_ fields: [any DeclaredField]) -> Call.Body {
@@ -113,12 +116,13 @@ package enum WalletCalls {
                 source.passphrase,
             ])),
         answer: .object(Fields([answer.wallet, answer.identifier, answer.fingerprint, request.label, answer.proof])),
-        reasons: [.wrongState, .entropyFailed, .badPhrase, .sealedSeedRequired])
+        reasons: [.wrongState, .entropyFailed, .badPhrase, .sealedSeedRequired] + .anyCaller)
 
     static let export = Call(
-        .post, "/wallets/export", "Encrypts the phrase of a wallet to a recipient.", body: body([request.recipient]),
+        .post, "/wallets/export", "Encrypts the phrase of a wallet to a recipient.",
+        body: body([request.recipient, request.approvals, request.validUntil]),
         sample: #"'{"wallet":"rw1_…","recipient":"04…"}'"#, answer: .object(Fields(SealedSeed.answer)),
-        reasons: sourceReasons + [.badPublicKey, .entropyFailed, .rulesRequired])
+        reasons: sourceReasons + [.badPublicKey, .entropyFailed] + .anyOperation)
 
     static let address = Call(
         .post, "/derive-address", "Gives addresses of a wallet.",
@@ -145,18 +149,20 @@ package enum WalletCalls {
     static let sign = Call(
         .post, "/sign", "Signs a transaction, a message, typed data or a digest.",
         body: body(
-            [Field("chain", Choice<Chain>(), "Every EVM chain is `ethereum`."), request.path] + request.contents),
+            [Field("chain", Choice<Chain>(), "Every EVM chain is `ethereum`."), request.path] + request.contents + [
+                request.approvals, request.validUntil,
+            ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
         answer: .object(
             Fields([
                 answer.signature, answer.psbt,
                 answer.publicKey,
-                answer.address, answer.transaction, answer.transactionID,
+                answer.address, answer.transaction, answer.transactionID, RulesCalls.receipt,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,
-            .missingUTXO, .wrongUTXO, .foreignKey, .badSighash, .messageIsTransaction, .entropyFailed, .rulesRequired,
-        ])
+            .missingUTXO, .wrongUTXO, .foreignKey, .badSighash, .messageIsTransaction, .entropyFailed,
+        ] + .anyOperation)
 }
 
 extension WalletRequest.Call {

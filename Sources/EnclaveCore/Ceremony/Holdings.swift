@@ -141,6 +141,12 @@ struct Holdings: Sendable {
     var memberChange: AnsweredMemberChange?
     /// The request that delivered the key, if another enclave forwarded it.
     var forwarded: InjectKeyRequest?
+    /// nil if the key came without one, in production. No rules are accepted then.
+    var floor: RulesFloor? = RulesFloor()
+    var rules: HeldRules?
+
+    /// Whether members may have approved rules for this key. An unknown floor could hide some.
+    var hasHadRules: Bool { floor?.version != 0 }
 
     /// The quorum's part of the enclave's information.
     var status: EnclaveInfo.QuorumStatus? {

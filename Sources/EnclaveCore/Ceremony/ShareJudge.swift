@@ -19,6 +19,8 @@ struct ShareJudge {
 
     /// The shares held before and those accepted since, by the member's position.
     private(set) var held: [Int: HeldShare]
+    /// The highest version of the rules that the approval of an accepted share has named.
+    private(set) var floor: RulesFloor
 
     /// - Parameter holdings: must have a manifest and a setup key.
     /// - Throws: ``EnclaveError/Reason/internalFailure``.
@@ -32,6 +34,7 @@ struct ShareJudge {
         self.rules = rules
         self.arena = arena
         held = holdings.shares
+        floor = holdings.floor ?? RulesFloor()
     }
 
     /// Accepts a share or returns what is wrong with it.
@@ -47,11 +50,14 @@ struct ShareJudge {
                 return try accept(bytes, from: place)
             }
         case .sealed(let ciphertext, let approval):
-            if let flaw = try judge(approval, of: ciphertext, from: place) { return flaw }
+            var version: UInt64 = 0
+            if let flaw = try judge(approval, of: ciphertext, from: place, naming: &version) { return flaw }
             guard let opened = try open(ciphertext) else {
                 return isOfTheGenesis(ciphertext) ? .shareStillEncrypted : .badShare
             }
-            return try opened.withBytes { bytes throws(EnclaveError) in try accept(bytes, from: place) }
+            let flaw = try opened.withBytes { bytes throws(EnclaveError) in try accept(bytes, from: place) }
+            if flaw == nil { floor.version = max(floor.version, version) }
+            return flaw
         }
     }
 
@@ -60,16 +66,23 @@ struct ShareJudge {
     private func judge(
         _ approval: [UInt8]?,
         of ciphertext: [UInt8],
-        from place: Int
+        from place: Int,
+        naming version: inout UInt64
     ) throws(EnclaveError) -> Flaw? {
         guard let approval else { return rules.requiresSealedShares ? .approvalRequired : nil }
         let key = manifest.checked.shareSet.keys[place]
-        let message = ShareApproval.message(
-            manifestHash: manifest.checked.hash, ephemeralKey: setupKey.publicKey, sealedShare: ciphertext)
-        if try isValid(approval, of: message, by: key) { return nil }
-        guard !rules.requiresSealedShares, try isValid(approval, of: manifest.checked.hash, by: key) else {
-            return .badApproval
+        let (given, hash, setup) = (ApprovalOfShare(approval), manifest.checked.hash, setupKey.publicKey)
+        func message(_ version: UInt64?) -> [UInt8] {
+            ShareApproval.message(
+                manifestHash: hash, ephemeralKey: setup, sealedShare: ciphertext, rulesVersion: version)
         }
+        if try isValid(given.signature, of: message(given.rulesVersion), by: key) {
+            version = given.rulesVersion
+            return nil
+        }
+        guard !rules.requiresSealedShares else { return .badApproval }
+        if try isValid(approval, of: message(nil), by: key) { return nil }
+        guard try isValid(approval, of: hash, by: key) else { return .badApproval }
         return nil
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Rules
 import Attestation
 import Primitives
 import Protocol
@@ -8,12 +9,29 @@ import Quorum
 import SecretMemory
 
 extension Enclave {
+    /// Gives out a phrase. A derived one is an export: rules decide once the key has had any, and the account tells it.
+    func sealSeed(_ order: SealedSeedOrder, _ watch: CallGuard, scratch: inout SecretBuffer) throws -> SealSeedResult {
+        guard let origin = order.origin else { return try sealSeed(order, scratch: &scratch) }
+        let export = WalletOperation(
+            seed: (origin.type, origin.data, order.strength.rawValue), walletID: nil, .export(to: order.recipient))
+        let hasRules = try read { $0.holdings.hasHadRules }
+        if hasRules { _ = try watch.permit(export, approvals: order.approvals, validUntil: order.validUntil) }
+        let result = try sealSeed(order, isPermitted: hasRules, scratch: &scratch)
+        // Either way, all approvals were verified.
+        if result.phrase != nil {
+            _ = try watch.enter(export, approvedBy: Set(order.approvals.map(\.memberAlias)).sorted())
+        }
+        return result
+    }
+
     /// Creates or derives a phrase, and encrypts the answer to the client's key; only on a worker.
     ///
-    /// - Parameter scratch: the worker's scratch memory.
+    /// - Parameter isPermitted: whether a rule has decided, in place of the manifest set's threshold.
     /// - Throws: ``EnclaveError/Reason/wrongState``; ``EnclaveError/Reason/noManifest`` if the rules require a proof,
-    ///   and there is no live key to sign it; what ``ExportApprovals`` throws, or a failure of the machine.
-    func sealSeed(_ order: SealedSeedOrder, scratch: inout SecretBuffer) throws(EnclaveError) -> SealSeedResult {
+    ///   and there is no live key to sign it; what ``MemberApprovals`` throws, or a failure of the machine.
+    func sealSeed(
+        _ order: SealedSeedOrder, isPermitted: Bool = false, scratch: inout SecretBuffer
+    ) throws(EnclaveError) -> SealSeedResult {
         let holdings = try read { state throws(EnclaveError) in
             try state.machine.admit(.sealSeed)
             if order.origin != nil { try state.machine.admit(.deriveSeed) }
@@ -24,8 +42,10 @@ extension Enclave {
         let source: SeedOrder.Source
         if let origin = order.origin {
             guard let manifest = holdings.manifest, let key = holdings.key else { throw EnclaveError(.internalFailure) }
-            let approvals = ExportApprovals(manifest: manifest.checked, now: try trustedMilliseconds())
-            if let wanted = try approvals.missing(in: order, from: origin, areRequired: rules.requiresExportApprovals) {
+            let approvals = MemberApprovals(manifest: manifest.checked, now: try trustedMilliseconds())
+            if !isPermitted,
+                let wanted = try approvals.missing(in: order, from: origin, areRequired: rules.requiresExportApprovals)
+            {
                 return SealSeedResult(wanted)
             }
             source = .derived(key.seeds, type: origin.type, data: origin.data)

@@ -61,7 +61,7 @@ extension SealedSeedOrder {
         passphrase = try body.secret("passphrase", atMost: Limits.passphraseBytes, in: text, arena: arena)
     }
 
-    private static func approvals(of body: ClientBody, in text: Span<UInt8>) throws(EnclaveError) -> [Approval] {
+    static func approvals(of body: ClientBody, in text: Span<UInt8>) throws(EnclaveError) -> [Approval] {
         guard let list = try body.value("approvals", .array) else { return [] }
         var walker = JSONWalker(in: list.range)
         var approvals: [Approval] = []

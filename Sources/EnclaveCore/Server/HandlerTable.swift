@@ -39,7 +39,7 @@ struct HandlerTable: Sendable {
     private mutating func addSeeds() {
         addSeed(.generateSeed) { enclave, request throws(EnclaveError) in try enclave.order(request) }
         addSeed(.deriveSeed) { enclave, request throws(EnclaveError) in try enclave.order(request) }
-        addSealedSeed()
+        add(.sealSeed, answering: { $0.sealSeed($1, $2, for: $3) })
         add(.validateSeed) { enclave, request, secrets throws(EnclaveError) in
             try enclave.validateSeed(request, phrase: secrets.extracting(request.phrase.range))
         } work: { _, verdict in
@@ -48,10 +48,14 @@ struct HandlerTable: Sendable {
     }
 
     private mutating func addWallets() {
-        let operation = EnclaveOperation<WalletRequest, WalletResult>.wallet
-        entries[Int(operation.tag)] = Entry(name: operation.name) {
-            handler, payload, secrets, caller throws(FrameError) in
-            handler.useWallet(try payload.request(of: operation), secrets, for: caller)
+        add(.wallet, answering: { $0.useWallet($1, $2, for: $3) })
+        add(.rules, Enclave.heldRules)
+        add(.entries, Enclave.entries)
+        add(.loadRules, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
+            try WalletResult { try enclave.loadRules(request) }
+        }
+        add(.head, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
+            try WalletResult { try enclave.head(request) }
         }
     }
 
@@ -182,31 +186,15 @@ struct HandlerTable: Sendable {
         }
     }
 
-    /// Adds the operation that encrypts a phrase. It may need a worker's scratch memory for a passphrase.
-    private mutating func addSealedSeed() {
-        let operation = EnclaveOperation<SealSeedRequest, SealSeedResult>.sealSeed
+    /// Adds an operation whose handler also answers it.
+    private mutating func add<Request, Result>(
+        _ operation: EnclaveOperation<Request, Result>,
+        answering handle:
+            @escaping @Sendable (RequestHandler, Request, borrowing Span<UInt8>, RequestHandler.Caller) -> Void
+    ) {
         entries[Int(operation.tag)] = Entry(name: operation.name) {
             handler, payload, secrets, caller throws(FrameError) in
-            let request = try payload.request(of: operation)
-            do throws(EnclaveError) {
-                let enclave = handler.enclave
-                try enclave.admit(operation)
-                let order = try SealedSeedOrder(secrets.extracting(request.body.range), arena: enclave.arena)
-                try handler.submit(to: .general, for: caller) { scratch throws(EnclaveError) in
-                    try enclave.sealSeed(order, scratch: &scratch)
-                } answer: { result in
-                    caller.send(Payload(operation, result: result))
-                    guard result.phrase != nil, !order.approvals.isEmpty else {
-                        return handler.log(.debug, "answered", caller)
-                    }
-                    // They are members of the manifest set, so the names are not any text from a caller.
-                    handler.log(
-                        .notice, "a derived phrase was encrypted to an approved recipient", caller,
-                        ["approved_by": "\(order.approvals.map(\.memberAlias))"])
-                }
-            } catch {
-                handler.refuse(error, caller)
-            }
+            handle(handler, try payload.request(of: operation), secrets, caller)
         }
     }
 }

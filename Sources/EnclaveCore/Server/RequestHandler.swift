@@ -105,10 +105,14 @@ final class RequestHandler: Sendable {
         _ caller: Caller,
         _ facts: @autoclosure () -> Logger.Metadata = [:]
     ) {
-        logger.log(
-            level: level, message(),
-            metadata: facts().merging([
-                "request_id": "\(caller.head.requestIdentifier)", "operation": "\(caller.operation)",
-            ]) { $1 })
+        guard level >= logger.logLevel else { return }
+        var metadata = facts()
+        metadata["operation"] = "\(caller.operation)"
+        for (key, value) in zip(
+            ["request_id", "trace_id"], caller.head.requestIdentifier.split(separator: " ", maxSplits: 1))
+        {
+            metadata[key] = "\(value)"
+        }
+        logger.log(level: level, message(), metadata: metadata)
     }
 }

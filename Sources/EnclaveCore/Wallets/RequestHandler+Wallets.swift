@@ -13,39 +13,101 @@ extension RequestHandler {
 
     /// Answers a wallet call: at once if its wallet is open and the work is small, otherwise from a worker.
     func useWallet(_ request: WalletRequest, _ secrets: borrowing Span<UInt8>, for caller: Caller) {
+        let watch = CallGuard(enclave, request.context)
         do {
             try enclave.admit(.wallet)
-            let work = try WalletWork(order(request, secrets), in: enclave)
+            let work = try WalletWork(order(request, secrets, watch), watch, in: enclave)
             if request.body?.count ?? .max <= Self.quickBodyBytes, let result = try work.quickResult() {
-                return answer(.success(result), caller)
+                return answer(.success(result), watch, caller)
             }
             try submit(to: .general, for: caller) { scratch in
                 Result { try work.result(scratch: &scratch) }
             } answer: { [self] in
-                answer($0, caller)
+                answer($0, watch, caller)
             }
         } catch {
-            answer(.failure(error), caller)
+            answer(.failure(error), watch, caller)
         }
     }
 
-    private func order(_ request: WalletRequest, _ secrets: borrowing Span<UInt8>) throws -> WalletOrder {
-        if let body = request.body {
-            return try WalletOrder(request.call, secrets.extracting(body.range), arena: enclave.arena)
+    private func order(
+        _ request: WalletRequest, _ secrets: borrowing Span<UInt8>, _ watch: CallGuard
+    ) throws -> WalletOrder {
+        func read(_ text: Span<UInt8>, _ arena: SecretArena?) throws -> WalletOrder {
+            try watch.admit(to: request.call.rawValue, bodyDigest: SHA256.digest(text))
+            return try WalletOrder(request.call, text, arena: arena)
         }
+        if let body = request.body { return try read(secrets.extracting(body.range), enclave.arena) }
         guard let body = request.largeBody, body.count <= Limits.defaultBodyBytes else { throw EnclaveError(.tooLarge) }
-        return try WalletOrder(request.call, body.span, arena: nil)
+        return try read(body.span, nil)
     }
 
-    private func answer(_ outcome: Result<WalletResult, any Error>, _ caller: Caller) {
-        switch outcome {
-        case .success(let result):
-            caller.send(Payload(.wallet, result: result))
+    private func answer(_ outcome: Result<WalletResult, any Error>, _ watch: CallGuard, _ caller: Caller) {
+        answer(outcome, watch, caller) {
+            Payload(.wallet, result: $0)
+        } refusal: {
+            WalletResult($0, watch.decision)
+        }
+    }
+
+    /// Encrypts a phrase on a worker, whose scratch memory a passphrase needs.
+    func sealSeed(_ request: SealSeedRequest, _ secrets: borrowing Span<UInt8>, for caller: Caller) {
+        let watch = CallGuard(enclave, request.context)
+        do {
+            try enclave.admit(.sealSeed)
+            let order = try SealedSeedOrder(secrets.extracting(request.body.range), arena: enclave.arena)
+            if order.origin != nil || request.context?.needsCaller == true {
+                try watch.admit(to: "/generate-seed", bodyDigest: order.digest)
+            }
+            try submit(to: .general, for: caller) { [enclave] scratch in
+                Result { try enclave.sealSeed(order, watch, scratch: &scratch) }
+            } answer: { [self] outcome in
+                answer(sealed: outcome, watch, caller)
+                guard (try? outcome.get().phrase) != nil, !order.approvals.isEmpty else { return }
+                // They are members of the manifest set, so the names are not any text from a caller.
+                log(
+                    .notice, "a derived phrase was encrypted to an approved recipient", caller,
+                    ["approved_by": "\(order.approvals.map(\.memberAlias))"])
+            }
+        } catch {
+            answer(sealed: .failure(error), watch, caller)
+        }
+    }
+
+    private func answer(sealed outcome: Result<SealSeedResult, any Error>, _ watch: CallGuard, _ caller: Caller) {
+        answer(outcome, watch, caller) { result in
+            var result = result
+            result.decision = watch.decision
+            return Payload(.sealSeed, result: result)
+        } refusal: {
+            SealSeedResult($0)
+        }
+    }
+
+    private func answer<Value>(
+        _ outcome: Result<Value, any Error>, _ watch: CallGuard, _ caller: Caller, payload: (Value) -> Payload,
+        refusal result: (WalletRefusal) -> Value
+    ) {
+        do {
+            caller.send(payload(try outcome.get()))
             log(.debug, "answered", caller)
-        case .failure(let refusal as WalletRefusal):
-            caller.send(Payload(.wallet, result: WalletResult(refusal)))
+        } catch {
+            watch.refused(error)
+            guard let refusal = error as? WalletRefusal else { return refuse(EnclaveError(any: error), caller) }
+            caller.send(payload(result(refusal)))
             log(.info, "refused", caller, ["reason": "\(refusal.reason.rawValue)"])
-        case .failure(let error): refuse(EnclaveError(any: error), caller)
+        }
+    }
+}
+
+extension WalletResult {
+    /// The result of some work, or its refusal.
+    init(_ work: () throws -> WalletResult) throws(EnclaveError) {
+        do {
+            self = try work()
+        } catch {
+            guard let refusal = error as? WalletRefusal else { throw EnclaveError(any: error) }
+            self.init(refusal, nil)
         }
     }
 }

@@ -35,6 +35,9 @@ struct WalletOrder: Sendable {
     let language: SeedLanguage?
     let passphrase: LentSecret?
     let task: Task
+    let approvals: [SealedSeedOrder.Approval]
+    /// Milliseconds since 1970, UTC; present with approvals.
+    let validUntil: Int64?
     /// SHA-256 of the client's JSON, which the proof covers.
     let digest: [UInt8]
 
@@ -58,16 +61,22 @@ struct WalletOrder: Sendable {
         strength = try body.strength(in: text)
         language = try body.language(in: text)
         task = try Self.task(call, of: body, in: text)
+        approvals = try SealedSeedOrder.approvals(of: body, in: text)
+        validUntil = try body.number("valid_until_ms", in: text)
+        guard approvals.isEmpty || validUntil != nil else {
+            throw WalletRefusal(.missingField, "valid_until_ms", "is required")
+        }
         digest = SHA256.digest(text)
     }
 
     private static let fields: [WalletRequest.Call: [String]] = {
         let shared = ["strength", "language", "seed_phrase", "passphrase"]
         let source = ["wallet", "seed_type", "seed_data", "encrypted_seed_phrase"] + shared
+        let approved = source + ["approvals", "valid_until_ms"]
         return [
-            .create: ["label", "nonce", "sealed_phrase"] + shared, .export: ["recipient"] + source,
+            .create: ["label", "nonce", "sealed_phrase"] + shared, .export: ["recipient"] + approved,
             .address: ["chain", "path", "curve", "count"] + source, .account: ["chain", "path"] + source,
-            .sign: ["chain", "path"] + SigningOrder.Kind.allCases.map(\.rawValue) + source,
+            .sign: ["chain", "path"] + SigningOrder.Kind.allCases.map(\.rawValue) + approved,
         ]
     }()
 

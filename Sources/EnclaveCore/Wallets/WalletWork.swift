@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Rules
 import Primitives
 import Protocol
 import Quorum
@@ -18,8 +19,9 @@ final class WalletWork: Sendable {
     /// nil only in development, without a manifest.
     let liveKey: QuorumKeyPair?
     private let name: WalletCache.Name?
+    private let watch: CallGuard
 
-    init(_ order: WalletOrder, in enclave: Enclave) throws {
+    init(_ order: WalletOrder, _ watch: CallGuard, in enclave: Enclave) throws {
         let rules = enclave.identity.policy.rules
         var needsKey = true
         if case .phrase = order.source {
@@ -35,13 +37,7 @@ final class WalletWork: Sendable {
             if needsKey { try state.machine.admit(.deriveSeed) }
             return (state.holdings.key, state.holdings.bootKeys?.live)
         }
-        switch order.task {
-        case .sign, .export:
-            guard !rules.requiresSigningRules else {
-                throw WalletRefusal(.rulesRequired, message: "In production, signatures and exports need rules.")
-            }
-        default: break
-        }
+        self.watch = watch
         self.enclave = enclave
         self.order = order
         name = key?.wallets.name(of: order)
@@ -66,7 +62,7 @@ final class WalletWork: Sendable {
 
     private func result(_ answer: JSONValue) -> WalletResult {
         let isPlain = if case .phrase = order.source { true } else { false }
-        return WalletResult(answer: answer.compact(), usesKey: !isPlain)
+        return WalletResult(answer: answer.compact(), usesKey: !isPlain, watch.decision)
     }
 
     private var keptWallet: Wallet? { name.flatMap { key?.wallets[$0] } }
@@ -83,11 +79,19 @@ final class WalletWork: Sendable {
         return wallet
     }
 
+    private func permit(
+        _ action: WalletOperation.Action, with wallet: Wallet
+    ) throws -> (WalletOperation, approvers: [String]) {
+        let seed = order.origin.map { ($0.type, $0.data, order.strength.rawValue) }
+        let operation = WalletOperation(seed: seed, walletID: wallet.names.identifier, action)
+        return (operation, try watch.permit(operation, approvals: order.approvals, validUntil: order.validUntil))
+    }
+
     // MARK: Answers
 
     private func proof(of text: String) throws -> JSONValue? {
         try liveKey.map {
-            .string(Hex.encode(try $0.sign(AnswerProof.message(requestDigest: order.digest, text: text))))
+            .hex(try $0.sign(AnswerProof.message(requestDigest: order.digest, text: text)))
         }
     }
 
@@ -102,21 +106,23 @@ final class WalletWork: Sendable {
         }
         let wallet = try open(seed, &scratch)
         return .fields([
-            "wallet": .string(text), "wallet_id": .string(Hex.encode(wallet.names.identifier)),
-            "fingerprint": .string(Hex.encode(wallet.names.fingerprint)), "label": label.map(JSONValue.string),
+            "wallet": .string(text), "wallet_id": .hex(wallet.names.identifier),
+            "fingerprint": .hex(wallet.names.fingerprint), "label": label.map(JSONValue.string),
             "proof": try proof(of: text),
         ])
     }
 
     private func export(to recipient: QuorumPublicKey, _ scratch: inout SecretBuffer) throws -> JSONValue {
         let seed = try seedOrder()
+        let (operation, approvers) = try permit(.export(to: recipient), with: keptWallet ?? open(seed, &scratch))
         let sealing = SealedSeedOrder(
             strength: seed.strength, language: seed.language, passphrase: order.passphrase, origin: order.origin,
             recipient: recipient, approvals: [], validUntil: nil, digest: order.digest)
         let sealed = try enclave.seal(seed.source, for: sealing, by: liveKey, scratch: &scratch)
         return .fields([
-            "sealed_phrase": .string(Hex.encode(sealed.envelope)),
-            "proof": sealed.proof.map { .string(Hex.encode($0)) },
+            "sealed_phrase": .hex(sealed.envelope),
+            "proof": sealed.proof.map(JSONValue.hex),
+            "receipt": try watch.enter(operation, approvedBy: approvers)?.json,
         ])
     }
 
@@ -129,7 +135,7 @@ final class WalletWork: Sendable {
             }
             return .fields([
                 "address": .string(all[0]), "path": .string("\(path)"), "curve": .string(curve ?? chain.curve.rawValue),
-                "chain": .string(chain.rawValue), "public_key": .string(Hex.encode(try first.publicKey())),
+                "chain": .string(chain.rawValue), "public_key": .hex(try first.publicKey()),
                 "addresses": count.map { _ in .array(all.map(JSONValue.string)) },
                 "hint": chain.warning(for: path).map(JSONValue.string),
                 "proof": try proof(of: all.joined(separator: "\n")),
@@ -138,21 +144,23 @@ final class WalletWork: Sendable {
             let (xpub, descriptors) = try wallet.account(at: path, on: chain)
             return .fields([
                 "xpub": .string(xpub), "path": .string("\(path)"),
-                "fingerprint": .string(Hex.encode(wallet.names.fingerprint)),
+                "fingerprint": .hex(wallet.names.fingerprint),
                 "descriptor": descriptors.first.map(JSONValue.string),
                 "change_descriptor": descriptors.last.map(JSONValue.string),
                 "hint": chain.warning(for: path).map(JSONValue.string),
                 "proof": try proof(of: xpub),
             ])
         case .sign(let kind, let node, let chain, let path):
-            let signed = try SigningOrder(kind, node, on: chain, path: path).sign(
-                with: wallet, entropy: enclave.entropy)
+            let signing = try SigningOrder(kind, node, on: chain, path: path)
+            let (operation, approvers) = try permit(.sign(signing, node), with: wallet)
+            let signed = try signing.sign(with: wallet, entropy: enclave.entropy)
             return .fields([
                 "signature": signed.signature.map(JSONValue.string), "psbt": signed.psbt.map(JSONValue.string),
-                "public_key": .string(Hex.encode(try signed.key.publicKey())),
+                "public_key": .hex(try signed.key.publicKey()),
                 "address": .string(try signed.key.address(on: chain)),
                 "signed_transaction": signed.transaction.map(JSONValue.string),
                 "transaction_id": signed.identifier.map(JSONValue.string),
+                "receipt": try watch.enter(operation, approvedBy: approvers, transaction: signed.identifier)?.json,
             ])
         case .create, .export: throw EnclaveError(.internalFailure)
         }

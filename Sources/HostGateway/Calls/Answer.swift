@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Protocol
 import Contract
 import HTTPTypes
 import NIOCore
@@ -12,6 +13,7 @@ struct Answer: Sendable {
     let body: ByteBuffer
     /// Whether the enclave used the quorum key for it.
     var usesKey = false
+    var decision: Decision?
 
     init(status: HTTPResponse.Status = .ok, contentType: String = "application/json", body: ByteBuffer) {
         self.status = status

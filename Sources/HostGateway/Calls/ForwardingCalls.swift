@@ -81,6 +81,7 @@ extension Answer {
         .wrapped(ExportKey.call, requestIdentifier, capacity: 1024) { object in
             object.write(ForwardedKey.keys.ciphertext, key.ciphertext)
             object.write(ForwardedKey.keys.signature, key.signature)
+            object.write(ForwardedKey.keys.rules, key.rules)
         }
     }
 }

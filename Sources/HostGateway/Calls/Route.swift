@@ -13,18 +13,25 @@ struct Received: Sendable {
     let body: ByteBuffer
     /// The value of `X-Request-Id` in the answer.
     let requestIdentifier: String
+    /// nil if there is neither a caller's signature nor an account.
+    var context: CallContext?
 }
 
 /// One call of the API, and how the gateway handles it.
 final class Route: Sendable {
     let call: Call
     let method: HTTPRequest.Method
+    /// As the call has them; they are looked up only once.
+    let roles: [Role]?
+    let takesCaller: Bool
+    let needsEntry: Bool
     /// Decides what to do, without blocking. The step contains any work to wait for.
     let begin: @Sendable (Received) throws -> Step
 
     init(_ call: Call, _ begin: @escaping @Sendable (Received) throws -> Step) {
         self.call = call
         self.begin = begin
+        (roles, takesCaller, needsEntry) = (call.roles, call.takesCaller, call.needsEntry)
         method =
             switch call.method {
             case .get: .get

@@ -9,9 +9,9 @@ import TextFormats
 
 extension SeedCalls {
     /// Passes a body with a recipient to the enclave as it came, because the enclave's proof covers its bytes.
-    func seal(_ body: ByteBuffer) -> Step {
+    func seal(_ body: ByteBuffer, _ context: CallContext?) -> Step {
         let secret = RedactedText(Array(buffer: body))
-        let request = SealSeedRequest(body: SecretField(count: secret.count))
+        let request = SealSeedRequest(body: SecretField(count: secret.count), context: context)
         // Only the enclave reads the body. This is for the log alone.
         let isDerived = body.readableBytesView.contains(Array(#""seed_type""#.utf8))
         return .call(
@@ -41,12 +41,16 @@ extension Answer {
     ///
     /// - Throws: ``Refusal`` if members must approve first.
     fileprivate static func sealedSeed(_ result: SealSeedResult) throws -> Answer {
+        if let refusal = result.refusal { throw Refusal(refusal, result.decision) }
         if let wanted = result.wanted { throw Refusal(wanted) }
         guard let phrase = result.phrase else { throw EnclaveCallError.wrongAnswer }
-        return .json(capacity: 512 + 2 * phrase.envelope.count) { object in
+        var answer = Answer.json(capacity: 512 + 2 * phrase.envelope.count) { object in
             object.write(SealedSeed.answer.phrase, Hex.encode(phrase.envelope))
             object.write(SealedSeed.answer.proof, phrase.proof)
+            object.write(SealedSeed.answer.receipt, result.decision?.receipt?.json.compact())
         }
+        answer.decision = result.decision
+        return answer
     }
 }
 
@@ -56,7 +60,7 @@ extension Refusal {
         self.init(
             .forbidden, Reason.approvalRequired.rawValue,
             "Members of the manifest set must approve that the recipient gets this phrase.")
-        self.wanted = wanted
+        self.wanted = WantedOperation(json: wanted.json, threshold: wanted.threshold, validUntil: wanted.validUntil)
         hint =
             "each member runs renclave approve-operation with this answer; then send the same request with "
             + "\"approvals\" and \"valid_until_ms\""
@@ -64,18 +68,16 @@ extension Refusal {
 }
 
 extension WantedApprovals {
-    /// Writes the fields of a refusal.
-    func write(to object: inout JSONObject) {
-        object.write(ErrorAnswer.keys.operation) { object in
-            let keys = SealedSeed.Operation.keys
-            object.write(keys.kind, "export")
-            object.write(keys.quorumKey, export.quorumKeyFingerprint)
-            object.write(keys.seedType, export.seedType)
-            object.write(keys.seedData, export.seedData)
-            object.write(keys.strength, export.strength)
-            object.write(keys.recipient, export.recipient)
-        }
-        object.write(ErrorAnswer.keys.approvalsNeeded, threshold)
-        object.write(ErrorAnswer.keys.validUntil, validUntil)
+    /// The `operation` of a refusal.
+    fileprivate var json: [UInt8] {
+        var object = JSONObject()
+        let keys = SealedSeed.Operation.keys
+        object.write(keys.kind, "export")
+        object.write(keys.quorumKey, export.quorumKeyFingerprint)
+        object.write(keys.seedType, export.seedType)
+        object.write(keys.seedData, export.seedData)
+        object.write(keys.strength, export.strength)
+        object.write(keys.recipient, export.recipient)
+        return Array(buffer: object.finished())
     }
 }

@@ -16,7 +16,11 @@ struct SeedCalls: Sendable {
     // MARK: Generate
 
     private func generate(_ received: Received) throws -> Step {
-        guard let request = try SeedRequest.unlessSealed(received.body) else { return seal(received.body) }
+        guard let request = try SeedRequest.unlessSealed(received.body) else {
+            return seal(received.body, received.context)
+        }
+        // The enclave does not get this body, so it could not verify a signature.
+        guard received.context?.needsCaller != true else { throw RequestError.tokenRequired }
         let secrets = request.passphrase.map { [$0] } ?? []
         let passphrase = request.passphrase.map { SecretField(count: $0.count) }
         let (strength, language) = (request.strength ?? .bits256, request.language ?? .english)

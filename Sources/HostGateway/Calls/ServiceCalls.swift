@@ -17,6 +17,7 @@ struct ServiceCalls: Sendable {
     let registry: PrometheusRegistry
     let enclaveMetrics: EnclaveMetrics
     let startedAt: ContinuousClock.Instant
+    var isUnprotected = false
     /// Nil without peers.
     let joining: JoinStatus?
     let drain: Drain
@@ -58,6 +59,7 @@ struct ServiceCalls: Sendable {
             object.write(keys.enclave, info == nil ? "unreachable" : "connected")
             object.write(keys.version, Version.product)
             object.write(keys.uptime, uptime)
+            object.write(keys.isUnprotected, isUnprotected ? true : nil)
         }
     }
 
@@ -72,6 +74,7 @@ struct ServiceCalls: Sendable {
 
     private func metrics(_ info: EnclaveInfo?) -> Answer {
         enclaveMetrics.key(info.map(KeyStanding.init))
+        enclaveMetrics.rules(version: info?.rules?.version, validUntil: info?.rules?.validUntil)
         return Answer(
             contentType: "text/plain; version=0.0.4; charset=utf-8", body: ByteBuffer(string: registry.exposition()))
     }
@@ -147,6 +150,14 @@ struct ServiceCalls: Sendable {
         object.write(keys.sandbox) { object in
             object.write(EnclaveInformation.Sandbox.keys.seccomp, info.sandbox.seccomp)
             object.write(EnclaveInformation.Sandbox.keys.landlock, info.sandbox.landlockABI)
+        }
+        guard let rules = info.rules else { return }
+        object.write(keys.rules) { object in
+            let keys = RulesCalls.Status.keys
+            object.write(keys.signs, rules.signs.rawValue)
+            object.write(keys.version, rules.version.map(Int64.init(clamping:)))
+            object.write(keys.validUntil, rules.validUntil)
+            object.write(keys.lowestVersion, rules.lowestVersion.map(Int64.init(clamping:)))
         }
     }
 }

@@ -1,16 +1,37 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import HTTPTypes
+import TextFormats
 import Contract
 import NIOCore
 import Protocol
 
-/// The calls that use a wallet. Their bodies go to the enclave as they came, so that it does what the client wrote.
+/// The calls for wallets, their rules and their account. Their bodies go to the enclave as they came, so that it does
+/// what the client wrote.
 struct WalletRoutes: Sendable {
     let timeout: TimeAmount
 
     var routes: [Route] {
-        WalletRequest.Call.allCases.map { call in Route(call.declaration) { try pass($0, call) } }
+        WalletRequest.Call.allCases.map { call in Route(call.declaration) { try pass($0, call) } } + [
+            Route(RulesCalls.load) { received in
+                try RulesCalls.load.check(received.body)
+                let rules = RulesText(json: Array(buffer: received.body), context: received.context)
+                return .ask(.loadRules, rules, within: timeout, Self.answer)
+            },
+            Route(RulesCalls.held) { _ in
+                .ask(.rules, NoFields(), within: timeout) { Answer(body: ByteBuffer(bytes: $0.json)) }
+            },
+            Route(RulesCalls.head) { received in
+                let digits = received.query.split(separator: "&").first { $0.hasPrefix("nonce=") }?.dropFirst(
+                    "nonce=".count)
+                guard let nonce = Hex.decode(String(digits ?? "")), Limits.headNonceBytes.contains(nonce.count) else {
+                    throw RequestError.outOfRange(
+                        "nonce", expected: "16 to 64 bytes in hexadecimal digits, in the query")
+                }
+                return .ask(.head, HeadRequest(nonce: nonce, context: received.context), within: timeout, Self.answer)
+            },
+        ]
     }
 
     private func pass(_ received: Received, _ call: WalletRequest.Call) throws -> Step {
@@ -19,7 +40,8 @@ struct WalletRoutes: Sendable {
         if isLarge { try Self.refuseSecrets(in: body, call) }
         let bytes = Array(buffer: body)
         let request = WalletRequest(
-            call, body: isLarge ? nil : SecretField(count: bytes.count), largeBody: isLarge ? bytes : nil)
+            call, body: isLarge ? nil : SecretField(count: bytes.count), largeBody: isLarge ? bytes : nil,
+            context: received.context)
         return .call(
             EnclaveCall(.wallet, request, secrets: isLarge ? [] : [RedactedText(bytes)], timeout: timeout) { outcome in
                 do {
@@ -48,17 +70,18 @@ struct WalletRoutes: Sendable {
     }
 
     private static func answer(_ result: WalletResult) throws -> Answer {
-        if let refusal = result.refusal { throw RequestError(refusal) }
+        if let refusal = result.refusal { throw Refusal(refusal, result.decision) }
         var answer = Answer(body: ByteBuffer(bytes: result.answer))
-        answer.usesKey = result.usesKey
+        (answer.usesKey, answer.decision) = (result.usesKey, result.decision)
         return answer
     }
 }
 
-extension RequestError {
-    init(_ refusal: WalletRefusal) {
-        self.init(
-            Reason(rawValue: refusal.reason.rawValue) ?? .internal, field: refusal.field, message: refusal.message,
-            hint: refusal.hint)
+extension Refusal {
+    init(_ refusal: WalletRefusal, _ decision: Decision?) {
+        let reason = Reason(rawValue: refusal.reason.rawValue) ?? .internal
+        self.init(RequestError(reason, field: refusal.field, message: refusal.message, hint: refusal.hint))
+        (wanted, self.decision) = (refusal.wanted, decision)
+        if wanted != nil { status = .forbidden }
     }
 }

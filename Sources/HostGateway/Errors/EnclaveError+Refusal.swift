@@ -161,8 +161,7 @@ extension EnclaveError {
         case .badApproval:
             (
                 .badApproval, "\(subject) is not this member's signature of this operation.",
-                "an approval is valid only for the same quorum key, seed_type, seed_data, strength, recipient and "
-                    + "valid_until_ms"
+                "an approval is valid only for the same rules, or the same wallet, content and valid_until_ms"
             )
         case .badApprovalTime:
             (

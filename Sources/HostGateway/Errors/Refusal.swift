@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import TextFormats
 import Contract
 import HTTPTypes
 import NIOCore
@@ -9,7 +10,7 @@ import Protocol
 
 /// An error answer: a sentence for people, a reason for programs, and further details.
 struct Refusal: Error, Sendable {
-    let status: HTTPResponse.Status
+    var status: HTTPResponse.Status
     let reason: String
     let message: String
     var field: String?
@@ -21,7 +22,8 @@ struct Refusal: Error, Sendable {
     /// The result for each share of the call.
     var shares: [InjectSharesResult.Judgement]?
     /// What members must approve first.
-    var wanted: WantedApprovals?
+    var wanted: WantedOperation?
+    var decision: Decision?
     /// For 405: the methods of the path.
     var allow: String?
     /// Seconds, for `busy`.
@@ -42,7 +44,7 @@ struct Refusal: Error, Sendable {
             .init(code: error.reason.status, reasonPhrase: status.reasonPhrase), error.reason.rawValue, error.message)
         field = error.field
         hint = error.hint
-        if error.reason == .busy || error.reason == .outOfSecureMemory { retryAfter = 1 }
+        if [.busy, .outOfSecureMemory, .rateLimited].contains(error.reason) { retryAfter = 1 }
         closes = error.reason == .bodyTooLarge || error.reason == .requestTimeout
     }
 
@@ -78,7 +80,10 @@ struct Refusal: Error, Sendable {
         object.write(keys.allowedStates, allowedStates.isEmpty ? nil : allowedStates)
         object.write(keys.manifestHash, manifestHash)
         object.write(keys.shares, shares) { $1.write(to: &$0) }
-        if let wanted { wanted.write(to: &object) }
+        object.write(keys.operation, wanted?.json)
+        object.write(keys.approvalsNeeded, wanted?.threshold)
+        object.write(keys.validUntil, wanted?.validUntil)
+        object.write(keys.receipt, decision?.receipt?.json.compact())
         object.write(keys.hint, hint)
         return Answer(
             status: status,

@@ -11,10 +11,12 @@ package struct PeerAddress: Hashable, Sendable {
     let port: UInt16
     /// Whether the host is an address, which needs no lookup.
     let isNumeric: Bool
+    let isSecure: Bool
 
     /// Reads `http://HOST:PORT`; nil for anything else, such as a URL with a path or a user name.
     package init?(text: String) {
-        let scheme = "http://"
+        isSecure = text.hasPrefix("https://")
+        let scheme = isSecure ? "https://" : "http://"
         guard text.utf8.starts(with: scheme.utf8) else { return nil }
         let authority = text.dropFirst(scheme.count)
         guard let colon = authority.utf8.lastIndex(of: UInt8(ascii: ":")) else { return nil }
@@ -46,7 +48,7 @@ package struct PeerAddress: Hashable, Sendable {
 
 extension PeerAddress: CustomStringConvertible {
     /// As in `PEERS`.
-    package var description: String { "http://\(authority)" }
+    package var description: String { "\(isSecure ? "https" : "http")://\(authority)" }
 }
 
 extension PeerAddress {

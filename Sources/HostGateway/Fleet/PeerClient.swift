@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NIOSSL
 import AsyncHTTPClient
 import Contract
 import NIOCore
@@ -19,6 +20,8 @@ struct PeerClient: Sendable {
         var answer = Duration.seconds(5)
         /// Returns after a time, or throws if the task is cancelled.
         var sleep: @Sendable (Duration) async throws -> Void = { try await Task.sleep(for: $0) }
+        /// Reads the files for each call, so that they can change.
+        var credentials: @Sendable () throws -> PeerCredentials = { PeerCredentials() }
     }
 
     /// The maximum length of an answer, which is that of an enclave's reply.
@@ -54,6 +57,11 @@ struct PeerClient: Sendable {
         return try PeerAnswer.exportedKey(await answer(to: request, within: patience.answer))
     }
 
+    /// The answer of any `GET`.
+    func get(_ call: Call) async throws(JoinFailure.Cause) -> ByteBuffer {
+        try await answer(to: request(call.path), within: patience.information)
+    }
+
     // MARK: HTTP
 
     private func request(_ path: String) -> HTTPClientRequest {
@@ -81,14 +89,28 @@ struct PeerClient: Sendable {
         within limit: Duration
     ) async throws(JoinFailure.Cause) -> (status: Int, body: ByteBuffer) {
         do {
-            return try await withTimeLimit(limit, sleep: patience.sleep) { [http] in
-                // The time limit above also covers the body.
-                let response = try await http.execute(request, deadline: .distantFuture)
-                return (Int(response.status.code), try await response.body.collect(upTo: Self.answerLimit))
-            }
+            return try await withTimeLimit(limit, sleep: patience.sleep) { try await send(request) }
         } catch {
             throw Task.isCancelled ? .interrupted : Self.cause(of: error)
         }
+    }
+
+    private func send(_ request: HTTPClientRequest) async throws -> (status: Int, body: ByteBuffer) {
+        let credentials = try patience.credentials()
+        @Sendable func send(with http: HTTPClient) async throws -> (Int, ByteBuffer) {
+            var request = request
+            if let token = credentials.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
+            // The caller's time limit also covers the body.
+            let response = try await http.execute(request, deadline: .distantFuture)
+            return (Int(response.status.code), try await response.body.collect(upTo: Self.answerLimit))
+        }
+        guard endpoint.peer.isSecure else { return try await send(with: http) }
+        // A client knows one address for each name.
+        var configuration = Self.configuration(patience)
+        configuration.tlsConfiguration = credentials.tls
+        if !endpoint.peer.isNumeric { configuration.dnsOverride = [endpoint.peer.host: endpoint.address] }
+        return try await HTTPClient.withHTTPClient(
+            eventLoopGroup: http.eventLoopGroup, configuration: configuration, send)
     }
 
     private static func cause(of error: any Error) -> JoinFailure.Cause {

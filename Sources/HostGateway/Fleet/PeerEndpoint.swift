@@ -9,7 +9,8 @@ struct PeerEndpoint: Hashable, Sendable {
 
     /// The URL with the address, so that the name is not looked up again.
     var url: String {
-        "http://\(PeerAddress.bracketed(address)):\(peer.port)"
+        // A certificate is for the name. The client then connects to the address.
+        peer.isSecure ? "\(peer)" : "http://\(PeerAddress.bracketed(address)):\(peer.port)"
     }
 }
 

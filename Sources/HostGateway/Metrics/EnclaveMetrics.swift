@@ -10,6 +10,8 @@ package final class EnclaveMetrics: Sendable {
     private let reconnects: Counter
     private let isKeyLoaded: Meter
     private let sharesMissing: Meter
+    private let rulesVersion: Meter
+    private let rulesEnd: Meter
 
     /// Creates the metrics in `registry`.
     package init(registry: PrometheusRegistry) {
@@ -18,6 +20,8 @@ package final class EnclaveMetrics: Sendable {
         reconnects = Counter(label: Name.reconnects, factory: registry)
         isKeyLoaded = Meter(label: Name.keyLoaded, factory: registry)
         sharesMissing = Meter(label: Name.sharesMissing, factory: registry)
+        rulesVersion = Meter(label: Name.rulesVersion, factory: registry)
+        rulesEnd = Meter(label: Name.rulesEnd, factory: registry)
         for (name, help) in Name.help {
             registry.describe(name, help: help)
         }
@@ -41,6 +45,12 @@ package final class EnclaveMetrics: Sendable {
         if case .waiting(let shares) = standing { sharesMissing.set(Int64(shares)) } else { sharesMissing.set(0) }
     }
 
+    /// Shows the rules that the enclave holds; zeros without any.
+    func rules(version: UInt64?, validUntil milliseconds: Int64?) {
+        rulesVersion.set(Int64(clamping: version ?? 0))
+        rulesEnd.set((milliseconds ?? 0) / 1000)
+    }
+
     /// Counts a connection made after an earlier one was lost.
     package func reconnected() {
         reconnects.increment()
@@ -52,8 +62,12 @@ package final class EnclaveMetrics: Sendable {
         static let reconnects = "renclave_enclave_reconnects_total"
         static let keyLoaded = "renclave_quorum_key_loaded"
         static let sharesMissing = "renclave_quorum_shares_missing"
+        static let rulesVersion = "renclave_rules_version"
+        static let rulesEnd = "renclave_rules_valid_until_seconds"
 
         static let help = [
+            (rulesVersion, "The version of the rules that the enclave holds, or 0."),
+            (rulesEnd, "When those rules end, in seconds since 1970, or 0."),
             (callDuration, "Time of a call to the enclave, in seconds."),
             (connected, "Whether the gateway is connected to the enclave: 1 or 0."),
             (reconnects, "Connections to the enclave made after an earlier one was lost."),

@@ -25,7 +25,7 @@ package final class GatewayMetrics: Sendable {
 
     /// Statuses with a label of their own; any other is counted as `other`.
     private static let statuses = [
-        200, 400, 403, 404, 405, 408, 409, 413, 414, 415, 422, 431, 500, 501, 503, 504,
+        200, 400, 401, 403, 404, 405, 408, 409, 413, 414, 415, 422, 429, 431, 500, 501, 503, 504,
     ]
 
     /// The usual statuses of each method. Their series begin at 0, because Prometheus's `increase()` misses the first
@@ -42,6 +42,7 @@ package final class GatewayMetrics: Sendable {
     private let requests: [CounterPlace]
     private let durations: [Timer]
     private let inFlight: Meter
+    let rules: RulesMetrics
 
     /// Creates the metrics in `registry`. Requests refer to their route by its index in `routes`.
     package init(routes: [Route], registry: PrometheusRegistry) {
@@ -52,6 +53,7 @@ package final class GatewayMetrics: Sendable {
         durations = routes.map {
             Timer(label: Name.requestDuration, dimensions: [("route", $0.path)], factory: registry)
         }
+        rules = RulesMetrics(registry: registry)
         inFlight = Meter(label: Name.requestsInFlight, factory: registry)
         for (name, help) in Name.help {
             registry.describe(name, help: help)

@@ -19,6 +19,8 @@ final class ClientHead {
     }
 
     let method: HTTPRequest.Method
+    /// The path with its query.
+    let target: String
     let path: String
     /// The part of the target after `?`.
     let query: Substring
@@ -48,7 +50,26 @@ final class ClientHead {
         } else {
             persistence = options.contains("keep-alive") ? .asksToStay : isOld ? .closes : .stays
         }
-        self.fields = fields
+        (self.fields, self.target) = (fields, target)
+    }
+
+    /// What follows this scheme in `Authorization`.
+    func credentials(_ scheme: StaticString) -> String? {
+        guard let value = fields.authorization, let space = value.utf8.firstIndex(of: 0x20),
+            String(value[..<space]).is(scheme)
+        else { return nil }
+        return String(value.utf8[space...].drop { $0 == 0x20 })
+    }
+
+    /// The id of the trace in a valid `traceparent` (W3C Trace Context, section 3.2).
+    var traceIdentifier: String? {
+        guard let all = fields.traceParent?.split(separator: "-", omittingEmptySubsequences: false) else { return nil }
+        let parts = all.prefix(4)
+        guard parts.map(\.utf8.count) == [2, 32, 16, 2], parts[0] != "ff", parts[0] != "00" || all.count == 4,
+            parts.allSatisfy({ $0.utf8.allSatisfy { $0 &- 0x30 < 10 || $0 &- 0x61 < 6 } }),
+            parts[1...2].allSatisfy({ $0.contains { $0 != "0" } })
+        else { return nil }
+        return String(parts[1])
     }
 
     /// A target for a proxy is a whole URL (RFC 9112, section 3.2.2).
@@ -75,6 +96,8 @@ extension ClientHead {
         private(set) var expect: String?
         private(set) var upgrade: String?
         private(set) var requestIdentifier: String?
+        private(set) var authorization: String?
+        private(set) var traceParent: String?
         private(set) var origins: [String] = []
         private(set) var isCrossSite = false
 
@@ -92,6 +115,8 @@ extension ClientHead {
                 case 10 where name.is("connection"): connection.join(value)
                 case 12 where name.is("content-type"): (contentType, contentTypeCount) = (value, contentTypeCount + 1)
                 case 12 where name.is("x-request-id"): requestIdentifier.join(value)
+                case 11 where name.is("traceparent"): traceParent.join(value)
+                case 13 where name.is("authorization"): authorization.join(value)
                 // The parser allows only one.
                 case 14 where name.is("content-length"): contentLength = Int(value)
                 case 14 where name.is("sec-fetch-site"): isCrossSite = isCrossSite || value.is("cross-site")

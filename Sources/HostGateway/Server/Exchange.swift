@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import HTTPTypes
+import Protocol
 import NIOCore
 import NIOHTTP1
 
@@ -8,6 +10,7 @@ import NIOHTTP1
 final class Exchange {
     let head: ClientHead
     let identifier: String
+    let trace: String?
     let begin = NIODeadline.now()
     /// After this, the client gets a timeout error.
     let deadline: NIODeadline
@@ -19,6 +22,9 @@ final class Exchange {
     var body: BodyCollector
     /// Whether the body is read, not skipped.
     private(set) var readsBody = false
+    /// Whether the answer waits for the account.
+    private(set) var needsEntry = false
+    private(set) var pass = GatewayLock.Pass.open
     /// Whether the complete request has arrived.
     var isComplete = false
     var place: Place = .none
@@ -34,6 +40,7 @@ final class Exchange {
     init(_ head: ClientHead, _ gateway: GatewayContext) {
         gateway.metrics.requestStarted()
         self.head = head
+        trace = head.traceIdentifier
         identifier = gateway.conventions.identifiers.identifier(proposed: head.fields.requestIdentifier)
         deadline = begin + gateway.conventions.timeout
         route = gateway.metrics.unmatchedRoute
@@ -47,12 +54,30 @@ final class Exchange {
 
     /// Takes the route that the head leads to.
     ///
-    /// - Throws: ``RequestError`` if the announced body is too large.
-    func accept(_ reception: RequestDispatcher.Reception, _ table: RouteTable) throws {
+    /// - Throws: ``RequestError`` if the client may not call it, or if the announced body is too large.
+    func accept(_ reception: RequestDispatcher.Reception, from address: String?, _ gateway: GatewayContext) throws {
         self.reception = reception
-        if case .route(let index) = reception { route = index }
+        var found: Route?
+        if case .route(let index) = reception { (route, found) = (index, gateway.dispatcher.table.routes[index]) }
+        pass = try gateway.lock?.admit(head, to: found, from: address) ?? .open
         try body.checkAnnounced(head.fields.contentLength)
-        readsBody = table.routes.indices.contains(route) && table.routes[route].readsBody
+        (readsBody, needsEntry) = (found?.readsBody == true, found?.needsEntry == true)
+    }
+
+    /// What the enclave needs for its rules and its account.
+    func context(_ account: AccountWriter?) throws -> CallContext? {
+        guard !needsEntry || account?.isWritable != false else { throw AccountWriter.unavailable }
+        let signature = head.credentials("renclave") == nil ? nil : head.fields.authorization
+        guard signature != nil || account != nil else { return nil }
+        return CallContext(
+            authorization: signature, target: "\(head.method.rawValue) \(head.target)", needsCaller: pass == .caller,
+            lastEntry: account?.lastHash)
+    }
+
+    /// For the enclave's log. A very long identifier makes room for the trace.
+    var identifiers: String {
+        trace.map { "\(identifier.prefix(Limits.requestIdentifierBytes.upperBound - 1 - $0.utf8.count)) \($0)" }
+            ?? identifier
     }
 
     /// Releases everything that the request holds. A later answer of the enclave is ignored.

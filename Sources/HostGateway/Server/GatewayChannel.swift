@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NIOSSL
 import HummingbirdCore
 import Logging
 import NIOCore
@@ -30,6 +31,7 @@ struct GatewayChannel: ServerChildChannel {
             let conversation = HTTPConversation(gateway: gateway, place: place)
             let reader = RequestReader(conversation: conversation, budget: gateway.bodyBudget)
             let pipeline = channel.pipeline.syncOperations
+            if let tls = gateway.lock?.tlsContext { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
             try pipeline.addHandler(reader)
             try pipeline.addHandler(conversation)
             return Connection(channel: channel)

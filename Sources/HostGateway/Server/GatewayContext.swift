@@ -13,6 +13,8 @@ final class GatewayContext: Sendable {
     let admission: Admission
     let bodyBudget: BodyBudget
     let enclave: EnclaveClient
+    let lock: GatewayLock?
+    let account: AccountWriter?
     let drain: Drain
     let metrics: GatewayMetrics
     let logger: Logger
@@ -20,7 +22,8 @@ final class GatewayContext: Sendable {
 
     init(
         dispatcher: RequestDispatcher, conventions: ConventionsConfiguration, connections: ConnectionLimit,
-        admission: Admission, bodyBudget: BodyBudget, enclave: EnclaveClient, drain: Drain, metrics: GatewayMetrics,
+        admission: Admission, bodyBudget: BodyBudget, enclave: EnclaveClient, lock: GatewayLock? = nil,
+        account: AccountWriter? = nil, drain: Drain, metrics: GatewayMetrics,
         logger: Logger
     ) {
         self.dispatcher = dispatcher
@@ -29,6 +32,8 @@ final class GatewayContext: Sendable {
         self.admission = admission
         self.bodyBudget = bodyBudget
         self.enclave = enclave
+        self.lock = lock
+        self.account = account
         self.drain = drain
         self.metrics = metrics
         self.logger = logger

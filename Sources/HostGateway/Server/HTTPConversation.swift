@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Protocol
+import NIOSSL
 import Contract
 import HTTPTypes
 import NIOCore
@@ -144,7 +146,7 @@ final class HTTPConversation: ChannelDuplexHandler {
         self.exchange = exchange
         do {
             guard place == .served else { throw Refusal.tooManyConnections }
-            try exchange.accept(gateway.dispatcher.receive(head, after: acceptedHost), gateway.dispatcher.table)
+            try exchange.accept(gateway.dispatcher.receive(head, after: acceptedHost), from: client, gateway)
             acceptedHost = head.authority
         } catch {
             exchange.refusal = error
@@ -191,7 +193,9 @@ final class HTTPConversation: ChannelDuplexHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        guard !(error is ChannelError), !(error is IOError) else { return close(context) }
+        guard !(error is ChannelError), !(error is IOError), !(error is NIOSSLError), !(error is BoringSSLError) else {
+            return close(context)
+        }
         // An incomplete request gets this error as its answer. After a complete request, the error has to wait.
         arrive(context, .unreadable(Refusal(unreadable: error)))
     }
@@ -217,7 +221,8 @@ final class HTTPConversation: ChannelDuplexHandler {
             case .route(let index):
                 let route = gateway.dispatcher.table.routes[index]
                 let step = try gateway.dispatcher.begin(
-                    route, exchange.head, exchange.body.bytes, requestIdentifier: exchange.identifier)
+                    route, exchange.head, exchange.body.bytes, requestIdentifier: exchange.identifier,
+                    context: exchange.context(gateway.account))
                 // The step has what it needs from the body. The part of the budget stays taken until the answer.
                 exchange.body.release()
                 switch step {
@@ -265,14 +270,28 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     private func start(_ context: ChannelHandlerContext, _ call: EnclaveCall, for exchange: Exchange) {
         let answer = call.answer
-        let ongoing = gateway.enclave.start(call, on: context.eventLoop, requestIdentifier: exchange.identifier) {
+        let ongoing = gateway.enclave.start(call, on: context.eventLoop, requestIdentifier: exchange.identifiers) {
             outcome in
             guard self.exchange === exchange else { return }
             exchange.call = nil
-            self.finish(context, Result { try answer(outcome) })
+            self.finishWhenEntered(context, Result { try answer(outcome) }, for: exchange)
         }
         // The call may already be finished.
         if self.exchange === exchange { exchange.call = ongoing }
+    }
+
+    /// No answer leaves before its entry in the account is on the disk.
+    private func finishWhenEntered(
+        _ context: ChannelHandlerContext, _ outcome: Result<Answer, any Error>, for exchange: Exchange
+    ) {
+        guard let account = gateway.account else { return finish(context, outcome) }
+        let (receipt, needsEntry): (Receipt?, Bool) =
+            switch outcome {
+            case .success(let answer): (answer.decision?.receipt, exchange.needsEntry)
+            case .failure(let error): ((error as? Refusal)?.decision?.receipt, false)
+            }
+        guard needsEntry || receipt != nil else { return finish(context, outcome) }
+        wait(context, account.written(receipt, on: context.eventLoop).flatMapResult { outcome }, for: exchange)
     }
 
     /// Answers when the future completes, unless the client has left or already has an answer.

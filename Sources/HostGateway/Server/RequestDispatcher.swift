@@ -56,12 +56,14 @@ struct RequestDispatcher: Sendable {
         _ route: Route,
         _ head: ClientHead,
         _ body: ByteBuffer,
-        requestIdentifier: String
+        requestIdentifier: String,
+        context: CallContext? = nil
     ) throws -> Step {
         if body.readableBytes > 0 { try checkMedia(head.fields, body) }
         let query = head.query
         if !query.isEmpty { try checkQuery(query, of: route.call) }
-        return try route.begin(Received(query: query, body: body, requestIdentifier: requestIdentifier))
+        return try route.begin(
+            Received(query: query, body: body, requestIdentifier: requestIdentifier, context: context))
     }
 
     /// Refuses a field of the body in the URL, where it would be ignored and the call might do something else.

@@ -136,7 +136,7 @@ struct AttestationVerifyCommand: MemberCommand {
         in session: CommandSession
     ) async throws -> DocumentVerdict {
         do {
-            let document = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+            let document = try await GatewayClient.withClient(of: address, in: session) { client in
                 try await client.attestation(nonce: policy.nonce ?? [])
             }
             return await DocumentVerdict(of: document, from: address.text, under: policy, at: moment)

@@ -68,8 +68,8 @@ struct BootGenesisCommand: MemberCommand {
         if keys != nil {
             try nonces.trialMemory(in: session)?.checkBirth(inNamespace: asked.namespaceName, in: session)
         }
-        let steps = CeremonySteps(output: session.output, json: json)
-        try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let steps = CeremonySteps(in: session, json: json)
+        try await GatewayClient.withClient(of: address, in: session) { client in
             try await hold(asked, body, keys, vouching, client, steps)
         }
         return .done
@@ -117,7 +117,8 @@ struct BootGenesisCommand: MemberCommand {
         if let keys, let output = target.output {
             try await steps.verify(born.ephemeralKey, under: born.manifest, by: vouching, with: client)
             let trial = TrialCeremony(
-                record: born.record, manifest: born.manifest, ephemeralKey: born.ephemeralKey, keys: keys)
+                record: born.record, manifest: born.manifest, ephemeralKey: born.ephemeralKey, keys: keys,
+                session: steps.session)
             let report = try await trial.hold(with: client, telling: &steps)
             try CeremonyDirectory(path: output).save(report, remarkingOn: steps.output)
         }
@@ -193,9 +194,9 @@ private struct Birth {
 
     var facts: KeyValuePairs<String, JSONValue> {
         [
-            "quorum_key_fingerprint": ManifestSummary.hex(manifest.quorumKey.fingerprint),
-            "manifest_hash": ManifestSummary.hex(manifest.hash),
-            "ephemeral_key_fingerprint": ManifestSummary.hex(ephemeralKey.fingerprint),
+            "quorum_key_fingerprint": JSONValue.hex(manifest.quorumKey.fingerprint),
+            "manifest_hash": JSONValue.hex(manifest.hash),
+            "ephemeral_key_fingerprint": JSONValue.hex(ephemeralKey.fingerprint),
             "threshold": .number(manifest.shareSet.threshold),
         ]
     }

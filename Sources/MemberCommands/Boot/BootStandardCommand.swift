@@ -95,8 +95,8 @@ struct BootStandardCommand: MemberCommand {
         let saved = try directory.flatMap { (path) throws(CommandFailure) in
             try CeremonyDirectory(path: path).key(in: session)
         }
-        let steps = CeremonySteps(output: session.output, json: json)
-        try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let steps = CeremonySteps(in: session, json: json)
+        try await GatewayClient.withClient(of: address, in: session) { client in
             try await hold(plan, Holding(keys: keys, saved: saved, vouching: vouching), client, steps)
         }
         return .done
@@ -133,7 +133,9 @@ struct BootStandardCommand: MemberCommand {
         try await steps.verify(booted.ephemeralKey, under: plan.manifest, by: holding.vouching, with: client)
         if let keys = holding.keys, let record = plan.record {
             let trial = TrialCeremony(
-                record: record, manifest: plan.manifest, ephemeralKey: booted.ephemeralKey, keys: keys)
+                record: record, manifest: plan.manifest, ephemeralKey: booted.ephemeralKey, keys: keys,
+                session: steps.session
+            )
             let report = try await trial.hold(with: client, telling: &steps)
             try Self.compare(report, with: holding.saved, telling: &steps)
         }
@@ -252,8 +254,8 @@ private struct BootAnswer {
     var facts: KeyValuePairs<String, JSONValue> {
         [
             "state_after_boot": .string(state),
-            "manifest_hash": ManifestSummary.hex(manifestHash),
-            "ephemeral_key_fingerprint": ManifestSummary.hex(ephemeralKey.fingerprint),
+            "manifest_hash": JSONValue.hex(manifestHash),
+            "ephemeral_key_fingerprint": JSONValue.hex(ephemeralKey.fingerprint),
             "threshold": .number(threshold),
             "approvals_counted": .number(approvals),
         ]

@@ -8,12 +8,14 @@ import TextFormats
 
 /// The progress of a ceremony: one line for each step, or, for a script, one object at the end.
 struct CeremonySteps {
-    let output: CommandOutput
+    let session: CommandSession
     private let isJSON: Bool
     private var facts: [JSONMember] = []
 
-    init(output: CommandOutput, json: Bool) {
-        self.output = output
+    var output: CommandOutput { session.output }
+
+    init(in session: CommandSession, json: Bool) {
+        self.session = session
         isJSON = json
     }
 

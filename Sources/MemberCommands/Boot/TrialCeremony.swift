@@ -17,6 +17,7 @@ struct TrialCeremony: Sendable {
     let ephemeralKey: QuorumPublicKey
     /// Exactly as many as the threshold.
     let keys: [TrialKey]
+    let session: CommandSession
 
     /// Runs the ceremony.
     ///
@@ -54,7 +55,7 @@ struct TrialCeremony: Sendable {
     private func seal(with key: TrialKey) throws(CommandFailure) -> ShareSealing {
         let share = try ShareSealSource(alias: key.alias, pair: key.pair, manifest: manifest).open(from: record)
         return try ShareSealing(
-            share, alias: key.alias, pair: key.pair, ephemeralKey: ephemeralKey, manifestHash: manifest.hash)
+            share, alias: key.alias, pair: key.pair, ephemeralKey: ephemeralKey, manifest: manifest, in: session)
     }
 
     private func inject(_ shares: [OfferedShare], with client: GatewayClient) async throws -> ShareInjection {

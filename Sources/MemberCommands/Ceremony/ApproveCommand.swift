@@ -170,7 +170,7 @@ extension ApproveCommand {
     private static func completed(
         _ quorum: QuorumFile, from address: GatewayAddress, in session: CommandSession
     ) async -> QuorumFile {
-        let completed = try? await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let completed = try? await GatewayClient.withClient(of: address, in: session) { client in
             var quorum = quorum
             try await EnclaveMeeting.begin(with: client).complete(&quorum)
             return quorum
@@ -182,7 +182,7 @@ extension ApproveCommand {
         _ quorum: QuorumFile, to address: GatewayAddress, in session: CommandSession
     ) async -> Delivery {
         do {
-            return try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+            return try await GatewayClient.withClient(of: address, in: session) { client in
                 let meeting = try await EnclaveMeeting.begin(with: client)
                 if let split = try await meeting.changeMembers(quorum) {
                     return Delivery(isReached: true, split: split)

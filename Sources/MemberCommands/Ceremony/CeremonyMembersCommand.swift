@@ -47,7 +47,7 @@ struct CeremonyMembersCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
         var quorum = try QuorumFile.read(file, in: session)
-        let standing = try? await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let standing = try? await GatewayClient.withClient(of: address, in: session) { client in
             try await EnclaveStanding.ask(client)
         }
         // An enclave keeps its manifest until it restarts, so the change must follow that one.

@@ -71,7 +71,7 @@ struct CeremonyStartCommand: MemberCommand {
         let recovery = try recoveryKey.map { (file) throws(CommandFailure) in
             try PublicKeyFile.read(file, "recovery key", in: session)
         }
-        let standing = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let standing = try await GatewayClient.withClient(of: address, in: session) { client in
             try await EnclaveStanding.ask(client)
         }
         try demandEmpty(standing)
@@ -85,7 +85,7 @@ struct CeremonyStartCommand: MemberCommand {
             try Confirmation.ask("Does each member read the same words?", isGiven: false, in: session)
         }
         let request = try request(set, recovery, in: session)
-        let file = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let file = try await GatewayClient.withClient(of: address, in: session) { client in
             try await create(request, with: client, trust.vouching)
         }
         try say(file, trust, to: session.output)
@@ -177,8 +177,8 @@ extension CeremonyStartCommand {
             return try output.json(
                 JSONValue.fields([
                     "quorum_file": .string(path),
-                    "quorum_key_fingerprint": ManifestSummary.hex(manifest.checked.quorumKey.fingerprint),
-                    "manifest_hash": ManifestSummary.hex(manifest.checked.hash), "words": .string(words.text),
+                    "quorum_key_fingerprint": JSONValue.hex(manifest.checked.quorumKey.fingerprint),
+                    "manifest_hash": JSONValue.hex(manifest.checked.hash), "words": .string(words.text),
                 ]).line)
         }
         let page = QuorumPage(file: file, manifest: manifest, reader: nil, isTrial: trust.isTrial, words: words)

@@ -70,7 +70,7 @@ struct CeremonyUpdateCommand: MemberCommand {
                 hint: "Use the renclave.policy.json that make image writes.")
         }
         let address = try gateway.address(in: session)
-        return try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        return try await GatewayClient.withClient(of: address, in: session) { client in
             let standing = try await EnclaveStanding.ask(client)
             let nonce = try AttestationNonce.fresh()
             let document = try await trust.vouching.verify(client.attestation(nonce: nonce), nonce: nonce).document

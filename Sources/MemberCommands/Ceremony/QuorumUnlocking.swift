@@ -139,7 +139,7 @@ struct QuorumUnlocking: Sendable {
     private func withClient<Value: Sendable>(
         _ body: @escaping @Sendable (GatewayClient) async throws -> Value
     ) async throws -> Value {
-        try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit, body)
+        try await GatewayClient.withClient(of: address, in: session, body)
     }
 }
 
@@ -164,7 +164,7 @@ extension QuorumUnlocking.Place {
         let plain = try share.open(with: member.pair)
         var memory = try nonces.check(manifest.checked, in: session)
         let own = try ShareSealing(
-            plain, alias: member.alias, pair: member.pair, ephemeralKey: key, manifestHash: manifest.checked.hash)
+            plain, alias: member.alias, pair: member.pair, ephemeralKey: key, manifest: manifest.checked, in: session)
         try memory.remember(manifest.checked, in: session)
         return [own] + fitting
     }

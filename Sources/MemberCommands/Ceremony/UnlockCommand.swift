@@ -126,7 +126,7 @@ extension UnlockCommand {
         _ quorum: QuorumFile, from giver: GatewayAddress, to taker: GatewayAddress, in session: CommandSession
     ) async throws {
         let trust = try ReleaseTrust(of: quorum.newest.checked, accepted, in: session)
-        let report = try await GatewayClient.withClients(of: [giver, taker], timeLimit: session.timeLimit) { clients in
+        let report = try await GatewayClient.withClients(of: [giver, taker], in: session) { clients in
             let standing = try await EnclaveStanding.ask(clients[1])
             let manifest = try quorum.manifest(for: standing)
             try quorum.demandConfirmed(manifest)

@@ -68,7 +68,7 @@ struct ForwardCommand: MemberCommand {
         let vouching = try accepted.vouching(in: session)
         let later = try manifest.map { (name) throws(CommandFailure) in try OfferedManifest.read(name, in: session) }
         let addresses = ([from] + to).compactMap(GatewayAddress.init)
-        let areDone = try await GatewayClient.withClients(of: addresses, timeLimit: session.timeLimit) { clients in
+        let areDone = try await GatewayClient.withClients(of: addresses, in: session) { clients in
             try await forward(clients, later: later, expecting: fingerprint, vouching, in: session)
         }
         return areDone ? .done : .failed
@@ -133,7 +133,7 @@ struct ForwardCommand: MemberCommand {
             "from": .string(giver.address.text),
             "quorum_key_fingerprint": .string(source.key.fingerprint),
             "key_check": .string(source.key.keyCheck),
-            "manifest_hash": ManifestSummary.hex(source.manifest.hash),
+            "manifest_hash": JSONValue.hex(source.manifest.hash),
             "targets": .array(reports.map(\.json)),
         ])
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NIOSSL
 import AsyncHTTPClient
 import Contract
 import NIOCore
@@ -16,33 +17,41 @@ struct GatewayClient: Sendable {
     private let http: HTTPClient
     /// The time limit for each exchange; nil if one limit covers all of them.
     private let exchangeLimit: Duration?
+    private let credentials: GatewayCredentials
 
-    /// Provides a client, and closes its connections afterwards.
+    /// Provides a client, and closes its connections afterwards. The session's time limit covers all of `body`.
     ///
-    /// - Parameter timeLimit: For all of `body`.
     /// - Throws: What `body` throws, or a ``CommandFailure`` when the time limit is reached.
     static func withClient<Result: Sendable>(
-        of address: GatewayAddress,
-        timeLimit: Duration,
+        of address: GatewayAddress, in session: CommandSession,
         _ body: @escaping @Sendable (GatewayClient) async throws -> Result
     ) async throws -> Result {
-        try await within(timeLimit, of: address) {
-            try await HTTPClient.withHTTPClient(configuration: configuration) { http in
-                try await body(GatewayClient(address: address, http: http, exchangeLimit: nil))
-            }
+        let credentials = try GatewayCredentials(in: session)
+        return try await within(session.timeLimit, of: address) {
+            try await withClients(of: [address], timeLimit: nil, credentials: credentials) { try await body($0[0]) }
         }
     }
 
-    /// Provides one client for each gateway, and closes their connections afterwards.
-    ///
-    /// - Parameter timeLimit: For each exchange, so that the error can name the gateway that does not answer.
+    /// Provides one client for each gateway, and closes their connections afterwards. The session's time limit is for
+    /// each exchange, so that the error can name the gateway that does not answer.
     static func withClients<Result>(
-        of addresses: [GatewayAddress],
-        timeLimit: Duration,
+        of addresses: [GatewayAddress], in session: CommandSession, _ body: ([GatewayClient]) async throws -> Result
+    ) async throws -> Result {
+        try await withClients(
+            of: addresses, timeLimit: session.timeLimit, credentials: GatewayCredentials(in: session), body)
+    }
+
+    static func withClients<Result>(
+        of addresses: [GatewayAddress], timeLimit: Duration?, credentials: GatewayCredentials = GatewayCredentials(),
         _ body: ([GatewayClient]) async throws -> Result
     ) async throws -> Result {
-        try await HTTPClient.withHTTPClient(configuration: configuration) { http in
-            try await body(addresses.map { GatewayClient(address: $0, http: http, exchangeLimit: timeLimit) })
+        var configuration = configuration
+        configuration.tlsConfiguration = credentials.tls
+        return try await HTTPClient.withHTTPClient(configuration: configuration) { http in
+            try await body(
+                addresses.map {
+                    GatewayClient(address: $0, http: http, exchangeLimit: timeLimit, credentials: credentials)
+                })
         }
     }
 
@@ -67,16 +76,23 @@ struct GatewayClient: Sendable {
     ///
     /// - Parameters:
     ///   - body: JSON; by default an empty object.
-    ///   - option: whether to set the call's query option.
+    ///   - option: whether to set the call's query option, with `value` if it has one.
+    ///   - signer: signs as a caller, in place of the token.
     func call(
-        _ call: Call, _ body: ByteBuffer = ByteBuffer(string: "{}"), option: Bool = false
+        _ call: Call, _ body: ByteBuffer = ByteBuffer(string: "{}"), option: Bool = false, value: String? = nil,
+        signer: CallerOptions.Signer? = nil
     ) async throws(CommandFailure) -> GatewayAnswer {
-        let query = option ? call.option.map { "?\($0.name)" } : nil
+        let query = option ? call.option.map { "?\($0.name)" + (value.map { "=\($0)" } ?? "") } : nil
         var request = HTTPClientRequest(url: address.text + call.path + (query ?? ""))
         if call.method == .post {
             request.method = .POST
             request.headers.add(name: "Content-Type", value: "application/json")
             request.body = .bytes(body)
+        }
+        if let header = try CommandFailure.explaining({ try signer?(call, body) })
+            ?? credentials.authorization(for: address)
+        {
+            request.headers.add(name: "Authorization", value: header)
         }
         return try await exchange(request)
     }

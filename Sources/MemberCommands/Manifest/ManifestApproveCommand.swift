@@ -106,7 +106,7 @@ struct ManifestApproveCommand: MemberCommand {
         if json {
             let namespace = manifest.manifest.namespace
             let answer = JSONValue.fields([
-                "manifest_hash": ManifestSummary.hex(manifest.hash),
+                "manifest_hash": JSONValue.hex(manifest.hash),
                 "namespace": .fields(["name": .string(namespace.name), "nonce": .number(namespace.nonce)]),
                 "approval": approval.json,
                 "output": path.map { .string($0) } ?? .null,

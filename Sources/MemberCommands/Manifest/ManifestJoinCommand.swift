@@ -38,7 +38,7 @@ struct ManifestJoinCommand: MemberCommand {
         let path = try target.write(stored, telling: session.output)
         let text = String(decoding: stored, as: UTF8.self)
         if json {
-            let hash = ManifestSummary.hex(offered.hash).line
+            let hash = JSONValue.hex(offered.hash).line
             try session.output.json(
                 #"{"manifest_hash":\#(hash),"valid_approvals":\#(verdict.validCount),"#
                     + #""threshold":\#(envelope.manifest.manifestSet.threshold),"#

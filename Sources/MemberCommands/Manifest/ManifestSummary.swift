@@ -13,7 +13,7 @@ enum ManifestSummary {
         let isGenesis = offered.genesis != nil
         return .fields([
             "version": .number(manifest.version.number),
-            "manifest_hash": hex(offered.hash),
+            "manifest_hash": .hex(offered.hash),
             "namespace": .fields([
                 "name": .string(manifest.namespace.name), "nonce": .number(manifest.namespace.nonce),
             ]),
@@ -29,12 +29,8 @@ enum ManifestSummary {
         ])
     }
 
-    static func hex(_ bytes: [UInt8]) -> JSONValue {
-        .string(Hex.encode(bytes))
-    }
-
     private static func fingerprint(_ key: [UInt8]) -> JSONValue {
-        hex(SHA256.digest(key))
+        .hex(SHA256.digest(key))
     }
 
     private static func json(_ set: MemberSet) -> JSONValue {
@@ -53,11 +49,11 @@ enum ManifestSummary {
 
     private static func json(_ enclave: NitroConfig) -> JSONValue {
         .fields([
-            "pcr0": hex(enclave.pcr0), "pcr1": hex(enclave.pcr1), "pcr2": hex(enclave.pcr2),
-            "pcr3": hex(enclave.pcr3),
+            "pcr0": .hex(enclave.pcr0), "pcr1": .hex(enclave.pcr1), "pcr2": .hex(enclave.pcr2),
+            "pcr3": .hex(enclave.pcr3),
             "debug": .bool([enclave.pcr0, enclave.pcr1, enclave.pcr2].contains { $0.isAllZero }),
             "root": .fields([
-                "sha256": hex(SHA256.digest(enclave.awsRootCertificate)),
+                "sha256": .hex(SHA256.digest(enclave.awsRootCertificate)),
                 "known": KnownRoot(enclave.awsRootCertificate).map { .string($0.name) } ?? .null,
             ]),
             "commit": .string(enclave.qosCommit),
@@ -66,7 +62,7 @@ enum ManifestSummary {
 
     private static func json(_ pivot: Pivot) -> JSONValue {
         .fields([
-            "hash": hex(pivot.hash),
+            "hash": .hex(pivot.hash),
             "args": .array(pivot.arguments.map { .string($0) }),
             "restart": .string(pivot.restart == .always ? "always" : "never"),
             "bridges": .array(pivot.bridges.map(json)),

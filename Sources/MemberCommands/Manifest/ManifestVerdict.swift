@@ -58,7 +58,7 @@ struct ManifestVerdict: Sendable {
     /// For a script.
     var json: JSONValue {
         .fields([
-            "manifest_hash": ManifestSummary.hex(manifest.hash()),
+            "manifest_hash": JSONValue.hex(manifest.hash()),
             "approved": .bool(isApproved),
             "valid_approvals": .number(validCount),
             "threshold": .number(manifest.manifestSet.threshold),

@@ -66,7 +66,11 @@ struct NonceOptions: ParsableArguments {
     }
 
     private func knownDirectory(in session: CommandSession) -> String? {
-        if let state { return state }
+        state ?? Self.usualDirectory(in: session)
+    }
+
+    /// Where the tool remembers things.
+    static func usualDirectory(in session: CommandSession) -> String? {
         // The XDG Base Directory Specification: relative paths are ignored.
         if let base = session.environment("XDG_STATE_HOME"), base.hasPrefix("/") {
             return Directory.path(of: "renclave", in: base)

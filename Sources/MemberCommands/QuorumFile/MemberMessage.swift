@@ -46,7 +46,7 @@ enum MemberMessage: Sendable {
                 ShareSealing(
                     alias: try share.required("member_alias").text(),
                     envelope: try share.required("sealed_share").hexBytes(count: SealedShare.byteCount),
-                    signature: try share.required("signature").hexBytes(count: 64)),
+                    signature: try share.required("signature").hexBytes()),
                 manifestHash: try share.required("manifest_hash").hexBytes(count: 32))
         } else if let approvals = json.member("change") {
             self = .change(

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import ArgumentParser
 import Quorum
 
 /// Which member runs a command: the same options on every command with a quorum file.
 struct OwnKeyOptions: ParsableArguments {
     @Option(
-        name: .customLong("as"),
+        name: [.customLong("as"), .long],
         help: ArgumentHelp(
             "Your name in the quorum, if this machine has the keys of several members.", valueName: "name"))
     var alias: String?
@@ -92,5 +93,25 @@ struct OwnKeyOptions: ParsableArguments {
 
     private static func names(_ people: [(String, QuorumPublicKey)]) -> String {
         "The members are \(people.map(\.0.quoted).joined(separator: ", "))."
+    }
+}
+
+extension OwnKeyOptions {
+    /// A member of the manifest set. Without a manifest, the options must say who it is.
+    func approver(under manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) -> Member {
+        if let manifest { return try read(for: manifest.manifestSet, in: session) }
+        guard let key, let alias else {
+            throw .misuse("Name your quorum file with --quorum, or use --key and --alias.")
+        }
+        session.output.remark("Not compared: the quorum key. Use --manifest.")
+        return Member(alias: alias, pair: try KeyFile.read(key, passphraseFile: passphraseFile, in: session))
+    }
+}
+
+extension OwnKeyOptions.Member {
+    func approval(of message: [UInt8]) throws(CommandFailure) -> OperationApproval {
+        OperationApproval(
+            memberAlias: alias,
+            signature: try CommandFailure.making("approval") { () throws(QuorumError) in try pair.sign(message) })
     }
 }

@@ -39,6 +39,12 @@ struct ReleaseTrust: Sendable {
         vouching = EnclaveVouching(policy: policy, clock: session.clock)
     }
 
+    /// The same, after a remark if it is a trial.
+    func remarked(on output: CommandOutput) -> ReleaseTrust {
+        if isTrial { output.remark("Note: This is a trial. Do not use it for real money.") }
+        return self
+    }
+
     /// The same trust, for an enclave whose build is checked elsewhere.
     func anyBuild() -> EnclaveVouching {
         var policy = vouching.policy

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Rules
 import ArgumentParser
 import Primitives
 import Quorum
@@ -12,12 +13,11 @@ struct ApproveOperationCommand: MemberCommand {
         commandName: "approve-operation",
         abstract: "Show what another person wants from the enclave, then sign it.",
         discussion: """
-            In production, a wallet's seed phrase leaves the enclave only if enough members of the manifest set \
-            approve, each time. FILE is what renclave seed derive made for the members, or the gateway's answer with \
-            approval_required.
-            The recipient gets all money of the wallet, and FILE may have been changed on its way. Ask the person who \
-            needs the phrase for the recipient's fingerprint, in person or by phone. With --recipient, the command \
-            compares it.
+            FILE is what renclave wallet sign, wallet export or seed derive made for the members, or the gateway's \
+            answer with approval_required. It may have been changed on its way, so compare what you see with the \
+            person who asks, in person or by phone.
+            The recipient of a phrase gets all money of the wallet. With --recipient, the command compares its \
+            fingerprint.
             Prints the approval. If --output is a directory, the file is ALIAS.approval in it.
             """
     )
@@ -25,13 +25,8 @@ struct ApproveOperationCommand: MemberCommand {
     @Argument(help: ArgumentHelp("The operation, or - for standard input.", valueName: "file"), completion: .file())
     var file: String
 
-    @OptionGroup var member: MemberKeyOptions
-
-    @Option(
-        help: ArgumentHelp(
-            "Compare the quorum key and your name with your own copy of the manifest.", valueName: "file"),
-        completion: .file())
-    var manifest: String?
+    @OptionGroup var member: OwnKeyOptions
+    @OptionGroup var own: QuorumOptions
 
     @Option(
         help: ArgumentHelp("Compare the recipient's fingerprint with the one that you were told.", valueName: "hex"))
@@ -39,7 +34,7 @@ struct ApproveOperationCommand: MemberCommand {
 
     @OptionGroup var target: OutputOptions
 
-    @Flag(help: "Approve without asking. Needs --recipient and --manifest.")
+    @Flag(help: "Approve without asking. Needs --manifest, and for a phrase --recipient.")
     var yes = false
 
     /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a secret.
@@ -52,24 +47,36 @@ struct ApproveOperationCommand: MemberCommand {
         guard recipient.map({ Hex.decode($0)?.count == SHA256.byteCount }) ?? true else {
             throw ValidationError("--recipient must be a fingerprint: 64 hexadecimal characters.")
         }
-        guard !yes || recipient != nil && manifest != nil else {
-            throw ValidationError("--yes needs --recipient and --manifest. Otherwise no one would check the operation.")
-        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput(
-            [file, member.key, member.passphraseFile, manifest], writing: [target.output])
+            [file, member.key, member.passphraseFile, own.quorum], writing: [target.output])
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let operation = try OfferedOperation(MemberFiles.read(file, "operation", in: session))
         for line in operation.lines { session.output.remark(line) }
         try operation.demandCurrent(at: session.clock())
-        try checkRecipient(of: operation, in: session)
+        let (manifest, receiver) = (try own.manifest(in: session), operation.operation.recipient)
+        guard !yes || manifest != nil && (receiver == nil || recipient != nil) else {
+            let needs = receiver == nil ? "--manifest" : "--recipient and --manifest"
+            throw CommandFailure.misuse("--yes needs \(needs). Otherwise no one would check the operation.")
+        }
+        if receiver != nil || recipient != nil { try check(receiver, in: session) }
+        if let manifest {
+            guard manifest.quorumKey.fingerprint == operation.quorumKey else {
+                throw CommandFailure.failed(
+                    "The operation is for a different quorum key than the one in your manifest.")
+            }
+            session.output.remark("The quorum key matches your own copy.")
+        }
+        let member = try member.approver(under: manifest, in: session)
+        let fileName = OperationFolder.approvalName(of: member.alias)
         try target.checkFree(name: fileName)
-        let pair = try pair(for: operation, in: session)
-        try Confirmation.ask(
-            "Give this wallet's phrase, and with it all its money, to this recipient?", isGiven: yes, in: session)
-        let approval = try operation.approve(as: member.alias, with: pair).file
+        let question =
+            receiver == nil
+            ? "Let the enclave sign this?" : "Give this wallet's phrase, and with it all its money, to this recipient?"
+        try Confirmation.ask(question, isGiven: yes, in: session)
+        let approval = try member.approval(of: operation.message).file
         if let path = try target.write(approval, name: fileName, telling: session.output) {
             try session.output.lines(["Approved: \(path)"])
         } else {
@@ -78,34 +85,16 @@ struct ApproveOperationCommand: MemberCommand {
         return .done
     }
 
-    private var fileName: String { OperationFolder.approvalName(of: member.alias) }
-
-    private func checkRecipient(of operation: OfferedOperation, in session: CommandSession) throws(CommandFailure) {
+    private func check(_ receiver: QuorumPublicKey?, in session: CommandSession) throws(CommandFailure) {
         guard let recipient else {
             return session.output.remark(
                 "Not compared: the recipient. Ask the person who needs the phrase for the fingerprint.")
         }
-        guard Hex.decode(recipient) == operation.export.recipient.fingerprint else {
+        guard Hex.decode(recipient) == receiver?.fingerprint else {
             throw .failed(
                 "The recipient is not the one that you were told. Do not approve this.",
                 hint: "Someone may have replaced the recipient. Tell the person who needs the phrase.")
         }
         session.output.remark("The recipient matches --recipient.")
-    }
-
-    /// The member's key, which must be in the manifest, if there is one.
-    private func pair(
-        for operation: OfferedOperation, in session: CommandSession
-    ) throws(CommandFailure) -> QuorumKeyPair {
-        guard let manifest else {
-            session.output.remark("Not compared: the quorum key. Use --manifest.")
-            return try KeyFile.read(member.key, passphraseFile: member.passphraseFile, in: session)
-        }
-        let checked = try OfferedManifest.read(manifest, in: session).checked()
-        guard checked.quorumKey.fingerprint == operation.export.quorumKeyFingerprint else {
-            throw .failed("The operation is for a different quorum key than the one in your manifest.")
-        }
-        session.output.remark("The quorum key matches --manifest.")
-        return try member.read(for: checked.manifestSet, "manifest set", in: session)
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Rules
 import Contract
 import NIOCore
 import Primitives
@@ -23,6 +24,7 @@ struct SealedSeedExchange: Sendable {
     let manifest: CheckedManifest?
     /// nil if nothing is verified.
     let vouching: EnclaveVouching?
+    var signer: CallerOptions.Signer?
 
     /// - Parameters:
     ///   - recipient: nil for a new key, which exists only in this process.
@@ -52,7 +54,7 @@ struct SealedSeedExchange: Sendable {
             seed: seed, recipient: recipient.publicKey.bytes, approvals: approved?.approvals ?? [],
             validUntil: approved?.operation.end.milliseconds)
         let body = request.json
-        let answer = try await client.call(GenerateSeed.call, body)
+        let answer = try await client.call(GenerateSeed.call, body, signer: signer)
         if answer.status == 403, let operation = try? OfferedOperation(answer.body) {
             guard matches(operation) else {
                 throw CommandFailure.failed(
@@ -74,11 +76,10 @@ struct SealedSeedExchange: Sendable {
 
     /// Whether an operation is this request: for another one, members would approve someone else, or another wallet.
     func matches(_ operation: OfferedOperation) -> Bool {
-        let export = operation.export
         let own = PhraseExport(
-            quorumKeyFingerprint: manifest?.quorumKey.fingerprint ?? export.quorumKeyFingerprint,
+            quorumKeyFingerprint: manifest?.quorumKey.fingerprint ?? operation.quorumKey,
             seedType: seed.origin?.type ?? "", seedData: seed.origin?.data ?? "",
             strength: (seed.strength ?? .bits256).rawValue, recipient: recipient.publicKey)
-        return export.message(validUntil: 0) == own.message(validUntil: 0)
+        return operation.message == own.message(validUntil: UInt64(operation.end.milliseconds))
     }
 }

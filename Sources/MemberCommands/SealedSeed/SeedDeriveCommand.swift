@@ -6,6 +6,7 @@ import Contract
 import Primitives
 import Protocol
 import Quorum
+import Rules
 import TextFormats
 
 /// `renclave seed derive`
@@ -57,6 +58,7 @@ struct SeedDeriveCommand: MemberCommand {
     @Flag(help: "Print the decrypted answer as one line of JSON, including the entropy.")
     var json = false
 
+    @OptionGroup var caller: CallerOptions
     @OptionGroup var gateway: GatewayOptions
 
     /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a secret.
@@ -119,13 +121,15 @@ struct SeedDeriveCommand: MemberCommand {
         if let own = try proof.ownManifest(in: session) {
             manifest = own
         } else {
-            manifest = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+            manifest = try await GatewayClient.withClient(of: address, in: session) { client in
                 try await OfferedManifest.held(by: client).checked()
             }
         }
         let seed = SeedRequest(
             strength: wallet.strength, language: language, origin: .init(type: wallet.seedType, data: wallet.seedData))
-        return try SealedSeedExchange(seed, to: recipient, manifest: manifest, vouching: vouching)
+        var exchange = try SealedSeedExchange(seed, to: recipient, manifest: manifest, vouching: vouching)
+        exchange.signer = try CommandFailure.explaining { try caller.signer(under: manifest, in: session) }
+        return exchange
     }
 
     /// Asks the enclave, unless it is clear that approvals are missing.
@@ -135,7 +139,7 @@ struct SeedDeriveCommand: MemberCommand {
     ) async throws -> SealedSeedExchange.Outcome {
         if let operation = collection.operation, !collection.isComplete { return .wanted(operation) }
         let approved = collection.operation.map { (operation: $0, approvals: collection.approvals) }
-        return try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        return try await GatewayClient.withClient(of: address, in: session) { client in
             try await exchange.ask(client, approved: approved)
         }
     }
@@ -163,7 +167,7 @@ struct SeedDeriveCommand: MemberCommand {
             "     renclave approve-operation operation.json --key KEYFILE --alias NAME --manifest MANIFEST "
                 + "--recipient FINGERPRINT --output NAME.approval")
         output.remark("2. Tell them the FINGERPRINT in person or by phone, so that no one can replace the recipient:")
-        output.remark("     \(Hex.encode(operation.export.recipient.fingerprint))")
+        output.remark("     \(Hex.encode(operation.operation.recipient?.fingerprint ?? []))")
         output.remark("3. Put their .approval files into \(folder.path), and run the same command again.")
         output.remark("The approvals are valid until \(operation.end.text). Keep the folder to yourself until then.")
     }

@@ -87,7 +87,7 @@ struct SeedOpenCommand: MemberCommand {
             return try await vouching.liveKey(in: bytes, under: manifest)
         }
         let address = try gateway.address(in: session)
-        return try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        return try await GatewayClient.withClient(of: address, in: session) { client in
             try await vouching.liveKey(from: client, under: manifest)
         }
     }

@@ -78,7 +78,7 @@ struct SeedGenerateCommand: MemberCommand {
         _ request: SeedRequest, at address: GatewayAddress, in session: CommandSession
     ) async throws -> OpenedSeed {
         guard proof.isGiven else {
-            let answer = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+            let answer = try await GatewayClient.withClient(of: address, in: session) { client in
                 try await client.call(GenerateSeed.call, request.json)
             }
             let seed = try answer.read(GenerateSeed.call, from: address, GeneratedSeed.init)
@@ -88,7 +88,7 @@ struct SeedGenerateCommand: MemberCommand {
         let vouching = try proof.vouching(in: session)
         let exchange = try SealedSeedExchange(
             request, manifest: try proof.ownManifest(in: session), vouching: vouching)
-        return try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        return try await GatewayClient.withClient(of: address, in: session) { client in
             guard case .opened(let seed) = try await exchange.ask(client) else {
                 throw CommandFailure.failed("The gateway asks for approvals, which a random phrase does not need.")
             }

@@ -44,7 +44,7 @@ struct SeedValidateCommand: MemberCommand {
         let phrase = try WrittenPhrase(from: file, in: session)
         let looksShortened = phrase.looksShortened
         let request = PhraseRequest(phrase: RedactedText(phrase.text), language: language)
-        let answer = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let answer = try await GatewayClient.withClient(of: address, in: session) { client in
             try await client.call(ValidateSeed.call, request.json)
         }
         let verdict = try answer.read(ValidateSeed.call, from: address, PhraseVerdict.init)

@@ -88,7 +88,7 @@ struct ShareInjectCommand: MemberCommand {
             namespaceNonce: checked?.manifest.namespace.nonce ?? namespaceNonce ?? 0,
             shares: shares.shares
         )
-        let answer = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let answer = try await GatewayClient.withClient(of: address, in: session) { client in
             try await client.call(InjectShares.call, body.json)
         }
         try show(answer, from: address, in: session)

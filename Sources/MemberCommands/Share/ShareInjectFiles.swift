@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import NIOCore
+import Protocol
 import Contract
 import Quorum
 import TextFormats
@@ -65,8 +67,7 @@ struct ShareInjectFiles {
             )
         }
         let bytes = try MemberFiles.read(approvalName, "approval", in: session)
-        guard let approval = try? JSONValue(parsing: bytes), (try? approval.members().count) == 1,
-            let signature = try? approval.required("signature").byteArray(count: 64)
+        guard let signature = try? ApprovalOfShare(ByteBuffer(bytes: bytes)).bytes
         else { throw .failed("The approval of the \(whose) has no signature of 64 bytes.") }
         return OfferedShare(memberAlias: alias, .sealed(envelope, approval: signature))
     }

@@ -63,7 +63,7 @@ extension ShareSealCommand {
     ) async throws -> VouchedKey {
         guard let document else {
             let address = try gateway.address(in: session)
-            return try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+            return try await GatewayClient.withClient(of: address, in: session) { client in
                 try await vouching.setupKey(from: client, under: manifest)
             }
         }
@@ -95,7 +95,7 @@ extension ShareSealCommand {
 
     private func askGateway(in session: CommandSession) async throws -> [UInt8] {
         let address = try gateway.address(in: session)
-        let answer = try await GatewayClient.withClient(of: address, timeLimit: session.timeLimit) { client in
+        let answer = try await GatewayClient.withClient(of: address, in: session) { client in
             try await client.call(GenesisBoot.again)
         }
         guard answer.status != 404 else {

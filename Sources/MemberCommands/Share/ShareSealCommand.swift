@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Protocol
 import ArgumentParser
 import Contract
 import NIOCore
@@ -133,7 +134,7 @@ struct ShareSealCommand: MemberCommand {
             plain = try source.open(from: enclave.bytes)
         }
         return try ShareSealing(
-            plain, alias: member.alias, pair: pair, ephemeralKey: enclave.key, manifestHash: manifest.hash)
+            plain, alias: member.alias, pair: pair, ephemeralKey: enclave.key, manifest: manifest, in: session)
     }
 
     private var approvalPath: String? { target.output.map { "\($0).approval" } }
@@ -146,7 +147,7 @@ struct ShareSealCommand: MemberCommand {
 
     private func give(_ sealing: ShareSealing, to screen: CommandOutput) throws {
         if let output = target.output, let approvalPath {
-            let approval = JSONValue.fields(["signature": .list(of: sealing.signature)]).compact()
+            let approval = Array(buffer: ApprovalOfShare(sealing.signature).json)
             let batch = FileBatch(force: target.force, remarkingOn: screen)
             try batch.stage(sealing.envelope.span, for: output, mode: 0o644)
             try batch.stage(approval.span, for: approvalPath, mode: 0o644)

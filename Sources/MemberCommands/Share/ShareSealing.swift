@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Protocol
 import Contract
 import Primitives
 import Quorum
@@ -13,7 +14,7 @@ struct ShareSealing: Sendable {
     let alias: String
     /// 130 bytes.
     let envelope: [UInt8]
-    /// The approval: 64 bytes, signed with the member's key.
+    /// The bytes of an ``ApprovalOfShare``.
     let signature: [UInt8]
 
     /// A share that was sealed before.
@@ -33,8 +34,10 @@ struct ShareSealing: Sendable {
         alias: String,
         pair: QuorumKeyPair,
         ephemeralKey: QuorumPublicKey,
-        manifestHash: [UInt8]
+        manifest: CheckedManifest,
+        in session: CommandSession
     ) throws(CommandFailure) {
+        let version = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest
         let envelope: [UInt8]
         let signature: [UInt8]
         do {
@@ -43,11 +46,14 @@ struct ShareSealing: Sendable {
             }
             signature = try pair.sign(
                 ShareApproval.message(
-                    manifestHash: manifestHash, ephemeralKey: ephemeralKey, sealedShare: envelope))
+                    manifestHash: manifest.hash, ephemeralKey: ephemeralKey, sealedShare: envelope,
+                    rulesVersion: version))
         } catch {
             throw error.failure(writing: "sealed share")
         }
-        self.init(alias: alias, envelope: envelope, signature: signature)
+        self.init(
+            alias: alias, envelope: envelope,
+            signature: ApprovalOfShare(signature: signature, rulesVersion: version).bytes)
     }
 
     /// The element of `shares`.

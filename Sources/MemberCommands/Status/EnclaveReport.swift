@@ -26,6 +26,8 @@ struct EnclaveReport: Sendable {
     /// The number of shares that restore the key.
     let threshold: UInt32?
     let sharesReceived: UInt32?
+    /// What it signs, in words.
+    let rules: String?
 
     init(_ body: JSONBody) throws(RequestError) {
         let keys = EnclaveInformation.keys
@@ -43,6 +45,7 @@ struct EnclaveReport: Sendable {
         }
         threshold = try body[keys.threshold]
         sharesReceived = try body[keys.received]
+        rules = try body[keys.rules].map(Self.rules)
         let entry = EnclaveInformation.Entry.keys
         let last = try body[keys.history].last
         since = try last?[entry.state.reading(Text())] == state ? last?[entry.time.reading(Text())] : nil
@@ -65,5 +68,20 @@ struct EnclaveReport: Sendable {
         case .null: "no"
         case .array, .object: "see --json"
         }
+    }
+}
+
+extension EnclaveReport {
+    private static func rules(_ body: JSONBody) throws(RequestError) -> String {
+        let keys = RulesCalls.Status.keys
+        let signs = try body[keys.signs]
+        guard let version = try body[keys.version], let end = try body[keys.validUntil] else {
+            guard let lowest = try body[keys.lowestVersion] else {
+                return "none, and the key came without any; restart and unlock the enclave"
+            }
+            return "none, so it signs \(signs); renclave rules load FILE loads "
+                + (lowest == 0 ? "them" : "version \(lowest) or later")
+        }
+        return "version \(version), \(signs == "nothing" ? "ENDED" : "until") \(Moment(milliseconds: end).text)"
     }
 }

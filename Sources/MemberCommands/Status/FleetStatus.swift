@@ -32,11 +32,11 @@ struct FleetStatus: Sendable {
     static func ask(
         _ addresses: [GatewayAddress],
         expecting expectation: FleetKey.Expectation,
-        timeLimit: Duration
+        in session: CommandSession
     ) async throws -> FleetStatus {
         let answers = try await withThrowingTaskGroup(of: (Int, Result<GatewayStatus, CommandFailure>).self) { group in
             for (index, address) in addresses.enumerated() {
-                group.addTask { (index, try await answer(of: address, timeLimit: timeLimit)) }
+                group.addTask { (index, try await answer(of: address, in: session)) }
             }
             return try await group.reduce(into: [:]) { answers, answer in answers[answer.0] = answer.1 }
         }
@@ -50,11 +50,11 @@ struct FleetStatus: Sendable {
 
     private static func answer(
         of address: GatewayAddress,
-        timeLimit: Duration
+        in session: CommandSession
     ) async throws -> Result<GatewayStatus, CommandFailure> {
         do {
             return .success(
-                try await GatewayClient.withClient(of: address, timeLimit: timeLimit) { client in
+                try await GatewayClient.withClient(of: address, in: session) { client in
                     try await GatewayStatus.ask(client)
                 })
         } catch let failure as CommandFailure {

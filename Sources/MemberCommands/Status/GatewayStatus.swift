@@ -72,6 +72,7 @@ struct HealthReport: Sendable {
     /// The gateway's version.
     let version: String
     let uptimeSeconds: Int64?
+    let isUnprotected: Bool
 
     /// - Returns: nil if the answer has a different format.
     init?(_ answer: GatewayAnswer) {
@@ -81,6 +82,7 @@ struct HealthReport: Sendable {
             enclave = try body[keys.enclave]
             version = try body[keys.version]
             uptimeSeconds = try body[keys.uptime.optional]
+            isUnprotected = try body[keys.isUnprotected] ?? false
         } catch {
             return nil
         }

@@ -71,7 +71,7 @@ struct StatusCommand: MemberCommand {
         _ expectation: FleetKey.Expectation,
         in session: CommandSession
     ) async throws -> CommandStatus {
-        let fleet = try await FleetStatus.ask(addresses, expecting: expectation, timeLimit: session.timeLimit)
+        let fleet = try await FleetStatus.ask(addresses, expecting: expectation, in: session)
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {
             try show(member, expectation, to: session.output)

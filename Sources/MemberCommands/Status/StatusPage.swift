@@ -28,6 +28,9 @@ struct StatusPage {
     var lines: [String] {
         var rows = LabelledLines()
         rows.add("Gateway", status.address.text)
+        if status.health.isUnprotected {
+            rows.addBelow("UNPROTECTED: others on the network can call it; set API_TOKENS_FILE")
+        }
         rows.add("Version", status.health.version + uptime)
         let hasKey = status.enclave.map { $0.key != nil || $0.state == "ApplicationReady" } ?? true
         rows.add("Ready", status.isReady ? hasKey ? "yes" : "yes, without a quorum key" : "no")
@@ -48,6 +51,7 @@ struct StatusPage {
             rows.add("Shares", "\(received) of \(threshold)")
         }
         if let next = Self.next(enclave) { rows.add("Next", next) }
+        if let rules = enclave.rules { rows.add("Rules", rules) }
         rows.add("Mode", enclave.mode)
         rows.add("Attestation", enclave.attestation + Self.meaning(of: enclave.attestation))
         rows.add("Sandbox", enclave.sandbox)

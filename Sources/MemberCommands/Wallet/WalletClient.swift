@@ -12,15 +12,8 @@ import Wallets
 
 /// How a wallet command reaches the enclave, and checks its answers.
 struct WalletClientOptions: ParsableArguments {
-    private static let variable = "RENCLAVE_QUORUM"
-
-    @Option(
-        name: [.long, .customLong("manifest")],
-        help: ArgumentHelp(
-            "Your quorum file or manifest, to verify the enclave. (default: \(variable))", valueName: "file"),
-        completion: .file())
-    var quorum: String?
-
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var caller: CallerOptions
     @OptionGroup var accepted: AttestationOptions
 
     @Flag(help: "Believe the gateway: nothing is verified. For experiments only.")
@@ -31,12 +24,6 @@ struct WalletClientOptions: ParsableArguments {
 
     @OptionGroup var gateway: GatewayOptions
 
-    /// The user's own manifest; nil if none is named.
-    func manifest(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
-        guard let path = quorum ?? session.environment(Self.variable) else { return nil }
-        return try OfferedManifest.read(path, in: session).checked()
-    }
-
     /// Provides a client.
     ///
     /// - Parameter needsProof: false for signatures, which a gateway cannot forge.
@@ -44,9 +31,10 @@ struct WalletClientOptions: ParsableArguments {
         needsProof: Bool = true, in session: CommandSession, _ body: (WalletClient) async throws -> Result
     ) async throws -> Result {
         let trust = needsProof ? try trust(in: session) : nil
+        let signer = try caller.signer(under: trust?.manifest ?? own.manifest(in: session), in: session)
         let address = try gateway.address(sending: "wallets and passphrases", in: session)
-        return try await GatewayClient.withClients(of: [address], timeLimit: session.timeLimit) { clients in
-            try await body(WalletClient(gateway: clients[0], trust: trust))
+        return try await GatewayClient.withClients(of: [address], in: session) { clients in
+            try await body(WalletClient(gateway: clients[0], trust: trust, signer: signer))
         }
     }
 
@@ -55,14 +43,8 @@ struct WalletClientOptions: ParsableArguments {
             session.output.remark("Warning: Nothing is verified. The gateway may have made up the answer.")
             return nil
         }
-        guard let manifest = try manifest(in: session) else {
-            throw .misuse(
-                "Name your quorum file with --quorum or in \(Self.variable), so that the enclave can be verified.",
-                hint: "For experiments, --insecure-development verifies nothing.")
-        }
-        let release = try ReleaseTrust(of: manifest, accepted, in: session)
-        if release.isTrial { session.output.remark("Note: This is a trial. Do not use it for real money.") }
-        return (release.vouching, manifest)
+        guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
+        return (try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output).vouching, manifest)
     }
 }
 
@@ -91,6 +73,7 @@ struct WalletClient {
     let gateway: GatewayClient
     /// nil if nothing is verified.
     let trust: Trust?
+    let signer: CallerOptions.Signer?
 
     func ask(
         _ call: WalletRequest.Call, _ source: WalletSource, _ fields: (inout JSONObject) -> Void
@@ -99,7 +82,7 @@ struct WalletClient {
         fields(&object)
         source.write(to: &object)
         let body = object.finished()
-        let answer = try await gateway.call(call.declaration, body)
+        let answer = try await gateway.call(call.declaration, body, signer: signer)
         return Exchange(call: call, request: Array(buffer: body), answer: answer, address: gateway.address)
     }
 

@@ -27,7 +27,14 @@ struct WalletExportCommand: MemberCommand {
         completion: .file())
     var saveRequest: String?
 
+    @OptionGroup var approval: OperationApprovalOptions
     @OptionGroup var access: WalletClientOptions
+
+    func validate() throws {
+        guard approval.approvals == nil || recipient != nil else {
+            throw ValidationError("--approvals needs --recipient, whom members approve.")
+        }
+    }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         if let saveRequest { try NewSecretOptions.demandRoom(for: saveRequest, force: true) }
@@ -35,7 +42,9 @@ struct WalletExportCommand: MemberCommand {
         let own = try CommandFailure.explaining { try QuorumKeyPair.generate(from: EntropySource()) }
         let key = try recipient.map { try PublicKeyFile.read($0, "recipient's key", in: session) } ?? own.publicKey
         let exchange = try await access.withClient(in: session) { client in
-            let exchange = try await client.ask(.export, source) { $0.write(WalletCalls.request.recipient, key.bytes) }
+            let exchange = try await approval.ask(.export, source, client, in: session) {
+                $0.write(WalletCalls.request.recipient, key.bytes)
+            }
             try await client.check(exchange[SealedSeed.answer.phrase], of: exchange)
             return exchange
         }

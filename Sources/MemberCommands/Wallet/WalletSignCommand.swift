@@ -39,6 +39,7 @@ struct WalletSignCommand: MemberCommand {
     @Flag(help: "Sign without asking.")
     var yes = false
 
+    @OptionGroup var approval: OperationApprovalOptions
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
@@ -58,7 +59,7 @@ struct WalletSignCommand: MemberCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         try Confirmation.ask("Sign this?", isGiven: yes, in: session)
         let signed = try await access.withClient(needsProof: false, in: session) { client in
-            try await client.ask(.sign, source) { object in
+            try await approval.ask(.sign, source, client, in: session) { object in
                 place.write(to: &object)
                 for field in WalletCalls.request.contents where field.name == kind.rawValue {
                     object.write(field, node.written)

@@ -5,8 +5,6 @@ import Primitives
 
 /// Giving a derived phrase to the holder of a key: an operation that members of the manifest set approve one by one.
 package struct PhraseExport: Equatable, Sendable {
-    private static let purpose = Array("renclave/operation/v1\0".utf8)
-
     /// SHA-256 of the quorum key, 32 bytes.
     package let quorumKeyFingerprint: [UInt8]
     package let seedType: String
@@ -26,19 +24,31 @@ package struct PhraseExport: Equatable, Sendable {
         self.recipient = recipient
     }
 
-    /// The bytes that a member signs: purpose ‖ quorum key fingerprint ‖ Borsh of the kind, the seed, a wallet, chain
-    /// and path, which an export does not have, the recipient, and the time in milliseconds since 1970.
+    /// The bytes that a member signs.
     package func message(validUntil: UInt64) -> [UInt8] {
+        OperationMessage.bytes(
+            quorumKey: quorumKeyFingerprint, kind: "export", seed: (seedType, seedData, strength), walletID: nil,
+            chain: "", path: "",
+            payload: recipient.bytes, validUntil: validUntil)
+    }
+}
+
+/// What a member signs to approve one operation.
+package enum OperationMessage {
+    /// Purpose ‖ quorum key fingerprint ‖ Borsh of the rest. What does not apply is empty or zero.
+    package static func bytes(
+        quorumKey: [UInt8], kind: String, seed: (type: String, data: String, strength: UInt16), walletID: [UInt8]?,
+        chain: String,
+        path: String, payload: [UInt8], validUntil: UInt64
+    ) -> [UInt8] {
         var operation = BorshWriter()
-        operation.string("export")
-        operation.string(seedType)
-        operation.string(seedData)
-        operation.u16(strength)
-        operation.fixed([UInt8](repeating: 0, count: SHA256.byteCount))
-        operation.string("")
-        operation.string("")
-        operation.bytes(recipient.bytes)
+        operation.fixed(Array("renclave/operation/v1\0".utf8) + quorumKey)
+        for text in [kind, seed.type, seed.data] { operation.string(text) }
+        operation.u16(seed.strength)
+        operation.fixed(walletID ?? [UInt8](repeating: 0, count: SHA256.byteCount))
+        for text in [chain, path] { operation.string(text) }
+        operation.bytes(payload)
         operation.u64(validUntil)
-        return Self.purpose + quorumKeyFingerprint + operation.bytes
+        return operation.bytes
     }
 }

@@ -9,10 +9,17 @@ import Primitives
 /// the share and can be replayed. Here the signature covers the manifest, the enclave's key and the ciphertext, with
 /// its own purpose string.
 package enum ShareApproval {
-    private static let purpose = Array("renclave/share-approval/v1\0".utf8)
-
     /// The signed bytes: purpose ‖ manifest hash (32) ‖ SHA-256(ephemeral key) ‖ SHA-256(encrypted share).
-    package static func message(manifestHash: [UInt8], ephemeralKey: QuorumPublicKey, sealedShare: [UInt8]) -> [UInt8] {
-        purpose + manifestHash + SHA256.digest(ephemeralKey.bytes) + SHA256.digest(sealedShare)
+    ///
+    /// - Parameter rulesVersion: the highest that the member has seen. It follows in version 2, which production
+    /// demands.
+    package static func message(
+        manifestHash: [UInt8], ephemeralKey: QuorumPublicKey, sealedShare: [UInt8], rulesVersion: UInt64? = nil
+    ) -> [UInt8] {
+        var message = BorshWriter()
+        message.fixed(Array("renclave/share-approval/v\(rulesVersion == nil ? 1 : 2)\0".utf8))
+        message.fixed(manifestHash + SHA256.digest(ephemeralKey.bytes) + SHA256.digest(sealedShare))
+        if let rulesVersion { message.u64(rulesVersion) }
+        return message.bytes
     }
 }

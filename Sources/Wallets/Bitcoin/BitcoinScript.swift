@@ -62,6 +62,20 @@ package struct BitcoinNetwork {
             }
     }
 
+    /// The script of an address. Writing the address again checks its network and its checksum.
+    package func script(of text: String) -> [UInt8]? {
+        let hash = Array((Base58.usual.decode(text) ?? []).dropFirst().prefix(20))
+        let groups = text.utf8.prefix(90).dropFirst(prefix.count + 1).dropLast(6).map {
+            UInt8(Base32.bech32Alphabet.firstIndex(of: $0) ?? 0)
+        }
+        let (version, rest) = (groups.first ?? 0, Array(groups.dropFirst()))
+        let program = Array(Base32.regrouped(rest, from: 5, to: 8).prefix(5 * rest.count / 8))
+        let witness = [version == 0 ? 0 : 0x50 + version] + program.sized
+        return [ScriptKind.payToKey(hash: hash), ScriptKind.payToScript(hash: hash), witness].first {
+            address(of: $0) == text
+        }
+    }
+
     /// The address of an output's script, if it has one.
     func address(of script: [UInt8]) -> String? {
         let (keyHash, scriptHash) = (Array(script.dropFirst(3).prefix(20)), Array(script.dropFirst(2).prefix(20)))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Protocol
 import Primitives
 
 /// Base58, for short public values.

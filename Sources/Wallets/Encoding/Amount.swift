@@ -68,7 +68,7 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
     }
 
     /// In a larger unit, exactly: `1.5` for 1500 with 3 decimals.
-    func text(decimals: Int) -> String {
+    package func text(decimals: Int) -> String {
         let digits = String(repeating: "0", count: max(0, decimals + 1 - description.count)) + description
         var fraction = digits.suffix(decimals)
         while fraction.last == "0" { fraction.removeLast() }

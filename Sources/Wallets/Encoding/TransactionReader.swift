@@ -56,8 +56,3 @@ extension WalletRefusal {
         WalletRefusal(.alreadySigned, field, "has a signature", hint: "send the unsigned transaction")
     }
 }
-
-extension FixedWidthInteger {
-    /// All bytes, the lowest first.
-    package var littleEndianBytes: [UInt8] { (0..<bitWidth / 8).map { UInt8(truncatingIfNeeded: self >> (8 * $0)) } }
-}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Primitives
 import TextFormats
 
 /// An account in a message.
@@ -8,6 +9,11 @@ package enum SolanaAccount: Hashable, Sendable, CustomStringConvertible {
     case key([UInt8])
     /// Only the network knows its address.
     case entry(UInt8, table: [UInt8])
+
+    /// Empty if only the network knows them.
+    package var bytes: [UInt8] {
+        if case .key(let bytes) = self { bytes } else { [] }
+    }
 
     package var description: String {
         switch self {
@@ -99,5 +105,21 @@ package enum SolanaInstruction: Equatable, Sendable {
         case .unknown(let program, let accounts, let data):
             return ("UNKNOWN", "a call of \(program) with the data 0x\(Hex.encode(data)) and the accounts \(accounts)")
         }
+    }
+}
+
+extension SolanaInstruction.TokenTransfer {
+    /// Whether the tokens go to one of these accounts, or to the associated token account of one.
+    package func pays(oneOf addresses: Set<[UInt8]>) -> Bool {
+        addresses.contains(destination.bytes) || addresses.contains { account(of: $0) == destination.bytes }
+    }
+
+    /// The first of 255 hashes that is not a point, so that no key can sign for it.
+    private func account(of owner: [UInt8]) -> [UInt8]? {
+        guard let mint else { return nil }
+        let (seeds, end) = (
+            owner + program.bytes + mint.bytes, SolanaInstruction.tokenAccounts + "ProgramDerivedAddress".utf8
+        )
+        return (UInt8(1)...255).reversed().lazy.map { SHA256.digest(seeds + [$0] + end) }.first { !Ed25519.isPoint($0) }
     }
 }

@@ -147,7 +147,7 @@ struct ProductionRulesTests {
             Mirror(reflecting: rules).children.compactMap { $0.value as? Bool == true ? $0.label : nil }
         }
         let all = Mirror(reflecting: TrustRules.production).children.compactMap(\.label)
-        #expect(all.count == 9)
+        #expect(all.count == 10)
         #expect(names(.production) == all)
         #expect(names(TrustRules.development.rehearsingProduction) == all.filter { $0 != "requiresRole" })
         #expect(names(.development) == [])

@@ -42,7 +42,8 @@ struct Scene: Sendable {
     /// A member's approval of a ciphertext under this manifest.
     func approval(of ciphertext: [UInt8], by place: Int) throws -> [UInt8] {
         try members[place].key.sign(
-            ShareApproval.message(manifestHash: manifestHash, ephemeralKey: setupKey, sealedShare: ciphertext))
+            ShareApproval.message(
+                manifestHash: manifestHash, ephemeralKey: setupKey, sealedShare: ciphertext, rulesVersion: 0))
     }
 
     /// A member's share, encrypted and approved.

@@ -42,6 +42,10 @@ struct StateTableTests {
         "sealSeed": "++++++-",
         "changeMembers": "-----b-",
         "wallet": "++++++-",
+        "loadRules": "-----+-",
+        "rules": "+++++++",
+        "entries": "+++++++",
+        "head": "-----+-",
     ]
 
     private static let allowed: [String: [Phase]] = [
@@ -67,6 +71,8 @@ struct StateTableTests {
         ],
         "changeMembers": [.applicationReady],
         "wallet": Phase.allCases.dropLast(),
+        "loadRules": [.applicationReady],
+        "head": [.applicationReady],
     ]
 
     /// Operations that change the state.
@@ -137,6 +143,10 @@ struct StateTableTests {
             let request = ChangeMembersRequest(
                 manifestEnvelope: envelope, approvals: [], validUntil: 1, commitments: nil)
             return (Payload(.changeMembers, request: request), [])
+        case "loadRules": return (Payload(.loadRules, request: RulesText(json: Array(#"{"document":"{}"}"#.utf8))), [])
+        case "rules": return (Payload(.rules, request: NoFields()), [])
+        case "entries": return (Payload(.entries, request: EntriesRequest(written: nil)), [])
+        case "head": return (Payload(.head, request: HeadRequest(nonce: Receipt.noEntry, context: nil)), [])
         case "wallet":
             let body = Array(#"{"chain":"tron","seed_phrase":"\#(Self.phrase)"}"#.utf8)
             return (Payload(.wallet, request: WalletRequest(.address, body: SecretField(count: body.count))), body)
@@ -228,6 +238,11 @@ struct StateTableTests {
         case "exportKey": try payload.result(of: .exportKey).signature.count == 64
         case "injectKey": try payload.result(of: .injectKey).phase == .applicationReady
         case "sealSeed": try payload.result(of: .sealSeed).phrase != nil
+        case "wallet": try payload.result(of: .wallet).refusal == nil
+        case "loadRules": try payload.result(of: .loadRules).refusal?.reason == .badRules
+        case "rules": try payload.result(of: .rules).json == Array("{}".utf8)
+        case "entries": try payload.result(of: .entries).remaining == 0
+        case "head": try payload.result(of: .head).refusal?.reason == .auditUnavailable
         default: false
         }
     }

@@ -39,6 +39,11 @@ struct PhaseTableTests {
                 ...F... injectKey
                 BGSFPA. sealSeed
                 .....A. changeMembers
+                BGSFPA. wallet
+                .....A. loadRules
+                BGSFPAU rules
+                BGSFPAU entries
+                .....A. head
                 """
         )
     }

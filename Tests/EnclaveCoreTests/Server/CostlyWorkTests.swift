@@ -30,6 +30,10 @@ struct CostlyWorkTests {
         ("genesisAnswer", Payload(.genesisAnswer, request: NoFields()), []),
         ("manifest", Payload(.manifest, request: NoFields()), []),
         ("exportChallenge", Payload(.exportChallenge, request: NoFields()), []),
+        ("wallet", Payload(.wallet, request: WalletRequest(.create, body: SecretField(count: 2))), Array("{}".utf8)),
+        ("rules", Payload(.rules, request: NoFields()), []),
+        ("entries", Payload(.entries, request: EntriesRequest(written: nil)), []),
+        ("head", Payload(.head, request: HeadRequest(nonce: Receipt.noEntry, context: nil)), []),
     ]
 
     private static func seed(passphrase count: Int?) -> GenerateSeedRequest {

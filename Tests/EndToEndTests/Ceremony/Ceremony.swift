@@ -69,7 +69,7 @@ struct Ceremony: Sendable {
         let member = order.shareMembers[place]
         let ciphertext = try member.seal(try share(place), to: ephemeralKey)
         let message = ShareApproval.message(
-            manifestHash: manifestHash, ephemeralKey: ephemeralKey, sealedShare: ciphertext)
+            manifestHash: manifestHash, ephemeralKey: ephemeralKey, sealedShare: ciphertext, rulesVersion: 0)
         return [
             "member_alias": .string(member.alias), "sealed_share": form.json(ciphertext),
             "approval": ["signature": form.json(try member.key.sign(message))],

@@ -36,7 +36,7 @@ extension Ceremony {
     func expectInfo(_ course: [String], received: Int, sourceLocation: SourceLocation = #_sourceLocation) throws {
         let info = try expectSuccess(gateway.get("/enclave/info"), sourceLocation: sourceLocation)
         let isReady = course.last == "ApplicationReady"
-        let names = Self.infoNames.union(Self.quorumNames).union(isReady ? ["key_check"] : [])
+        let names = Self.infoNames.union(Self.quorumNames).union(isReady ? ["key_check", "rules"] : [])
         #expect(info.names == names, sourceLocation: sourceLocation)
         try expectCourse(course, of: info, sourceLocation: sourceLocation)
         let namespace: JSON = [

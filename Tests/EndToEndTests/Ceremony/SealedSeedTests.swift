@@ -83,7 +83,8 @@ extension TwoProcesses {
         @Test("in production, a derived phrase leaves only encrypted, and only with the approvals of its members")
         func production() throws {
             try Workplace.with { workplace in
-                let gateway = try workplace.startBoth(enclave: Self.strict)
+                let gateway = try workplace.startBoth(
+                    enclave: Self.strict, gateway: ["AUDIT_FILE": workplace.socket + ".account"])
                 let recipient = try Recipient(gateway)
                 let wallet = recipient.body(Self.wallet)
                 try expectRefusal(gateway.post("/generate-seed", "{}"), 422, "sealed_seed_required")

@@ -29,7 +29,7 @@ struct PeerAddressTests {
     @Test(
         "other addresses are refused",
         arguments: [
-            "", "a", "a:1", "http://", "http://a", "http://a:", "http://:1", "https://a:1", "HTTP://a:1", "http:/a:1",
+            "", "a", "a:1", "http://", "http://a", "http://a:", "http://:1", "ftp://a:1", "HTTP://a:1", "http:/a:1",
             "http://a:0", "http://a:65536", "http://a:-1", "http://a:01", "http://a:+1", "http://a:1/",
             "http://a:1/path", "http://a:1?q", "http://a:1#f", "http://user@a:1", "http://user:word@a:1",
             "http://a b:1", "http://a%41:1", "http://é:1", "http://a..b:1", "http://.a:1", "http://a.:1",

@@ -24,7 +24,8 @@ struct EnclaveStandingTests {
         var result: Result<EnclaveStanding, CommandFailure>?
         try await StubGateway.with(answering: { answers[$0.path] }) { _, url in
             let address = try #require(GatewayAddress(url))
-            result = try await GatewayClient.withClient(of: address, timeLimit: RecordedSession.endless) { client in
+            result = try await GatewayClient.withClients(of: [address], timeLimit: nil) { clients in
+                let client = clients[0]
                 do throws(CommandFailure) {
                     return .success(try await EnclaveStanding.ask(client))
                 } catch {

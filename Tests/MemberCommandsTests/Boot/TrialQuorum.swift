@@ -210,7 +210,7 @@ extension TrialQuorum {
         let signature = try element.required("approval").required("signature").byteArray(count: 64)
         let message = ShareApproval.message(
             manifestHash: manifestHash ?? genesis.manifest.hash, ephemeralKey: ephemeral.publicKey,
-            sealedShare: sealed)
+            sealedShare: sealed, rulesVersion: 0)
         try Self.pair(alias).publicKey.verify(signature, of: message)
         return try element.required("member_alias") == .string(alias)
             && open(sealed, with: ephemeral) == share(alias)

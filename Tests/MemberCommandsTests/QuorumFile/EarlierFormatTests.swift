@@ -41,6 +41,17 @@ struct EarlierFormatTests {
         #expect(try folder.bytes("share") == Array(Data(contentsOf: URL(filePath: file("1/alice.share")))))
     }
 
+    @Test("rules still decide, and an account still proves its receipt")
+    func rules() async throws {
+        let checked = await RecordedSession.run(["rules", "check", file("3/rules.json"), file("3/request.json")])
+        #expect(checked.output.contains("payouts: permitted"), "\(checked.errors)")
+        let verified = await RecordedSession.run([
+            "audit", "verify", file("3/account.jsonl"), "--quorum", file("3/trial.quorum"), "--receipt",
+            file("3/answer.json"),
+        ])
+        #expect(verified.status == .done, "\(verified.errors)")
+    }
+
     @Test("approvals that were saved still count")
     func approvals() async throws {
         let run = await RecordedSession.run([

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Rules
 import Contract
 import Quorum
 import Testing
@@ -20,7 +21,7 @@ struct ApproveOperationTests {
         let recipient = Hex.encode(try TrialQuorum.pair("me").publicKey.bytes)
         let answer =
             #"{"operation":{"kind":"export","quorum_key_fingerprint":"\#(quorum.fingerprint)","seed_type":"hot","#
-            + #""seed_data":"a\u202eb","strength":256,"recipient":"\#(recipient)"},"approvals_needed":2,"#
+            + #""seed_data":"a\u202Eb","strength":256,"recipient":"\#(recipient)"},"approvals_needed":2,"#
             + #""valid_until_ms":\#(TrialModule.moment.milliseconds + 60_000),"error":"x","code":403}"#
         operation = try OfferedOperation(Array(answer.utf8))
         try folder.write(answer.utf8, "answer.json")
@@ -41,7 +42,7 @@ struct ApproveOperationTests {
     }
 
     private var own: [String] { ["--manifest", folder.path(of: "manifest.json")] }
-    private var recipient: String { Hex.encode(operation.export.recipient.fingerprint) }
+    private var recipient: String { Hex.encode(operation.operation.recipient?.fingerprint ?? []) }
 
     @Test("the operation is shown in words, and the approval is an element of approvals")
     func approval() async throws {
@@ -49,8 +50,8 @@ struct ApproveOperationTests {
         #expect(run.status == .done)
         for line in [
             "Operation   Give a wallet's seed phrase to the recipient", "Seed type   \"hot\"",
-            "Seed data   \"a\\u{202e}b\"", "Recipient   \(recipient)", "The recipient matches --recipient.",
-            "The quorum key matches --manifest.",
+            "Seed data   \"a\\u{202E}b\"", "Recipient   \(recipient)", "The recipient matches --recipient.",
+            "The quorum key matches your own copy.",
         ] {
             #expect(run.errors.contains(line + "\n"), "\(run.errors)")
         }
@@ -80,7 +81,7 @@ struct ApproveOperationTests {
         let foreign = await approve(["--manifest", folder.path(of: "other.json")])
         #expect(foreign.errors.contains("Error: The operation is for a different quorum key"))
         let stranger = await approve(own, key: "mallory")
-        #expect(stranger.errors.contains("Error: This manifest has another key for \"bob\""))
+        #expect(stranger.errors.contains("Error: This key belongs to none of the members"))
         let late = await approve(clock: Moment(milliseconds: TrialModule.moment.milliseconds + 60_000))
         #expect(late.errors.contains("Error: The time for approvals was over"))
         for run in [other, foreign, stranger, late] { #expect(run.status == .failed && run.output.isEmpty) }

@@ -7,11 +7,15 @@
 # New instances join without a restart of the others.
 replicas: 3
 
-# The enclave's executable: dev or production. In this version the production enclave refuses to start.
+# The enclave's executable: dev or production. The production enclave does not start in a pod.
 mode: dev
 
 # The fingerprint of the quorum key, 64 hexadecimal digits. Leave it empty until the key exists.
 expectedQuorumKey: ""
+
+# Whether the gateways demand tokens. auto: if the release had them from its installation. create: yes. existing: yes,
+# from a secret of your own. none: no. See docs/kubernetes.md.
+tokens: auto
 
 image:
   repository: renclave-v2
@@ -91,8 +95,7 @@ podDisruptionBudget:
 
 networkPolicy:
   enabled: true
-  # Who may reach the gateways besides the instances: a list of network policy peers. Empty: no other client. They can
-  # call the whole API without authentication, so name a balancer that restricts calls, not the clients themselves.
+  # Who may reach the gateways besides the instances: a list of network policy peers. Empty: no other client.
   clients: []
   # The cluster's DNS servers. With a DNS cache on each node, use its address: - ipBlock: {cidr: 169.254.20.10/32}
   dns:

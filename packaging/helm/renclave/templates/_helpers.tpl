@@ -24,6 +24,19 @@ scripts/chart_templates.py renders these templates without helm. It supports onl
 {{- include "renclave.fullname" . -}}-headless
 {{- end -}}
 
+{{- define "renclave.tokens" -}}
+{{- include "renclave.fullname" . -}}-tokens
+{{- end -}}
+
+{{- /* Empty if the gateways demand no token. After --reuse-values, the value can be missing. */ -}}
+{{- define "renclave.locked" -}}
+{{- if ne (default "auto" .Values.tokens) "auto" -}}
+{{- if ne .Values.tokens "none" }}yes{{ end -}}
+{{- else if or .Release.IsInstall (lookup "v1" "Secret" .Release.Namespace (include "renclave.tokens" .)) -}}
+yes
+{{- end -}}
+{{- end -}}
+
 {{- define "renclave.selector" -}}
 app.kubernetes.io/name: {{ include "renclave.name" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

@@ -21,4 +21,10 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.podMonitor.interval | quote }}
+      {{- if include "renclave.locked" . }}
+      authorization:
+        credentials:
+          name: {{ include "renclave.tokens" . | quote }}
+          key: monitor
+      {{- end }}
 {{- end }}

@@ -164,6 +164,13 @@ spec:
           envFrom:
             - configMapRef:
                 name: {{ include "renclave.fullname" . | quote }}
+          {{- if include "renclave.locked" . }}
+          env:
+            - name: API_TOKENS_FILE
+              value: /run/renclave-tokens/tokens
+            - name: PEER_TOKEN_FILE
+              value: /run/renclave-tokens/peer
+          {{- end }}
           ports:
             - name: http
               containerPort: {{ .Values.gateway.port }}
@@ -200,7 +207,21 @@ spec:
               mountPath: /run/renclave
               subPath: socket
               readOnly: true
+            {{- if include "renclave.locked" . }}
+            - name: tokens
+              mountPath: /run/renclave-tokens
+              readOnly: true
+            {{- end }}
       volumes:
+        {{- if include "renclave.locked" . }}
+        - name: tokens
+          secret:
+            secretName: {{ include "renclave.tokens" . | quote }}
+            defaultMode: 292
+            items:
+              - {key: tokens, path: tokens}
+              - {key: peer, path: peer}
+        {{- end }}
         - name: run
           emptyDir:
             medium: Memory

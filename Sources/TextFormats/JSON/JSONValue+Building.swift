@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import TextFormats
-
 /// Builds the values of a schema.
 extension JSONValue {
     /// An object with its members in the given order; members without a value are left out.
@@ -11,7 +9,7 @@ extension JSONValue {
     }
 
     /// Bytes in lower-case hexadecimal.
-    static func hex(_ bytes: [UInt8]) -> JSONValue {
+    package static func hex(_ bytes: [UInt8]) -> JSONValue {
         .string(Hex.encode(bytes))
     }
 }

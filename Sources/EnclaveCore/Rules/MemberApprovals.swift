@@ -4,9 +4,9 @@
 import Protocol
 import Quorum
 
-/// Decides whether members of the manifest set have approved that a recipient gets a derived phrase. Nothing is stored:
+/// Decides whether members of the manifest set have approved rules, or one operation. Nothing is stored:
 /// each request brings all approvals.
-struct ExportApprovals {
+struct MemberApprovals {
     let manifest: CheckedManifest
     /// Milliseconds since 1970, UTC.
     let now: Int64
@@ -20,18 +20,13 @@ struct ExportApprovals {
     func missing(
         in order: SealedSeedOrder, from origin: SealedSeedOrder.Origin, areRequired: Bool
     ) throws(EnclaveError) -> WantedApprovals? {
-        if let end = order.validUntil {
-            guard end > now, end - now <= Limits.longestApprovalMilliseconds else {
-                throw EnclaveError(.badApprovalTime, field: "valid_until_ms")
-            }
-        }
-        let end = order.validUntil ?? now + Limits.approvalMilliseconds
+        let end = try end(order.validUntil)
         let fingerprint = manifest.quorumKey.fingerprint
         let export = PhraseExport(
             quorumKeyFingerprint: fingerprint, seedType: origin.type, seedData: origin.data,
             strength: order.strength.rawValue, recipient: order.recipient)
         let approvers = try approvers(order.approvals, of: export.message(validUntil: UInt64(end)))
-        guard areRequired, approvers < manifest.manifestSet.threshold else { return nil }
+        guard areRequired, approvers.count < manifest.manifestSet.threshold else { return nil }
         return WantedApprovals(
             export: .init(
                 quorumKeyFingerprint: fingerprint, seedType: origin.type, seedData: origin.data,
@@ -39,8 +34,17 @@ struct ExportApprovals {
             threshold: manifest.manifestSet.set.threshold, validUntil: end)
     }
 
-    /// The number of different members who signed the message.
-    private func approvers(_ approvals: [SealedSeedOrder.Approval], of message: [UInt8]) throws(EnclaveError) -> Int {
+    /// Until when approvals are valid: as the request says, or from now on.
+    func end(_ requested: Int64?) throws(EnclaveError) -> Int64 {
+        let end = requested ?? now + Limits.approvalMilliseconds
+        guard end > now, end - now <= Limits.longestApprovalMilliseconds else {
+            throw EnclaveError(.badApprovalTime, field: "valid_until_ms")
+        }
+        return end
+    }
+
+    /// The different members who signed the message.
+    func approvers(_ approvals: [SealedSeedOrder.Approval], of message: [UInt8]) throws(EnclaveError) -> [String] {
         var members: Set<Int> = []
         for (index, approval) in approvals.enumerated() {
             guard let member = manifest.manifestSet.index(ofAlias: approval.memberAlias) else {
@@ -54,6 +58,6 @@ struct ExportApprovals {
             }
             members.insert(member)
         }
-        return members.count
+        return members.sorted().map { manifest.manifestSet.set.members[$0].alias }
     }
 }

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import FuzzKit
+import Wallets
+
+@testable import Rules
+
+/// Rules, operations, entries and the signatures of calls are read or refused. A rule covers itself, and an operation
+/// is read again from what members get.
+@c(LLVMFuzzerTestOneInput)
+package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
+    let bytes = unsafe Array(FuzzInput(start, count).rest)
+    if let rules = try? SigningRules(bytes) {
+        precondition(!rules.words.isEmpty && rules.rules.allSatisfy { $0.covers($0) })
+    }
+    if let operation = try? WalletOperation(JSONNode(parsing: bytes)) {
+        let key = [UInt8](repeating: 1, count: 32)
+        let again = try? WalletOperation(JSONNode(parsing: operation.json(quorumKey: key)))
+        precondition(again?.hash(quorumKey: key) == operation.hash(quorumKey: key))
+        precondition(Effect(operation).kind.rawValue == operation.kind)
+    }
+    if let entry = AccountEntry(line: bytes) { precondition(!entry.words.isEmpty) }
+    if let claim = CallSignature(String(decoding: bytes, as: UTF8.self)) { precondition(claim.signature.count == 64) }
+    return 0
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// The two functions that the gateway needs for tokens. It must not link the enclave's libraries, so they are those of
+// the BoringSSL in swift-nio-ssl.
+
+#include <stddef.h>
+#include <stdint.h>
+
+void renclave_token_hash(const char *token, size_t count, uint8_t hash[32]);
+
+/// 1 or 0, in a time that does not depend on the bytes.
+int renclave_token_is_same(const uint8_t one[32], const uint8_t other[32]);

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Protocol
+
+/// The calls for the rules and the account. The enclave reads their bodies and writes their answers.
+package enum RulesCalls {
+    /// The rules as a text, because approvals cover its exact bytes.
+    package static let document = Field(
+        "document", Text(1...Limits.rulesBytes), "The file of the rules, as one string.")
+    /// The approvals of the rules.
+    package static let approvals = Field(
+        "approvals", List(Object(SealedSeed.Approval.keys), 1...Limits.members),
+        "The approvals of members of the manifest set.")
+    /// The proof of an entry.
+    package static let receipt = Field(
+        "receipt", Sealed().optional,
+        "If the account has an entry for it: that entry's `run`, `number`, `hash` and `signature`.")
+    /// The version of loaded rules.
+    package static let version = Field("version", Whole<Int64>(), "The version of the rules.")
+
+    /// `POST /rules`.
+    package static let load = Call(
+        .post, "/rules", "Loads rules that members have approved.", body: .required(Fields([document, approvals])),
+        sample: "@approved-rules.json",
+        answer: .object(Fields([version, Field("hash", Digits(32), "The SHA-256 of the document."), receipt])),
+        reasons: [
+            .wrongState, .badRules, .olderRules, .rulesExpired, .otherQuorumKey, .otherNamespace, .unknownMember,
+            .badApproval,
+            .notEnoughApprovals,
+        ])
+
+    /// `GET /rules`.
+    package static let held = Call(
+        .get, "/rules", "Gives the rules that the enclave holds, in the form in which they are loaded.",
+        answer: .object(Fields([document.optional, approvals.optional])))
+
+    /// `GET /audit/head`.
+    package static let head = Call(
+        .get, "/audit/head", "Gives the enclave's signed word about the last entry of its account.",
+        option: ("nonce", "Required: 16 to 64 fresh random bytes in hexadecimal digits."),
+        answer: .object(
+            Fields([
+                Field("run", Digits(16), "Names this start of the enclave."),
+                Field("number", Whole<Int64>(), "Of the last entry."),
+                Field("hash", Digits(32), "Of the last entry."),
+                Field("nonce", Digits(Limits.headNonceBytes), "From the request."),
+                Field("signature", Digits(64), "By the enclave's live key."),
+            ])), reasons: [.outOfRange, .wrongState, .auditUnavailable])
+
+    /// What `GET /enclave/info` says about the rules.
+    package struct Status: FieldSet {
+        /// The fields.
+        package static let keys = Status()
+
+        package let signs = Field(
+            "signs", Word(of: RulesStatus.Signing.self), "Only development without rules signs everything.")
+        package let version = Field("version", Whole<Int64>().optional, "Of the rules that the enclave holds.")
+        package let validUntil = Field(
+            "valid_until_ms", Whole<Int64>().optional, "When they end, in milliseconds since 1970.")
+        package let lowestVersion = Field(
+            "lowest_version", Whole<Int64>().optional, "No older rules are accepted. If it is absent, no rules are.")
+    }
+}
+
+extension [Reason] {
+    /// The reasons of calls that a caller signs.
+    static let anyCaller: [Reason] = [.callerRequired, .badCaller, .rulesExpired, .auditUnavailable]
+
+    /// The further reasons of calls that a rule must permit.
+    static let anyOperation: [Reason] = [
+        .rulesRequired, .notPermitted, .approvalRequired, .unknownMember, .badApproval,
+    ]
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Primitives
+import Protocol
+import Quorum
+import Rules
+import Synchronization
+import TextFormats
+import Wallets
+
+/// Approved rules, and what their callers have used of their limits.
+final class HeldRules: Sendable {
+    let rules: SigningRules
+    let approvals: [SealedSeedOrder.Approval]
+    let limits = Mutex<[String: RateLimit]>([:])
+
+    /// Reads `document` and `approvals`. The approvals are not verified.
+    init(_ body: ClientBody, in text: Span<UInt8>) throws {
+        guard let document = body.node("document", in: text) else { throw EnclaveError(.badBody, field: "document") }
+        rules = try SigningRules(document.utf8())
+        approvals = try SealedSeedOrder.approvals(of: body, in: text)
+    }
+
+    var members: [JSONMember] {
+        let list = approvals.map {
+            JSONValue.fields(["member_alias": .string($0.memberAlias), "signature": .hex($0.signature)])
+        }
+        return [
+            JSONMember(name: "document", value: .string(String(decoding: rules.bytes, as: UTF8.self))),
+            JSONMember(name: "approvals", value: list.isEmpty ? .null : .array(list)),
+        ]
+    }
+}
+
+/// The oldest rules that an enclave accepts.
+struct RulesFloor: Sendable {
+    var version: UInt64 = 0
+    /// Zeros if only the version is known.
+    var hash = [UInt8](repeating: 0, count: SHA256.byteCount)
+
+    /// What the quorum key signs for one receiver, so that no older floor can be replayed.
+    func message(for setupKey: QuorumPublicKey) -> [UInt8] {
+        Array("renclave/rules-floor/v1\0".utf8) + setupKey.fingerprint + version.littleEndianBytes + hash
+    }
+
+    func admits(_ rules: SigningRules) -> Bool {
+        rules.version > version || rules.version == version && (hash == rules.hash || hash == RulesFloor().hash)
+    }
+}
+
+extension Enclave {
+    /// Takes rules that the manifest set has approved. The same rules again change nothing.
+    func loadRules(_ request: RulesText) throws -> WalletResult {
+        let json = request.json
+        let held = try HeldRules(ClientBody(json.span, fields: ["document", "approvals"]), in: json.span)
+        let rules = held.rules
+        var decision = Decision()
+        try changeRules { holdings in
+            guard holdings.rules?.rules.hash != rules.hash else { return nil }
+            let approvers = try judge(held, holdings)
+            let text = "loaded version \(rules.version) of the rules, approved by \(approvers.joined(separator: ", "))"
+            decision.operation = rules.hash
+            if let last = request.context?.lastEntry {
+                decision.receipt = try enter([AccountEvent(.rules, at: wallMilliseconds, text, decision)], after: last)
+            } else {
+                account.note(AccountEvent(.rules, at: wallMilliseconds, text, decision))
+            }
+            return held
+        }
+        let answer = JSONValue.fields([
+            "version": .number(rules.version), "hash": .hex(rules.hash), "receipt": decision.receipt?.json,
+        ])
+        return WalletResult(answer: answer.compact(), usesKey: false, decision)
+    }
+
+    /// - Returns: who has approved.
+    private func judge(_ held: HeldRules, _ holdings: Holdings) throws -> [String] {
+        guard let manifest = holdings.manifest?.checked else { throw EnclaveError(.internalFailure) }
+        let (rules, members) = (held.rules, manifest.manifestSet)
+        try rules.demand(quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+        guard let floor = holdings.floor else {
+            throw WalletRefusal(
+                .olderRules, message: "The key came without \"rules\", so any rules could be outdated.",
+                hint: "restart the enclave, then forward the whole answer of export-key, or let members unlock it")
+        }
+        guard floor.admits(rules) else {
+            throw WalletRefusal(
+                .olderRules, "version", "is not above \(floor.version), which the enclave or its members have seen",
+                hint: "load the newest rules, or approve these with a higher version")
+        }
+        try rules.demandValid(at: wallMilliseconds)
+        let approvers = try MemberApprovals(manifest: manifest, now: wallMilliseconds).approvers(
+            held.approvals, of: rules.approvalMessage)
+        guard approvers.count >= members.threshold else {
+            throw WalletRefusal(
+                .notEnoughApprovals, "approvals",
+                "has \(approvers.count) of the \(members.threshold) members who must approve",
+                hint: "each member runs renclave rules approve")
+        }
+        return approvers
+    }
+
+    func heldRules() throws(EnclaveError) -> RulesText {
+        RulesText(json: JSONValue.object(try read { $0.holdings.rules }?.members ?? []).compact())
+    }
+
+    func rulesStatus(of holdings: Holdings) -> RulesStatus {
+        let rules = holdings.rules?.rules
+        let signs: RulesStatus.Signing =
+            rules.map { wallMilliseconds < $0.validUntil ? .byRules : .nothing }
+            ?? (signsEverything(holdings) ? .everything : .nothing)
+        return RulesStatus(
+            signs: signs, lowestVersion: holdings.floor?.version, version: rules?.version, validUntil: rules?.validUntil
+        )
+    }
+
+    /// Only in development, and only for a key that has never had rules.
+    func signsEverything(_ holdings: Holdings) -> Bool {
+        !identity.policy.rules.requiresSigningRules && !holdings.hasHadRules
+    }
+
+    // MARK: With the key to another enclave
+
+    /// The signed floor and the rules. An enclave that knows no floor must not invent one.
+    func forwardedRules(of holdings: Holdings, to setupKey: QuorumPublicKey) throws(QuorumError) -> [UInt8]? {
+        guard let floor = holdings.floor, let key = holdings.key, !signsEverything(holdings) else { return nil }
+        let signed: [(String, JSONValue)] = [
+            ("version", .number(floor.version)), ("hash", .hex(floor.hash)),
+            ("signature", .hex(try key.pair.sign(floor.message(for: setupKey)))),
+        ]
+        return JSONValue.object(signed.map(JSONMember.init) + (holdings.rules?.members ?? [])).compact()
+    }
+
+    /// Reads what ``forwardedRules(of:to:)`` wrote. The quorum key vouches for the rules, so they outlast the members
+    /// who approved them.
+    func receivedRules(
+        _ json: [UInt8]?, from quorumKey: QuorumPublicKey, to setupKey: QuorumPublicKey
+    ) throws(EnclaveError) -> (RulesFloor?, HeldRules?) {
+        guard let json else { return (identity.policy.rules.requiresSigningRules ? nil : RulesFloor(), nil) }
+        let (text, refusal) = (json, EnclaveError(.badSignature, field: "rules"))
+        do {
+            let body = try ClientBody(text.span, fields: ["version", "hash", "signature", "document", "approvals"])
+            guard let version = try body.node("version", in: text.span)?.amount(bits: 64),
+                let hash = try body.bytes("hash", SHA256.byteCount, in: text.span)
+            else { throw refusal }
+            let floor = RulesFloor(version: version.low, hash: hash)
+            try quorumKey.verify(
+                body.bytes("signature", P256.signatureBytes, in: text.span) ?? [], of: floor.message(for: setupKey))
+            let held = body.has("document") ? try HeldRules(body, in: text.span) : nil
+            guard held?.rules.hash ?? hash == hash else { throw refusal }
+            return (floor, held)
+        } catch {
+            throw refusal
+        }
+    }
+}

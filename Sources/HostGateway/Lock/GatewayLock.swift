@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Logging
+import NIOCore
+import NIOSSL
+import Protocol
+import ServiceLifecycle
+import Settings
+import Synchronization
+
+/// Decides who may call the gateway: tokens and their roles, rate limits, and TLS. It reads its files again when they
+/// change.
+final class GatewayLock: ServiceLifecycle.Service {
+    /// How a request got in.
+    enum Pass: Equatable {
+        case open
+        case token(name: String)
+        /// The enclave must verify a caller's signature.
+        case caller
+    }
+
+    private enum Client: Hashable {
+        case token(String)
+        case address(String?)
+    }
+
+    /// Further addresses share one limit.
+    private static let mostClients = 65_536
+
+    private let settings: LockSettings
+    private let logger: Logger
+    private let tokens = Mutex<(bytes: [UInt8], read: Tokens)?>(nil)
+    private let tls = Mutex<(files: TLSFiles, context: NIOSSLContext)?>(nil)
+    private let limits = Mutex<[Client: RateLimit]>([:])
+
+    init(_ settings: LockSettings, logger: Logger) throws(FileProblem) {
+        self.settings = settings
+        self.logger = logger
+        try readTokens()
+        try readTLS()
+        _ = try PeerCredentials(settings)
+    }
+
+    /// For a new connection; nil without TLS.
+    var tlsContext: NIOSSLContext? { tls.withLock { $0?.context } }
+
+    /// Lets a request in, before its body is read.
+    ///
+    /// - Parameter route: nil for a wrong method, which any token may learn about.
+    func admit(_ head: ClientHead, to route: Route?, from address: String?) throws(RequestError) -> Pass {
+        guard settings.tokensFile != nil || settings.callsPerMinute != nil,
+            let roles = route.map(\.roles) ?? Role.allCases
+        else { return .open }
+        let holder = head.credentials("bearer").flatMap { token in tokens.withLock { $0?.read }?.holder(of: token) }
+        try limit(holder.map { .token($0.name) } ?? .address(address))
+        guard settings.tokensFile != nil else { return .open }
+        guard let holder else {
+            guard route?.takesCaller != true || head.credentials("renclave") == nil else { return .caller }
+            guard head.credentials("bearer") != nil else { throw .tokenRequired }
+            throw RequestError(
+                .badToken, message: "The gateway does not know this token.", hint: "ask its operator for a new one")
+        }
+        guard roles.contains(holder.role) else {
+            throw RequestError(
+                .wrongRole, message: "A token with the role \(holder.role.rawValue) may not make this call.",
+                hint: "it needs the role \(roles.map(\.rawValue).joined(separator: " or "))")
+        }
+        return .token(name: holder.name)
+    }
+
+    private static var now: Int64 { Int64(clamping: NIODeadline.now().uptimeNanoseconds) }
+
+    private func limit(_ client: Client) throws(RequestError) {
+        guard let limit = settings.callsPerMinute else { return }
+        let isWithin = limits.withLock { limits in
+            var client = client
+            if case .address = client, limits.count >= Self.mostClients, limits[client] == nil {
+                client = .address(nil)
+            }
+            return limits[client, default: RateLimit()].admits(perMinute: limit, at: Self.now)
+        }
+        guard isWithin else { throw RequestError(.rateLimited, message: "The gateway allows \(limit) calls a minute.") }
+    }
+
+    // MARK: Files
+
+    private func readTokens() throws(FileProblem) {
+        guard let bytes = try settings.tokensFile.map(LockSettings.tokens.read) else { return }
+        if tokens.withLock({ $0?.bytes }) != bytes {
+            let read = Tokens(bytes)
+            tokens.withLock { $0 = (bytes, read) }
+            logger.info("read the tokens")
+        }
+        if let problem = tokens.withLock({ $0?.read.problem }) { throw problem }
+    }
+
+    private func readTLS() throws(FileProblem) {
+        guard let files = try TLSFiles(settings), tls.withLock({ $0?.files }) != files else { return }
+        let context = try files.server()
+        tls.withLock { $0 = (files, context) }
+        logger.info("read the certificate")
+    }
+
+    /// Looks at the files twice a second. What cannot be read stays as it was.
+    func run() async {
+        await cancelWhenGracefulShutdown { [self] in
+            var reported: [String] = []
+            while (try? await Task.sleep(for: .milliseconds(500))) != nil {
+                var problems: [String] = []
+                do { try readTokens() } catch { problems.append("\(error)") }
+                do { try readTLS() } catch { problems.append("\(error)") }
+                for problem in problems where !reported.contains(problem) { logger.error("\(problem)") }
+                reported = problems
+                let now = Self.now
+                limits.withLock { $0 = $0.filter { !$0.value.isIdle(at: now) } }
+            }
+        }
+    }
+}
+
+extension RequestError {
+    static let tokenRequired = RequestError(
+        .tokenRequired, message: "This call needs a token.",
+        hint: "send Authorization: Bearer TOKEN; the tool reads it from RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN")
+}

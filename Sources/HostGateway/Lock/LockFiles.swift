@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CTokenHash
+import Contract
+import Glibc
+import NIOSSL
+import ProcessStart
+import Settings
+import TextFormats
+
+extension Setting<String> {
+    /// Reads the small file that this setting names.
+    func read(_ path: String) throws(FileProblem) -> [UInt8] {
+        guard !path.isEmpty else { throw FileProblem(self, "is not set, but the other settings of TLS need it") }
+        // The path is copied for the call, and the buffer has room for the count. A pipe must not block.
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        defer { if descriptor >= 0 { close(descriptor) } }
+        var (bytes, part) = ([UInt8](), [UInt8](repeating: 0, count: 4096))
+        while bytes.count <= 1 << 20 {
+            let count = descriptor < 0 ? -1 : unsafe Glibc.read(descriptor, &part, part.count)
+            guard count >= 0 else { throw FileProblem(self, "\(path) cannot be read: \(SystemError(errno))") }
+            guard count > 0 else { return Array(bytes.dropFirst(SavedText.markLength(bytes.span))) }
+            bytes += part.prefix(count)
+        }
+        throw FileProblem(self, "\(path) is larger than 1 MiB")
+    }
+
+    /// The certificates in the bytes of this setting's file.
+    func certificates(_ bytes: [UInt8]) throws(FileProblem) -> [NIOSSLCertificate] {
+        guard !bytes.isEmpty, let all = try? NIOSSLCertificate.fromPEMBytes(bytes), !all.isEmpty else {
+            throw FileProblem(self, "has no certificate in PEM")
+        }
+        return all
+    }
+}
+
+/// The lines `NAME ROLE SHA256-OF-TOKEN-IN-HEX` of `API_TOKENS_FILE`.
+struct Tokens: Sendable {
+    struct Holder {
+        let name: String
+        let role: Role
+        let hash: [UInt8]
+    }
+
+    private var holders: [Holder] = []
+    /// The first line that is not understood. The others still count, so that a typing error delays no revocation.
+    private(set) var problem: FileProblem?
+
+    init(_ bytes: [UInt8]) {
+        let lines = String(decoding: bytes, as: UTF8.self).split(
+            omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        for (index, line) in lines.enumerated() {
+            let words = line.prefix { $0 != "#" }.split(whereSeparator: \.isWhitespace).map(String.init)
+            if words.count == 3, words[0].isPlainName, let role = Role(rawValue: words[1]),
+                let hash = Hex.decode(words[2]),
+                hash.count == 32, !holders.contains(where: { $0.hash == hash })
+            {
+                holders.append(Holder(name: words[0], role: role, hash: hash))
+            } else if !words.isEmpty, problem == nil {
+                let roles = Role.allCases.map(\.rawValue).joined(separator: ", ")
+                problem = FileProblem(
+                    LockSettings.tokens,
+                    "line \(index + 1) must have a name, a role (\(roles)) and the SHA-256 of a token of its own")
+            }
+        }
+    }
+
+    /// Compares with every hash, in constant time. All of them have 32 bytes.
+    func holder(of token: String) -> Holder? {
+        var (hash, found): ([UInt8], Int?) = (Array(repeating: 0, count: 32), nil)
+        unsafe renclave_token_hash(token, token.utf8.count, &hash)
+        for index in holders.indices where unsafe renclave_token_is_same(holders[index].hash, hash) == 1 {
+            found = index
+        }
+        return found.map { holders[$0] }
+    }
+}
+
+/// The bytes of the gateway's files for TLS.
+struct TLSFiles: Equatable, Sendable {
+    private let certificate: [UInt8]
+    private let key: [UInt8]
+    private let clientAuthorities: [UInt8]?
+
+    /// nil without TLS.
+    init?(_ settings: LockSettings) throws(FileProblem) {
+        guard let paths = settings.tls else { return nil }
+        (certificate, key) = (
+            try LockSettings.certificate.read(paths.certificate), try LockSettings.key.read(paths.key)
+        )
+        clientAuthorities = try settings.clientAuthorityFile.map(LockSettings.clientAuthority.read)
+    }
+
+    func identity() throws(FileProblem) -> ([NIOSSLCertificateSource], NIOSSLPrivateKeySource) {
+        guard !key.isEmpty, let key = try? NIOSSLPrivateKey(bytes: key, format: .pem) else {
+            throw FileProblem(LockSettings.key, "has no private key in PEM without a passphrase")
+        }
+        return (try LockSettings.certificate.certificates(certificate).map { .certificate($0) }, .privateKey(key))
+    }
+
+    func server() throws(FileProblem) -> NIOSSLContext {
+        let (chain, key) = try identity()
+        var configuration = TLSConfiguration.makeServerConfiguration(certificateChain: chain, privateKey: key)
+        configuration.minimumTLSVersion = .tlsv12
+        configuration.cipherSuites = "ECDHE+AESGCM:ECDHE+CHACHA20"
+        configuration.trustRoots = .certificates(
+            try clientAuthorities.map(LockSettings.clientAuthority.certificates) ?? [])
+        if clientAuthorities != nil { configuration.certificateVerification = .noHostnameVerification }
+        guard let context = try? NIOSSLContext(configuration: configuration) else {
+            throw FileProblem(LockSettings.key, "is not the key of the first certificate in TLS_CERT_FILE")
+        }
+        return context
+    }
+}
+
+/// What this gateway shows to its peers, and how it knows them.
+struct PeerCredentials: Sendable {
+    private(set) var token: String?
+    private(set) var tls = TLSConfiguration.makeClientConfiguration()
+}
+
+extension PeerCredentials {
+    init(_ settings: LockSettings) throws(FileProblem) {
+        self.init()
+        if let path = settings.peerTokenFile {
+            token = SavedText.word(in: try LockSettings.peerToken.read(path))
+            guard token != nil else {
+                throw FileProblem(LockSettings.peerToken, "must hold one token, and nothing else")
+            }
+        }
+        tls.minimumTLSVersion = .tlsv12
+        if let path = settings.peerAuthorityFile {
+            tls.trustRoots = .certificates(
+                try LockSettings.peerAuthority.certificates(LockSettings.peerAuthority.read(path)))
+        }
+        if let (chain, key) = try TLSFiles(settings)?.identity() {
+            (tls.certificateChain, tls.privateKey) = (chain, key)
+        }
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Settings
+
+/// The settings that protect the gateway, and that of its account.
+package struct LockSettings: Sendable {
+    let tokensFile: String?
+    let tls: (certificate: String, key: String)?
+    let clientAuthorityFile: String?
+    let peerTokenFile: String?
+    let peerAuthorityFile: String?
+    let callsPerMinute: Int?
+    let auditFile: String?
+
+    init(from reader: SettingsReader) throws(SettingsError) {
+        tokensFile = try reader.optionalValue(Self.tokens)
+        clientAuthorityFile = try reader.optionalValue(Self.clientAuthority)
+        let (certificate, key) = (try reader.optionalValue(Self.certificate), try reader.optionalValue(Self.key))
+        // A missing file is reported when the others are read.
+        tls = certificate ?? key ?? clientAuthorityFile == nil ? nil : (certificate ?? "", key ?? "")
+        peerTokenFile = try reader.optionalValue(Self.peerToken)
+        peerAuthorityFile = try reader.optionalValue(Self.peerAuthority)
+        callsPerMinute = try reader.optionalValue(Self.rateLimit)
+        auditFile = try reader.optionalValue(Self.audit)
+    }
+
+    private static func file(_ name: String, _ summary: String) -> Setting<String> {
+        Setting(name: name, summary: summary, allowed: "the path of a file", parse: { $0 })
+    }
+
+    /// `API_TOKENS_FILE`.
+    package static let tokens = file(
+        "API_TOKENS_FILE", "The tokens that may call the gateway; renclave token create adds one")
+    /// `TLS_CERT_FILE`.
+    package static let certificate = file(
+        "TLS_CERT_FILE", "The gateway's certificate chain in PEM; with it, all ports speak HTTPS")
+    /// `TLS_KEY_FILE`.
+    package static let key = file("TLS_KEY_FILE", "The private key of that certificate in PEM, without a passphrase")
+    /// `TLS_CLIENT_CA_FILE`.
+    package static let clientAuthority = file(
+        "TLS_CLIENT_CA_FILE", "Authorities in PEM; every client needs a certificate from one")
+    /// `PEER_TOKEN_FILE`.
+    package static let peerToken = file("PEER_TOKEN_FILE", "The token that this gateway sends to PEERS")
+    /// `PEER_CA_FILE`.
+    package static let peerAuthority = file(
+        "PEER_CA_FILE", "Authorities in PEM for PEERS with https; by default the system's")
+    /// `AUDIT_FILE`.
+    package static let audit = file(
+        "AUDIT_FILE", "Where to append the enclave's account; production signs only with it")
+    /// `RATE_LIMIT_PER_MINUTE`.
+    package static let rateLimit = Setting<Int>(
+        name: "RATE_LIMIT_PER_MINUTE",
+        summary: "How many calls each token, or without one each address, may make; by default any",
+        allowed: "a number from 1 to 100000000", parse: { SettingText.unsigned($0, in: 1...100_000_000) })
+}
+
+/// Why a file that a setting names cannot be used. It never repeats the file's content.
+package struct FileProblem: Error, Equatable, CustomStringConvertible {
+    package let description: String
+
+    init(_ setting: Setting<String>, _ flaw: String) {
+        description = "\(setting.name) \(flaw)"
+    }
+}

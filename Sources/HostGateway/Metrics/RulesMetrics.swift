@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Metrics
+import NIOCore
+import Protocol
+import Synchronization
+
+/// The metrics of signatures and rules. The names in their labels come from approved rules, never from a request.
+final class RulesMetrics: Sendable {
+    private static let signatures = "renclave_signatures_total"
+    private static let refusals = "renclave_rule_refusals_total"
+
+    private let registry: PrometheusRegistry
+    private let counters = Mutex<[[String]: Counter]>([:])
+    /// Up to 4096 operations that lacked approvals, and when their time is over.
+    private let waiting = Mutex<[[UInt8]: NIODeadline]>([:])
+
+    init(registry: PrometheusRegistry) {
+        self.registry = registry
+        registry.describe(Self.signatures, help: "Signatures, by caller and chain.")
+        registry.describe(Self.refusals, help: "Refused calls of known callers, by the closest rule and the reason.")
+        registry.gauge(
+            "renclave_approvals_waiting", help: "Operations that lacked approvals here, and were not done here since."
+        ) { [self] in
+            waiting.withLock { waiting in
+                waiting = waiting.filter { $0.value > .now() }
+                return Double(waiting.count)
+            }
+        }
+    }
+
+    /// Counts a call that has ended.
+    func count(_ decision: Decision, refusal: Refusal?) {
+        let caller = decision.caller ?? ""
+        if let refusal {
+            let labels = [("caller", caller), ("rule", decision.rule ?? ""), ("reason", refusal.reason)]
+            if decision.caller != nil {
+                Counter(label: Self.refusals, dimensions: labels, factory: registry).increment()
+            }
+        } else if let chain = decision.chain {
+            counters.withLock { counters in
+                if let known = counters[[caller, chain]] { return known }
+                let counter = Counter(
+                    label: Self.signatures, dimensions: [("caller", caller), ("chain", chain)], factory: registry)
+                counters[[caller, chain]] = counter
+                return counter
+            }.increment()
+        }
+        guard let operation = decision.operation else { return }
+        waiting.withLock { waiting in
+            if refusal == nil, !waiting.isEmpty { waiting[operation] = nil }
+            if refusal?.wanted != nil, waiting.count < 4096 {
+                waiting[operation] = .now() + .milliseconds(Limits.approvalMilliseconds)
+            }
+        }
+    }
+}

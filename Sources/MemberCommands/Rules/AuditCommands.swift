@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Attestation
+import Contract
+import Protocol
+import Quorum
+import Rules
+import TextFormats
+
+/// `renclave audit verify`
+struct AuditVerifyCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "verify", abstract: "Check that an account is whole, and from your enclaves.",
+        discussion: """
+            It finds entries that were changed, removed, moved, doubled or cut, and those of other enclaves. A missing \
+            end, or a whole run that was removed at a restart, shows only against --receipt or --head.
+            """)
+
+    @OptionGroup var account: AccountOptions
+
+    @Option(
+        help: ArgumentHelp("A receipt, or an answer with one, whose entry must be there.", valueName: "file"),
+        completion: .file())
+    var receipt: [String] = []
+
+    @Flag(help: "Ask the enclave for its last entry, which must be there.")
+    var head = false
+
+    @OptionGroup var gateway: GatewayOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        var expected = try receipt.map {
+            try Self.receipt(in: $0.hasPrefix("{") ? Array($0.utf8) : MemberFiles.read($0, "receipt", in: session))
+        }
+        if head { expected.append(try await freshHead(in: session)) }
+        var counts: [AccountEvent.Kind: Int] = [:]
+        let check = try await account.read(expecting: expected, in: session) { counts[$0.event.kind, default: 0] += 1 }
+        if let missing = check.missing.first {
+            throw CommandFailure.failed(
+                "The account does not have the entry \(missing.name) as its "
+                    + "\(missing.nonce == nil ? "receipt" : "head") states it.",
+                hint: "Name the files of all instances. If you did, entries were removed, or the receipt is false.")
+        }
+        guard check.count > 0 else { throw CommandFailure.failed("The account has no entries.") }
+        let kinds: [(String, AccountEvent.Kind)] = [
+            ("Runs", .start), ("Rules loaded", .rules), ("Signatures", .signature), ("Exports", .export),
+            ("Approvals", .approval), ("Refusals", .refusal),
+        ]
+        try session.output.lines(
+            ["All \(check.count) entries are from your enclaves, and in an unbroken order."]
+                + LabelledLines(kinds.map { ($0, "\(counts[$1] ?? 0)") } + [("Receipts found", "\(expected.count)")])
+                .lines)
+        session.output.remark(
+            head
+                ? "Not proven: that no earlier run was cut or removed at a restart. Only receipts show that."
+                : "Not proven: that nothing is missing at the end, or before a restart. --head and later "
+                    + "receipts show that."
+        )
+        return .done
+    }
+
+    private static func receipt(in bytes: [UInt8]) throws(CommandFailure) -> Receipt {
+        guard let json = try? JSONValue(parsing: bytes), let receipt = Receipt(json.member("receipt") ?? json) else {
+            throw .failed("This is not a receipt.", hint: "Use an answer of the gateway that has \"receipt\".")
+        }
+        return receipt
+    }
+
+    private func freshHead(in session: CommandSession) async throws -> Receipt {
+        let (nonce, address) = (try AttestationNonce.fresh(), try gateway.address(in: session))
+        let answer = try await GatewayClient.withClient(of: address, in: session) {
+            try await $0.call(RulesCalls.head, option: true, value: Hex.encode(nonce))
+        }
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        let head = try Self.receipt(in: answer.body)
+        guard head.nonce == nonce else { throw CommandFailure.forged }
+        return head
+    }
+}
+
+/// `renclave audit show`
+struct AuditShowCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show", abstract: "Tell an account in words. It stops at the first entry that fails its check.")
+
+    @OptionGroup var account: AccountOptions
+
+    @Option(help: ArgumentHelp("Show only the entries of this caller.", valueName: "name"))
+    var caller: String?
+
+    @Flag(help: "Print the entries as lines of JSON.")
+    var json = false
+
+    func run(in session: CommandSession) async throws -> CommandStatus { try await tell(follows: false, in: session) }
+
+    fileprivate func tell(follows: Bool, in session: CommandSession) async throws -> CommandStatus {
+        _ = try await account.read(follows: follows, in: session) { entry in
+            guard caller == nil || caller == entry.event.decision.caller else { return }
+            try json
+                ? session.output.json(String(decoding: entry.line, as: UTF8.self)) : session.output.lines([entry.words])
+        }
+        return .done
+    }
+}
+
+/// `renclave audit follow`
+struct AuditFollowCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "follow", abstract: "Tell an account in words, and go on as its last file grows.")
+
+    @OptionGroup var showing: AuditShowCommand
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try await showing.tell(follows: true, in: session)
+    }
+}

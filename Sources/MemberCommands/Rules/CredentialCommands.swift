@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Contract
+import Glibc
+import Primitives
+import SecretMemory
+import TextFormats
+
+/// `renclave caller create`
+struct CallerCreateCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "create", abstract: "Create the key of a caller, in NAME.pem.",
+        discussion: "Run it where the calling program runs. It prints the entry for \"callers\" in the rules.")
+
+    @Argument(help: "The caller's name in the rules.")
+    var name: String
+
+    func validate() throws {
+        guard name.isPlainName else { throw ValidationError("The name must have \(String.plainNameRule).") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let path = "\(name).pem"
+        guard !MemberFiles.exists(path) else {
+            throw CommandFailure.failed(
+                "\(path) already exists. Nothing was written.", hint: "Give a new key a new name.")
+        }
+        let point = try CommandFailure.explaining {
+            let key = try CallerKey(name: name)
+            try key.pem().withBytes {
+                try FileBatch.write($0, to: path, mode: 0o600, force: false, remarkingOn: session.output)
+            }
+            return try key.point()
+        }
+        try session.output.json(
+            JSONValue.fields(["name": .string(name), "public_key": .hex(P256.compressed(point))]).line)
+        session.output.remark("The secret key is in \(path). Add the line above to \"callers\" in the rules.")
+        return .done
+    }
+}
+
+/// `renclave token create`
+struct TokenCreateCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "create", abstract: "Create a token, and add its hash to a gateway's file of tokens.",
+        discussion: "It prints the token, which is stored nowhere. To revoke it, delete its line in the file.")
+
+    @Argument(help: "Who gets the token. The gateway's log shows this name.")
+    var name: String
+
+    @Option(help: "What the token may call.")
+    var role: Role
+
+    @Option(help: ArgumentHelp("The gateway's API_TOKENS_FILE.", valueName: "file"), completion: .file())
+    var file: String
+
+    func validate() throws {
+        guard name.isPlainName else { throw ValidationError("The name must have \(String.plainNameRule).") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let token = "rt1_" + Hex.encode(try CommandFailure.explaining { try EntropySource().bytes(32) })
+        let before = MemberFiles.exists(file) ? try MemberFiles.read(file, "file of tokens", in: session) : []
+        guard !before.split(separator: 0x0A).contains(where: { $0.starts(with: "\(name) ".utf8) }) else {
+            throw CommandFailure.failed(
+                "\(file) already has a token for \(name).", hint: "Delete its line to revoke it, or use another name.")
+        }
+        let gap = before.last ?? 0x0A == 0x0A ? "" : "\n"
+        let line = "\(gap)\(name) \(role.rawValue) \(Hex.encode(SHA256.digest(Array(token.utf8))))\n"
+        // Appending keeps the file's owner, and works in a container that has the file mounted. Both texts are copied
+        // for the calls.
+        let descriptor = unsafe open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o644)
+        guard descriptor >= 0, unsafe write(descriptor, line, line.utf8.count) == line.utf8.count,
+            close(descriptor) == 0
+        else {
+            throw CommandFailure.system("\(file) cannot be written", errno)
+        }
+        try session.output.lines([token])
+        return .done
+    }
+}
+
+extension Role: ExpressibleByArgument {}

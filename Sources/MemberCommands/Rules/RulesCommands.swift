@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Contract
+import NIOCore
+import Quorum
+import Rules
+import TextFormats
+import Wallets
+
+/// `renclave rules check`
+struct RulesCheckCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "check", abstract: "Find mistakes in rules, or see which rule would decide a request.",
+        discussion:
+            "It works offline. The exit status is 1 if a rule is unreachable, or if no rule permits the request.")
+
+    @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
+    var file: String
+
+    @Argument(
+        help: ArgumentHelp(
+            "A body of POST /sign or /wallets/export. Name a sealed wallet by \"wallet_id\".", valueName: "request"),
+        completion: .file())
+    var request: String?
+
+    @Option(help: ArgumentHelp("Who sends the request. (default: each caller in turn)", valueName: "name"))
+    var caller: String?
+
+    @OptionGroup var own: QuorumOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let file = try RulesFile(file, in: session)
+        try file.check(against: own.manifest(in: session), in: session)
+        guard let request else {
+            try session.output.lines(LabelledLines(file.rules.words).lines)
+            return file.remarkOnOrder(to: session.output) ? .done : .failed
+        }
+        let node = try JSONNode(file: MemberFiles.read(request, "request", in: session), "request")
+        let operation = try CommandFailure.explaining { try WalletOperation(node) }
+        var (rows, isPermitted) = (operation.words, false)
+        for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
+            let deciding = file.rules.rule(for: operation, by: name)
+            let verdict = deciding.map { $0.approvals == 0 ? "permitted" : "permitted with \($0.approvals) approvals" }
+            rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))
+            rows += file.rules.obstacles(to: operation, by: name).map { rule, condition in
+                (
+                    "  \(rule.name)",
+                    condition.map { "fails: \($0.rawValue)" }
+                        ?? (rule.name == deciding?.name ? "decides" : "matches, but comes later")
+                )
+            }
+            isPermitted = isPermitted || deciding != nil
+        }
+        try session.output.lines(LabelledLines(rows).lines)
+        return isPermitted ? .done : .failed
+    }
+}
+
+/// `renclave rules approve`
+struct RulesApproveCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "approve", abstract: "Show rules in words, and sign them as a member.",
+        discussion: """
+            The approval goes into FILE.approvals. Ask the owner of each caller for its key, in person or by phone. \
+            From now on, an enclave that you unlock accepts no older rules.
+            """)
+
+    @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
+    var file: String
+
+    @OptionGroup var member: OwnKeyOptions
+    @OptionGroup var own: QuorumOptions
+
+    @Flag(help: "Approve without asking.")
+    var yes = false
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let (file, manifest) = (try RulesFile(file, in: session), try own.manifest(in: session))
+        let (rules, memory) = (file.rules, RulesMemory(quorumKey: file.rules.quorumKey, in: session))
+        try file.check(against: manifest, in: session)
+        try memory.demandNewest(rules, in: session)
+        for line in LabelledLines(rules.words).lines { session.output.remark(line) }
+        _ = file.remarkOnOrder(to: session.output)
+        try Confirmation.demandPossible(isGiven: yes, in: session)
+        let member = try member.approver(under: manifest, in: session)
+        try Confirmation.ask("Let these callers move money as the rules say?", isGiven: yes, in: session)
+        try memory.remember(rules, in: session)
+        try file.add(member.approval(of: rules.approvalMessage), in: session)
+        let count = try manifest.map {
+            " It has \(try rules.valid(file.approvals(in: session), under: $0).count) of "
+                + "\($0.manifestSet.threshold) approvals."
+        }
+        try session.output.lines(["Approved in \(file.approvalsPath).\(count ?? "")"])
+        return .done
+    }
+}
+
+/// `renclave rules load`
+struct RulesLoadCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "load", abstract: "Send approved rules to the enclave.",
+        discussion: "It sends FILE and FILE.approvals. Instances that have this one in PEERS take the rules from it.")
+
+    @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
+    var file: String
+
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var gateway: GatewayOptions
+
+    @Flag(help: "Print the gateway's answer as one line of JSON.")
+    var json = false
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let (file, manifest, address) = try (
+            RulesFile(file, in: session), own.manifest(in: session), gateway.address(in: session)
+        )
+        let answer = try await GatewayClient.withClients(of: [address], in: session) { clients in
+            let members = try await clients[0].manifest(unless: manifest)
+            try file.check(against: members, in: session)
+            let approvals = file.rules.valid(try file.approvals(in: session), under: members)
+            guard approvals.count >= members.manifestSet.threshold else {
+                throw CommandFailure.failed(
+                    "\(file.approvalsPath) has \(approvals.count) of \(members.manifestSet.threshold) "
+                        + "approvals. Nothing was sent.",
+                    hint:
+                        "Members run renclave rules approve \(self.file.shellWord). Any change of that file "
+                        + "voids its approvals."
+                )
+            }
+            var object = JSONObject()
+            object.write(RulesCalls.document, String(decoding: file.rules.bytes, as: UTF8.self))
+            object.write(RulesCalls.approvals, approvals) { $1.write(to: &$0) }
+            return try await clients[0].call(RulesCalls.load, object.finished())
+        }
+        let version = try answer.read(RulesCalls.load, from: address) { body throws(RequestError) in
+            try body[RulesCalls.version]
+        }
+        try json
+            ? session.output.json(answer.json ?? "")
+            : session.output.lines(["Version \(version) of the rules is in force."])
+        if manifest != nil {
+            try RulesMemory(quorumKey: file.rules.quorumKey, in: session).remember(file.rules, in: session)
+        }
+        return .done
+    }
+}
+
+/// `renclave rules show`
+struct RulesShowCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show", abstract: "Show the rules that the enclave holds, and who approved them.",
+        discussion:
+            "With your quorum file, the approvals are verified, and an enclave that you unlock accepts no older rules.")
+
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var gateway: GatewayOptions
+
+    @Flag(help: "Print the gateway's answer as one line of JSON.")
+    var json = false
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let (manifest, address) = (try own.manifest(in: session), try gateway.address(in: session))
+        let answer = try await GatewayClient.withClient(of: address, in: session) { try await $0.call(RulesCalls.held) }
+        let (document, approvals) = try answer.read(RulesCalls.held, from: address) { body throws(RequestError) in
+            (
+                try body[RulesCalls.document.optional],
+                try (body[RulesCalls.approvals.optional] ?? []).map(OperationApproval.init)
+            )
+        }
+        guard let document else {
+            throw CommandFailure.failed("The enclave holds no rules.", hint: "Run renclave rules load FILE.")
+        }
+        let rules = try CommandFailure.explaining { try SigningRules(Array(document.utf8)) }
+        let valid = manifest.map { rules.valid(approvals, under: $0) } ?? approvals
+        let rows = rules.words + [("Approved by", valid.map(\.memberAlias).joined(separator: ", "))]
+        try json ? session.output.json(answer.json ?? "") : session.output.lines(LabelledLines(rows).lines)
+        guard let manifest else {
+            session.output.remark("Not verified: the approvals. Use --quorum.")
+            return .done
+        }
+        guard rules.quorumKey == manifest.quorumKey.fingerprint, valid.count >= manifest.manifestSet.threshold else {
+            throw CommandFailure.failed(
+                "Too few of today's members have approved these rules for your quorum key.",
+                hint: "Approve a new version.")
+        }
+        let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
+        if memory.highest > rules.version {
+            session.output.remark("Warning: You have seen version \(memory.highest), which is not in force here.")
+        }
+        try memory.remember(rules, in: session)
+        return .done
+    }
+}
+
+extension GatewayClient {
+    /// The user's own manifest, or else the enclave's.
+    fileprivate func manifest(unless own: CheckedManifest?) async throws -> CheckedManifest {
+        if let own { return own }
+        let answer = try await call(ManifestKeys.call)
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        return try OfferedManifest(answer.body).checked()
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// What the gateway adds to a call that rules or the account may concern. The enclave trusts none of it.
+package struct CallContext: Codable, Equatable, Sendable {
+    /// The client's `Authorization`, if it has the scheme `Renclave`.
+    package let authorization: String?
+    /// The method, a space, and the path with its query.
+    package let target: String
+    /// Whether the signature stands in for a token, so that it must hold even where no rules demand one.
+    package let needsCaller: Bool
+    /// The hash of the last entry in the gateway's account; nil if it keeps no account.
+    package let lastEntry: [UInt8]?
+
+    package init(authorization: String?, target: String, needsCaller: Bool, lastEntry: [UInt8]?) {
+        self.authorization = authorization
+        self.target = target
+        self.needsCaller = needsCaller
+        self.lastEntry = lastEntry
+    }
+}
+
+/// What the enclave decided about a call. All names come from approved rules, so they can be labels of metrics.
+package struct Decision: Codable, Equatable, Sendable {
+    package var caller: String?
+    /// The rule that decided; if none did, the one that came closest.
+    package var rule: String?
+    /// Set for a signature.
+    package var chain: String?
+    /// The hash of the operation.
+    package var operation: [UInt8]?
+    package var receipt: Receipt?
+
+    package init() {}
+}
+
+/// An operation that members must approve first.
+package struct WantedOperation: Codable, Equatable, Sendable {
+    package let json: [UInt8]
+    package let threshold: UInt32
+    /// Milliseconds since 1970, UTC.
+    package let validUntil: Int64
+
+    package init(json: [UInt8], threshold: UInt32, validUntil: Int64) {
+        self.json = json
+        self.threshold = threshold
+        self.validUntil = validUntil
+    }
+}
+
+/// Rules with their approvals, in the JSON of `POST /rules`. It is `{}` if the enclave holds no rules.
+package struct RulesText: Codable, Equatable, Sendable {
+    package let json: [UInt8]
+    package let context: CallContext?
+
+    package init(json: [UInt8], context: CallContext? = nil) {
+        self.json = json
+        self.context = context
+    }
+}
+
+/// What an enclave signs.
+package struct RulesStatus: Codable, Equatable, Sendable {
+    /// The three possibilities.
+    package enum Signing: String, Codable, CaseIterable, Sendable {
+        case everything, nothing
+        case byRules = "by_rules"
+    }
+
+    package let signs: Signing
+    /// No rules below this version are accepted; nil if it is unknown, and so none are.
+    package let lowestVersion: UInt64?
+    package let version: UInt64?
+    /// Milliseconds since 1970, UTC.
+    package let validUntil: Int64?
+
+    package init(signs: Signing, lowestVersion: UInt64?, version: UInt64?, validUntil: Int64?) {
+        self.signs = signs
+        self.lowestVersion = lowestVersion
+        self.version = version
+        self.validUntil = validUntil
+    }
+}
+
+/// The approval of a sealed share. In messages it is the signature, followed by the version unless that is 0.
+package struct ApprovalOfShare: Sendable {
+    package let signature: [UInt8]
+    /// The highest version of the rules that the member's tool has seen.
+    package let rulesVersion: UInt64
+
+    package init(signature: [UInt8], rulesVersion: UInt64) {
+        self.signature = signature
+        self.rulesVersion = rulesVersion
+    }
+
+    package init(_ bytes: [UInt8]) {
+        signature = bytes.count == 72 ? bytes.dropLast(8) : bytes
+        rulesVersion = bytes.dropFirst(signature.count).reversed().reduce(0) { $0 << 8 | UInt64($1) }
+    }
+
+    package var bytes: [UInt8] { signature + (rulesVersion == 0 ? [] : rulesVersion.littleEndianBytes) }
+}
+
+extension FixedWidthInteger {
+    /// All bytes, the lowest first.
+    @inlinable package var littleEndianBytes: [UInt8] {
+        (0..<bitWidth / 8).map { UInt8(truncatingIfNeeded: self >> (8 * $0)) }
+    }
+}
+
+/// Allows a number of calls in a minute: all at once, and then one after each share of the minute.
+package struct RateLimit: Sendable {
+    private static let minute: Int64 = 60_000_000_000
+
+    /// When all calls so far are paid for, in nanoseconds.
+    private var paidAt = Int64.min
+
+    package init() {}
+
+    /// Whether the past calls have no effect any more.
+    package func isIdle(at nanoseconds: Int64) -> Bool { paidAt <= nanoseconds }
+
+    /// Counts a call, if it is within the limit.
+    package mutating func admits(perMinute limit: Int, at nanoseconds: Int64) -> Bool {
+        let next = max(paidAt, nanoseconds) + Self.minute / Int64(limit)
+        guard next - nanoseconds <= Self.minute else { return false }
+        paidAt = next
+        return true
+    }
+}

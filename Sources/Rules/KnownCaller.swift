@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Primitives
+package import Protocol
+import TextFormats
+import Wallets
+
+/// A program that the rules know by its key.
+package struct KnownCaller: Equatable, Sendable {
+    package let name: String
+    /// On P-256, uncompressed.
+    let point: [UInt8]
+    package let callsPerMinute: Int?
+
+    init(_ node: JSONNode) throws {
+        let object = try node.object(["name", "public_key", "calls_per_minute"])
+        let (written, key) = (try object.required("name"), try object.required("public_key"))
+        name = try written.string()
+        guard name.isPlainName else { throw written.refusal(.badRules, "must have \(String.plainNameRule)") }
+        guard let point = P256.uncompressed(try key.hex()) else {
+            throw key.refusal(.badRules, "is not a public key on P-256", hint: "renclave caller create NAME prints one")
+        }
+        self.point = point
+        callsPerMinute = try object["calls_per_minute"]?.number(in: 1...100_000_000)
+    }
+
+    var words: Statement {
+        let limit = callsPerMinute.map { "\($0) calls a minute" } ?? "any number of calls"
+        return ("Caller", "\(name), \(limit), key \(Hex.encode(P256.compressed(point)))")
+    }
+}
+
+/// The `Authorization` of a caller.
+package struct CallSignature: Sendable, CustomStringConvertible {
+    let caller: String
+    /// Milliseconds since 1970, UTC.
+    let time: Int64
+    let signature: [UInt8]
+
+    package init(caller: String, time: Int64, signature: [UInt8]) {
+        self.caller = caller
+        self.time = time
+        self.signature = signature
+    }
+
+    init?(_ header: String) {
+        let parts = Array(header.utf8).split { $0 == UInt8(ascii: ",") || $0 == UInt8(ascii: " ") }
+        func value(_ name: String) -> ArraySlice<UInt8> {
+            parts.first { $0.starts(with: name.utf8) }?.dropFirst(name.utf8.count) ?? []
+        }
+        let digits = Array(value("signature="))
+        guard parts.count == 4, let time = Int64(String(decoding: value("time="), as: UTF8.self)), time >= 0,
+            let signature = Base64.decode(digits.span), signature.count == P256.signatureBytes
+        else { return nil }
+        self.init(caller: String(decoding: value("caller="), as: UTF8.self), time: time, signature: signature)
+    }
+
+    package var description: String {
+        "Renclave caller=\(caller),time=\(time),signature=\(Base64.encodeForURL(signature))"
+    }
+
+    /// The SHA-256 of what a caller signs.
+    package static func digest(quorumKey: [UInt8], target: String, time: Int64, bodyDigest: [UInt8]) -> [UInt8] {
+        let parts: [[UInt8]] = [
+            Array("renclave/call/v1\0".utf8), quorumKey, UInt16(clamping: target.utf8.count).littleEndianBytes,
+            Array(target.utf8),
+            time.littleEndianBytes, bodyDigest,
+        ]
+        return SHA256.digest(parts.flatMap(\.self))
+    }
+}
+
+extension SigningRules {
+    /// The caller that has signed this call just now.
+    package func caller(
+        of context: CallContext?, path: String, bodyDigest: [UInt8], at now: Int64
+    ) throws -> KnownCaller {
+        guard let context, let header = context.authorization else {
+            throw WalletRefusal(
+                .callerRequired, message: "The rules demand the signature of a caller.",
+                hint:
+                    "send Authorization: Renclave caller=NAME,time=MILLISECONDS,signature=BASE64URL; the tool "
+                    + "has --caller"
+            )
+        }
+        guard let claim = CallSignature(header) else {
+            throw WalletRefusal(
+                .badCaller, message: "The header Authorization is malformed.",
+                hint: "it has caller, time and signature; the signature is 64 bytes (r and s, not DER) in base64url")
+        }
+        guard (claim.time - max(0, now)).magnitude <= Limits.clockSkewMilliseconds else {
+            throw WalletRefusal(
+                .badCaller, message: "The time of the call is more than 60 seconds from the enclave's.",
+                hint: "check the caller's clock; the enclave has \(now) milliseconds since 1970")
+        }
+        let digest = CallSignature.digest(
+            quorumKey: quorumKey, target: context.target, time: claim.time, bodyDigest: bodyDigest)
+        // The gateway states the target, so it must be the call that the enclave makes.
+        guard context.target.utf8.prefix(while: { $0 != UInt8(ascii: "?") }).elementsEqual("POST \(path)".utf8),
+            let caller = callers.first(where: { $0.name == claim.caller }),
+            try P256.verify(claim.signature, digest: digest, point: caller.point) == .valid
+        else {
+            throw WalletRefusal(
+                .badCaller, message: "No caller in the rules has signed this call.",
+                hint:
+                    "compare the caller's name and key with renclave rules show; the signature covers the quorum key, "
+                    + "the path and the exact body")
+        }
+        return caller
+    }
+}

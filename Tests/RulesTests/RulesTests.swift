@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Protocol
+import Rules
+import Testing
+import VectorKit
+import Wallets
+
+@Suite("Rules decide")
+struct RulesTests {
+    /// The model: it compares words, and decodes nothing.
+    private func matches(_ rule: RuleDraft, _ draft: OperationDraft) -> Bool {
+        func names(_ field: String) -> Bool { rule[field]?.contains(draft.facts[field] ?? "") == true }
+        func admits(_ field: String) -> Bool { rule[field] == nil || names(field) }
+        func limit(_ field: String) -> Int? { rule[field].flatMap { Int($0[0]) } }
+        guard names("callers"), names("seed_types") || names("wallets"), names("allows"),
+            ["recipients", "chain", "chain_ids", "primary_type", "to"].allSatisfy(admits)
+        else { return false }
+        guard draft.facts["allows"] == "transaction" else { return admits("contract") }
+        // No generated message has a durable nonce.
+        let fits =
+            draft.facts["chain"] == "solana"
+            ? rule["approvals"] == nil && (draft.tokens == 0 || names("contract"))
+            : rule["method"]?[0] == draft.facts["method"] && admits("contract")
+        let coins = limit("max_value") ?? (rule["contract"] == nil ? Int.max : 0)
+        guard fits, draft.isReadable, draft.value <= coins else { return false }
+        return draft.tokens <= limit("max_amount") ?? Int.max && draft.fee <= limit("max_fee") ?? Int.max
+    }
+
+    @Test("100,000 pairs of rules and operations are decided as by a simple model, and never by an unreachable rule")
+    func model() throws {
+        var random = SeededGenerator(seed: 18)
+        let drafts = (0..<400).map { _ in random.operation() }
+        let operations = try drafts.map { try WalletOperation(JSONNode(parsing: Array($0.json.utf8))) }
+        var permitted = 0
+        for _ in 0..<250 {
+            let written = (0..<6).map { _ in random.rule() }
+            let rules = try World.rules(written)
+            let unreachable = written.indices.filter { index in
+                rules.rules.prefix(index).contains { $0.covers(rules.rules[index]) }
+            }
+            for (draft, operation) in zip(drafts, operations) {
+                let expected = written.firstIndex { matches($0, draft) }
+                let decided = rules.rule(for: operation, by: draft.facts["callers"] ?? "").flatMap { Int($0.name) }
+                guard decided == expected, !unreachable.contains(decided ?? -1) else {
+                    Issue.record("rule \(decided ?? -1), not \(expected ?? -1): \(draft) \(World.document(written))")
+                    return
+                }
+                if decided != nil { permitted += 1 }
+            }
+        }
+        #expect((5000...95_000).contains(permitted))
+    }
+
+    private static let payout: RuleDraft = [
+        "callers": ["payouts"], "seed_types": ["hot"], "chain": ["ethereum"], "max_value": ["5"], "max_fee": ["5"],
+    ]
+    private static let flaws: [(String, [String]?)] = [
+        ("max_valeu", ["5"]), ("max_value", ["0.5"]), ("max_value", ["-1"]), ("max_value", ["0x10"]),
+        ("max_value", [""]),
+        ("max_value", nil), ("max_fee", nil), ("chain", nil), ("chain", ["ether"]), ("callers", ["stranger"]),
+        ("to", []), ("to", ["0x12"]), ("max_amount", ["5"]), ("primary_type", ["Permit"]), ("approvals", ["0"]),
+        ("allows", ["all"]), ("wallets", ["12"]),
+    ]
+
+    @Test("a rule with a wrong, missing or useless field is refused by its name", arguments: flaws)
+    func flawed(field: String, values: [String]?) throws {
+        var rule = Self.payout
+        #expect(try World.rules([rule]).rules.count == 1)
+        rule[field] = values
+        let refusal = try #require(throws: WalletRefusal.self) { try World.rules([rule]) }
+        #expect(refusal.reason == .badRules && refusal.message.contains(field))
+    }
+
+    @Test("rules end at their time, and belong to one key and one namespace")
+    func bounds() throws {
+        let rules = try World.rules([Self.payout])
+        try rules.demandValid(at: rules.validUntil - 1)
+        try rules.demand(quorumKey: rules.quorumKey, namespace: "test")
+        #expect(throws: WalletRefusal.self) { try rules.demandValid(at: rules.validUntil) }
+        #expect(throws: WalletRefusal.self) { try rules.demand(quorumKey: rules.hash, namespace: "test") }
+        #expect(throws: WalletRefusal.self) { try rules.demand(quorumKey: rules.quorumKey, namespace: "Test") }
+    }
+
+    @Test("a rate limit admits a minute's calls at once, and then one in each part of a minute")
+    func rate() {
+        var limit = RateLimit()
+        let seconds: [Int64] = [0, 0, 0, 0, 19, 20, 20, 600, 600, 600, 600]
+        let admitted = seconds.filter { limit.admits(perMinute: 3, at: $0 * 1_000_000_000) }
+        #expect(admitted == [0, 0, 0, 20, 600, 600, 600])
+    }
+}

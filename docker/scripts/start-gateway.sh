@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+#
+# Runs the gateway of docker-compose.yml, with tokens and an account if FOLDER has a file of tokens.
+#
+#   start-gateway.sh FOLDER
+#
+# A first installation gets a token. Its sign is a file beside the socket, which only a new volume takes from the image.
+set -euo pipefail
+
+umask 077
+if [[ ! -e $1/tokens && -e ${ENCLAVE_SOCKET%/*}/new-installation ]]; then
+    renclave token create first --role operator --file "$1/tokens" >"$1/token"
+fi
+[[ ! -e $1/tokens ]] || export API_TOKENS_FILE=${API_TOKENS_FILE:-$1/tokens} AUDIT_FILE=${AUDIT_FILE:-$1/account.jsonl}
+exec renclave-host

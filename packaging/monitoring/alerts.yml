@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+#
+# Alerts for Prometheus. Name this file in rule_files.
+groups:
+  - name: renclave
+    rules:
+      - alert: RenclaveDown
+        expr: up{job="renclave"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "The gateway does not answer Prometheus."}
+      - alert: RenclaveKeyMissing
+        expr: renclave_quorum_key_loaded == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "The enclave has no quorum key. Run renclave status."}
+      - alert: RenclaveAccountStuck
+        expr: renclave_audit_writable == 0 or renclave_audit_lag_seconds > 30
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The account is not written, so nothing is signed. Check the disk and the enclave."}
+      - alert: RenclaveUnprotected
+        expr: renclave_gateway_unprotected == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Anyone on the network can call the gateway. Set API_TOKENS_FILE."}
+      - alert: RenclaveRulesEnd
+        expr: (renclave_rules_valid_until_seconds > 0) - time() < 14 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The rules end within two weeks. Approve a new version."}
+      - alert: RenclaveRulesBehind
+        expr: renclave_rules_version < on (job) group_left max by (job) (max_over_time(renclave_rules_version[1d]))
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "This instance lacks the newest rules. Run renclave rules load."}
+      - alert: RenclaveRefusals
+        expr: sum by (instance) (increase(renclave_rule_refusals_total{reason="not_permitted"}[10m])) > 2
+        for: 0m
+        labels: {severity: warning}
+        annotations: {summary: "A caller keeps asking for what no rule permits. Run renclave audit show."}
+      - alert: RenclaveApprovalsWait
+        expr: renclave_approvals_waiting > 0
+        for: 1d
+        labels: {severity: info}
+        annotations: {summary: "An operation waits for members."}

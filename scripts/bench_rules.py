@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Measure what callers, rules and the account cost, and what tokens and TLS cost."""
+
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import ssl
+
+from bench_seeds import compare, print_runs, ratio, run_wrk
+from instances import ask, make_certificate
+from rules_trial import SMALL, Members, payment
+from wallet_trial import Trial
+
+
+def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+    os.environ["RENCLAVE_BIN_DIR"] = str(chosen.bin_dir)
+    trial = Trial(folder / "rules", {"LOG_LEVEL": "info"})
+    files, body = trial.folder, json.dumps({"seed_type": "hot", "seed_data": "1"} | payment(49))
+    make_certificate(files / "tls")
+    token = trial.run("", "renclave token create bench --role seed --file tokens").stdout.strip()
+    secure = trial.instance("tls", TLS_CERT_FILE=f"{files}/tls.crt", TLS_KEY_FILE=f"{files}/tls.key")
+    secure.url, trust = secure.url.replace("http", "https"), ssl.create_default_context(cafile=files / "tls.crt")
+    secure.is_ready = lambda: ask(secure.port, "GET", "/readyz", tls=trust)[0] == 200
+    with contextlib.ExitStack() as stack:
+        plain, ruled, locked, _ = map(stack.enter_context, (
+            trial.unlocked("plain"), trial.unlocked("ruled", AUDIT_FILE=f"{files}/account"),
+            trial.instance("locked", API_TOKENS_FILE=f"{files}/tokens").running(), secure.running()))
+        members = Members(trial, ruled)
+        # Only the last rule matches, and the others fail late.
+        members.load(ruled, *(SMALL | {"name": str(limit), "max_value": str(limit)} for limit in range(50)))
+        runs = compare({
+            "TLS": lambda: run_wrk([secure], 32, chosen.seconds), "open": lambda: run_wrk([plain], 32, chosen.seconds),
+            "token": lambda: run_wrk([locked], 32, chosen.seconds, authorization=f"Bearer {token}"),
+            "signature": lambda: run_wrk([plain], 32, chosen.seconds, body, "/sign"),
+            "with rules": lambda: run_wrk([ruled], 32, chosen.seconds, body, "/sign", members.header("/sign", body)),
+        }, chosen.rounds)
+    print_runs(runs)
+    return {"rules_runs": runs, "rules_errors": sum(run["errors"] for each in runs.values() for run in each),
+            "rules_ratio": ratio(runs["with rules"], runs["signature"], "cpu_us_total"),
+            "tls_ratio": ratio(runs["TLS"], runs["open"]), "token_ratio": ratio(runs["token"], runs["open"])}

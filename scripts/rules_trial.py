@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Callers, their rules, and a gateway that was taken over, for the tests of rules."""
+
+import io
+import json
+import socket
+import struct
+import sys
+import time
+
+from instances import PATIENCE, ROOT, ask
+from wallet_trial import Wallet
+
+sys.path.append(str(ROOT / "examples"))
+from renclave import authorization
+
+SMALL = {"name": "small", "callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum",
+         "max_value": "100", "max_fee": str(10**16)}
+LARGE = {"name": "large", "callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum", "chain_ids": [1],
+         "approvals": 2}
+
+
+def payment(value=1, **fields):
+    return {"chain": "ethereum", "transaction": {
+        "chainId": 1, "nonce": 0, "to": "0x" + "11" * 20, "value": value, "gas": 21000, "gasPrice": 1} | fields}
+
+
+def information(instance):
+    return json.loads(ask(instance.port, "GET", "/enclave/info")[2] or "{}")
+
+
+class Members:
+    """They write and approve the rules of a trial."""
+
+    def __init__(self, trial, instance):
+        self.trial, self.version = trial, 0
+        self.quorum_key = information(instance)["quorum_key_fingerprint"]
+        self.callers = [json.loads(trial.run("", f"renclave caller create {name}").stdout)
+                        for name in ("payouts", "slow")]
+        self.callers[1]["calls_per_minute"] = 1
+
+    def document(self, *rules):
+        return {"format": "renclave/rules/v1", "quorum_key": self.quorum_key, "namespace": "trial",
+                "version": self.version, "valid_until": "2100-01-01T00:00:00Z", "callers": self.callers, "rules": rules}
+
+    def approve(self, *rules):
+        """Return the body of POST /rules."""
+        self.version += 1
+        self.trial.write("rules.json", self.document(*rules))
+        self.trial.run("", "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done")
+        lines = (self.trial.folder / "rules.json.approvals").read_text().splitlines()
+        return {"document": json.dumps(self.document(*rules)), "approvals": [*map(json.loads, lines)]}
+
+    def load(self, instance, *rules):
+        body = self.approve(*rules)
+        Wallet(instance).call("/rules", **body)
+        return body
+
+    def approvals(self, answer, options=""):
+        """The fields that a request needs after this answer."""
+        self.trial.write("wanted.json", answer)
+        return {"valid_until_ms": answer["valid_until_ms"], "approvals": [
+            json.loads(self.trial.run("", f"renclave approve-operation wanted.json --as {name} --yes {options}").stdout)
+            for name in ("alice", "bob")]}
+
+    def header(self, route, body, name="payouts", skew=0, quorum_key=None):
+        return authorization(self.trial.folder / f"{name}.pem", quorum_key or self.quorum_key, route, body.encode(),
+                             int((time.time() + skew) * 1000))
+
+    def caller(self, instance, name="payouts", **source):
+        wallet = Wallet(instance, **source or {"seed_type": "hot", "seed_data": "1"})
+        wallet.headers = lambda route, body: {"Authorization": self.header(route, body, name)}
+        return wallet
+
+
+def sized(content):
+    content = content.encode() if isinstance(content, str) else content
+    return struct.pack("<I", len(content)) + content
+
+
+def on_socket(instance, route, body, header, target=None, has_context=True):
+    """Make a wallet call on the enclave's socket, as docs/architecture.md says. Return its answer or its reason."""
+    with socket.socket(socket.AF_UNIX) as connection, connection.makefile("rb") as incoming:
+        def exchange(message):
+            connection.sendall(struct.pack(">I", 4 + len(message)) + sized(message))
+            return io.BytesIO(incoming.read(int.from_bytes(incoming.read(4), "big"))[4:])
+
+        connection.settimeout(PATIENCE)
+        connection.connect(instance.settings["ENCLAVE_SOCKET"])
+        exchange(b"\1RNCL\2\0\2\0")
+        context = (b"\1" + sized(header) if header else b"\0") + sized(f"POST {target or route}")
+        reply = exchange(struct.pack("<BQI", 3, 1, 30_000) + sized("test") + b"\x11" + sized(route)
+                         + b"\0\1" + sized(body)
+                         + (b"\1" + sized(context + b"\0\1" + sized(bytes(32))) if has_context else b""))
+    assert reply.read(10)[9] == 17, reply.getvalue()
+    if answer := reply.read(int.from_bytes(reply.read(4), "little")):
+        return json.loads(answer)
+    return reply.read(int.from_bytes(reply.read(10)[6:], "little")).decode()
