@@ -61,7 +61,10 @@ struct CostlyWorkTests {
         for other in [peer, try Peer.greeted(enclave: enclave, workers: pool)] {
             for (name, request, secrets) in Self.cheap {
                 let refusal = try other.answer(to: request, secrets: secrets).payload.refusal
-                #expect(refusal == (name == "genesisAnswer" ? EnclaveError(.noGenesis) : nil), "\(name)")
+                // A new wallet needs a worker.
+                #expect(
+                    refusal == ["genesisAnswer": EnclaveError(.noGenesis), "wallet": EnclaveError(.busy)][name],
+                    "\(name)")
             }
             let refusal = try other.answer(to: costly, secrets: Array("TREZOR".utf8)).payload.refusal
             #expect(refusal == EnclaveError(.busy))
