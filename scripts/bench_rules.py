@@ -9,8 +9,10 @@ import os
 import pathlib
 import ssl
 
+from bench_ceremony import floor_now
+from bench_ratios import Ratio
 from bench_seeds import compare, print_runs, ratio, run_wrk
-from instances import ask, make_certificate
+from instances import Quorum, ask, make_certificate
 from rules_trial import SMALL, Members, payment
 from wallet_trial import Trial
 
@@ -19,6 +21,7 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
     os.environ["RENCLAVE_BIN_DIR"] = str(chosen.bin_dir)
     trial = Trial(folder / "rules", {"LOG_LEVEL": "info"})
     files, body = trial.folder, json.dumps({"seed_type": "hot", "seed_data": "1"} | payment(49))
+    quorum = Quorum("floor", folder, chosen.bin_dir)
     make_certificate(files / "tls")
     token = trial.run("", "renclave token create bench --role seed --file tokens").stdout.strip()
     secure = trial.instance("tls", TLS_CERT_FILE=f"{files}/tls.crt", TLS_KEY_FILE=f"{files}/tls.key")
@@ -32,12 +35,18 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
         # Only the last rule matches, and the others fail late.
         members.load(ruled, *(SMALL | {"name": str(limit), "max_value": str(limit)} for limit in range(50)))
         runs = compare({
-            "TLS": lambda: run_wrk([secure], 32, chosen.seconds), "open": lambda: run_wrk([plain], 32, chosen.seconds),
+            # Longer, so that the handshakes count little.
+            "TLS": lambda: run_wrk([secure], 32, 4 * chosen.seconds),
+            "open": lambda: run_wrk([plain], 32, chosen.seconds),
             "token": lambda: run_wrk([locked], 32, chosen.seconds, authorization=f"Bearer {token}"),
             "signature": lambda: run_wrk([plain], 32, chosen.seconds, body, "/sign"),
             "with rules": lambda: run_wrk([ruled], 32, chosen.seconds, body, "/sign", members.header("/sign", body)),
+            "P-256": lambda: floor_now(quorum),
         }, chosen.rounds)
+    curve_us = [1000 * (floor["verification"] + floor["signature"]) for floor in runs.pop("P-256")]
     print_runs(runs)
     return {"rules_runs": runs, "rules_errors": sum(run["errors"] for each in runs.values() for run in each),
             "rules_ratio": ratio(runs["with rules"], runs["signature"], "cpu_us_total"),
+            "rules_floor_ratio": Ratio(run["cpu_us_total"] / (other["cpu_us_total"] + curve) for run, other, curve
+                                       in zip(runs["with rules"], runs["signature"], curve_us)),
             "tls_ratio": ratio(runs["TLS"], runs["open"]), "token_ratio": ratio(runs["token"], runs["open"])}

@@ -90,7 +90,10 @@ package struct SigningRules: Sendable {
     /// The first rule of which every condition holds.
     package func rule(for operation: WalletOperation, by caller: String) -> Rule? {
         let effect = Effect(operation)
-        return rules.first { $0.obstacle(to: effect, by: caller) == nil }
+        // A span lends each rule; a loop over the array would copy it.
+        let all = rules.span
+        for index in all.indices where all[index].obstacle(to: effect, by: caller) == nil { return all[index] }
+        return nil
     }
 
     /// Each rule, and its first condition that fails.

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-void renclave_token_hash(const char *token, size_t count, uint8_t hash[32]);
+void renclave_token_hash(const uint8_t *token, size_t count, uint8_t hash[32]);
 
 /// 1 or 0, in a time that does not depend on the bytes.
 int renclave_token_is_same(const uint8_t one[32], const uint8_t other[32]);

@@ -67,11 +67,14 @@ struct Tokens: Sendable {
     }
 
     /// Compares with every hash, in constant time. All of them have 32 bytes.
-    func holder(of token: String) -> Holder? {
-        var (hash, found): ([UInt8], Int?) = (Array(repeating: 0, count: 32), nil)
-        unsafe renclave_token_hash(token, token.utf8.count, &hash)
-        for index in holders.indices where unsafe renclave_token_is_same(holders[index].hash, hash) == 1 {
-            found = index
+    func holder(of token: Substring) -> Holder? {
+        var (token, found): (Substring, Int?) = (token, nil)
+        unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { hash in
+            token.withUTF8 { unsafe renclave_token_hash($0.baseAddress, $0.count, hash.baseAddress) }
+            for index in holders.indices where unsafe renclave_token_is_same(holders[index].hash, hash.baseAddress) == 1
+            {
+                found = index
+            }
         }
         return found.map { holders[$0] }
     }

@@ -54,11 +54,11 @@ final class ClientHead {
     }
 
     /// What follows this scheme in `Authorization`.
-    func credentials(_ scheme: StaticString) -> String? {
+    func credentials(_ scheme: StaticString) -> Substring? {
         guard let value = fields.authorization, let space = value.utf8.firstIndex(of: 0x20),
-            String(value[..<space]).is(scheme)
+            String(decoding: value.utf8[..<space], as: UTF8.self).is(scheme)
         else { return nil }
-        return String(value.utf8[space...].drop { $0 == 0x20 })
+        return Substring(value.utf8[space...].drop { $0 == 0x20 })
     }
 
     /// The id of the trace in a valid `traceparent` (W3C Trace Context, section 3.2).

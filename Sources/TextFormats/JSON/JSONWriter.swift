@@ -21,7 +21,9 @@ private struct CompactJSON {
         switch value {
         case .null: append("null")
         case .bool(let bool): append(bool ? "true" : "false")
-        case .integer(let integer): append(integer.decimal)
+        case .integer(let integer):
+            if integer.isNegative { append(mark: "-") }
+            append(digitsOf: integer.magnitude)
         case .string(let string): JSONString.append(string, to: &bytes)
         case .array(let elements):
             list(in: ("[", "]"), elements) { text, element in text.append(element) }
@@ -32,6 +34,11 @@ private struct CompactJSON {
                 text.append(member.value)
             }
         }
+    }
+
+    private mutating func append(digitsOf number: UInt64) {
+        if number >= 10 { append(digitsOf: number / 10) }
+        bytes.append(UInt8(ascii: "0") + UInt8(number % 10))
     }
 
     private mutating func list<Element>(
