@@ -40,7 +40,7 @@ x-confined: &confined
     - no-new-privileges:true
   restart: unless-stopped
 
-# A gateway uses 28 MB after normal load, and up to 181 MB with the maximum number of large request bodies.
+# A gateway uses up to 181 MB with the maximum number of large request bodies.
 x-gateway: &gateway
   command: ["/app/bin/renclave-host"]
   stop_grace_period: 20s
@@ -101,7 +101,7 @@ services:
     depends_on:
       - renclave-v2-enclave
 
-  # It uses 22 MB, and 35 MB with large bodies on all of its connections. It locks 3.3 MB at the start, and less than
+  # It uses 35 MB with large bodies on all of its connections. It locks 3.3 MB at the start, and less than
   # 6 MiB in total with 255 members and a full queue.
   renclave-v2-enclave:
     <<: [*image, *confined]
