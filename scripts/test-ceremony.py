@@ -195,7 +195,7 @@ def main():
         newer = shutil.copy(bin_dir / "renclave-enclave-dev", folder / "renclave-enclave-dev")
         with open(newer, "ab") as program:
             program.write(b"\0")
-        second = Instance("second", folder, bin_dir, RULES)
+        second = Instance("second", folder, bin_dir, RULES | {"AUDIT_FILE": str(folder / "account")})
         second.commands["enclave"] = [newer]
         stack.enter_context(second.running())
         assert "have not approved the build" in alice.run(second.url, "unlock", FILE, code=1)

@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import hashlib
 import json
+import os
 import pathlib
 import random
 import re
@@ -251,7 +252,7 @@ def test_verify(trial, members, instance):
 
 def test_new_file(trial, members, instance):
     """if the account's file is removed, no signature leaves, and a new file continues the old one"""
-    trial.run("", "cp first.jsonl old; rm first.jsonl")
+    trial.run("", "{ rm first.jsonl; cat; } <first.jsonl >old")
     members.caller(instance).refuses("audit_unavailable", "/sign", **payment())
     instance.kill("gateway")
     trial.run("", "tail -n 2 old >repeated")
@@ -277,7 +278,10 @@ def main():
             members = Members(trial, instance)
             for test in (test_loading, test_socket, test_approvals, test_exports, test_monitoring, test_fleet,
                          test_full_disk, test_faults, test_verify, test_new_file):
-                check(test, trial, members, instance)
+                if test is test_faults and os.geteuid() != 0:
+                    print("skip killing the processes at each step: only root can trace them")
+                else:
+                    check(test, trial, members, instance)
 
 
 if __name__ == "__main__":
