@@ -26,7 +26,7 @@ private enum Memory {
 
 private func check(_ body: [UInt8], in arena: SecretArena) throws {
     defer { precondition(arena.slotsLent == 0, "secret memory is kept") }
-    for call in WalletRequest.Call.allCases { _ = try? WalletOrder(call, body.span, arena: arena) }
+    for call in WalletRequest.Call.allCases { _ = try? WalletOrder(call, body.span, digest: [], arena: arena) }
     let order: SealedSeedOrder
     do throws(EnclaveError) {
         order = try SealedSeedOrder(body.span, arena: arena)

@@ -34,8 +34,9 @@ extension RequestHandler {
         _ request: WalletRequest, _ secrets: borrowing Span<UInt8>, _ watch: CallGuard
     ) throws -> WalletOrder {
         func read(_ text: Span<UInt8>, _ arena: SecretArena?) throws -> WalletOrder {
-            try watch.admit(to: request.call.rawValue, bodyDigest: SHA256.digest(text))
-            return try WalletOrder(request.call, text, arena: arena)
+            let digest = SHA256.digest(text)
+            try watch.admit(to: request.call.rawValue, bodyDigest: digest)
+            return try WalletOrder(request.call, text, digest: digest, arena: arena)
         }
         if let body = request.body { return try read(secrets.extracting(body.range), enclave.arena) }
         guard let body = request.largeBody, body.count <= Limits.defaultBodyBytes else { throw EnclaveError(.tooLarge) }

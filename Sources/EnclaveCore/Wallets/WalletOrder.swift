@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Primitives
 import Protocol
 import Quorum
 import SecretMemory
@@ -48,7 +47,7 @@ struct WalletOrder: Sendable {
 
     /// - Parameter arena: receives the secrets; nil if the text is not in locked memory, and so must not have any.
     /// - Throws: ``WalletRefusal``, or ``EnclaveError/Reason/badBody`` for what the gateway can explain.
-    init(_ call: WalletRequest.Call, _ text: Span<UInt8>, arena: SecretArena?) throws {
+    init(_ call: WalletRequest.Call, _ text: Span<UInt8>, digest: [UInt8], arena: SecretArena?) throws {
         let body = try ClientBody(text, fields: Self.fields[call] ?? [])
         func secret(_ field: StaticString, _ limit: Int, _ text: Span<UInt8>) throws -> LentSecret? {
             guard body.has(field) else { return nil }
@@ -66,7 +65,7 @@ struct WalletOrder: Sendable {
         guard approvals.isEmpty || validUntil != nil else {
             throw WalletRefusal(.missingField, "valid_until_ms", "is required")
         }
-        digest = SHA256.digest(text)
+        self.digest = digest
     }
 
     private static let fields: [WalletRequest.Call: [String]] = {
