@@ -45,7 +45,7 @@ extension Enclave {
             }
             do throws(QuorumError) {
                 let key = try ProvisionedKey(pair, namespaceName: manifest.checked.manifest.namespace.name)
-                let names = held.keys.sorted().map { manifest.checked.shareSet.set.members[$0].alias }
+                let names = manifest.checked.shareSet.aliases(at: held.keys)
                 note(
                     "rebuilt the key from the shares of \(names.joined(separator: ", ")); lowest version of the "
                         + "rules: \(judge.floor.version)"

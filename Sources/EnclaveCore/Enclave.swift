@@ -21,11 +21,10 @@ package final class Enclave: Sendable {
         /// What the account tells about a change.
         var summary: String {
             guard let manifest = holdings.manifest else { return machine.phase.rawValue }
-            let members = manifest.checked.shareSet.set.members
             let facts = [
                 ("manifest", [Hex.encode(manifest.checked.hash)]),
                 ("approved by", manifest.approvals.map(\.member.alias)),
-                ("shares of", holdings.shares.keys.sorted().map { members[$0].alias }),
+                ("shares of", manifest.checked.shareSet.aliases(at: holdings.shares.keys)),
             ]
             return facts.filter { !$1.isEmpty }.reduce(machine.phase.rawValue) {
                 "\($0); \($1.0) \($1.1.joined(separator: ", "))"

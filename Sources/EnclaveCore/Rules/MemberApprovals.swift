@@ -58,6 +58,11 @@ struct MemberApprovals {
             }
             members.insert(member)
         }
-        return members.sorted().map { manifest.manifestSet.set.members[$0].alias }
+        return manifest.manifestSet.aliases(at: members)
     }
+}
+
+extension CheckedMembers {
+    /// The names of the members at these positions, in the order of the set.
+    func aliases(at places: some Sequence<Int>) -> [String] { places.sorted().map { set.members[$0].alias } }
 }

@@ -73,7 +73,7 @@ extension AttestationPage {
         let registers = document.map { document in
             JSONValue.object(
                 document.registers.sorted { $0.key < $1.key }.map { index, value in
-                    JSONMember(name: "\(index)", value: .string(Hex.encode(value)))
+                    JSONMember(name: "\(index)", value: .hex(value))
                 })
         }
         return [

@@ -111,7 +111,7 @@ struct JoinCommand: MemberCommand {
             return try output.json(
                 JSONValue.fields([
                     "secret_file": .string(secretPath), "public_key_file": .string(publicPath),
-                    "public_key": .string(Hex.encode(key.bytes)), "fingerprint": .string(Hex.encode(key.fingerprint)),
+                    "public_key": .hex(key.bytes), "fingerprint": .hex(key.fingerprint),
                     "words": .string(words.text),
                 ]).line)
         }

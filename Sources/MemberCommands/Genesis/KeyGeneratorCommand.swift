@@ -120,7 +120,7 @@ package struct KeyGeneratorCommand: MemberCommand {
                 JSONValue.fields([
                     "alias": .string(member.alias),
                     "secret_file": .string(member.path),
-                    "fingerprint": .string(Hex.encode(member.pair.publicKey.fingerprint)),
+                    "fingerprint": .hex(member.pair.publicKey.fingerprint),
                 ])
             }
             return try screen.json(

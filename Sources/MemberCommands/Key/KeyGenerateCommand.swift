@@ -76,7 +76,7 @@ struct KeyGenerateCommand: MemberCommand {
                 JSONValue.fields([
                     "secret_file": .string(secretPath),
                     "public_key_file": .string(publicPath),
-                    "public_key": .string(Hex.encode(key.bytes)),
+                    "public_key": .hex(key.bytes),
                     "fingerprint": .string(fingerprint),
                 ]).line
             )

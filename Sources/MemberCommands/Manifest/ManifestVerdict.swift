@@ -147,7 +147,7 @@ struct ApprovalVerdict: Sendable {
     var json: JSONValue {
         .fields([
             "alias": .string(approval.member.alias),
-            "fingerprint": .string(Hex.encode(SHA256.digest(approval.member.publicKey))),
+            "fingerprint": .hex(SHA256.digest(approval.member.publicKey)),
             "valid": .bool(flaw == nil),
             "reason": flaw.map { .string($0.rawValue) },
         ])

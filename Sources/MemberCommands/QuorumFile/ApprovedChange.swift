@@ -69,7 +69,7 @@ struct ApprovedChange: Equatable, Sendable {
 extension ApprovedChange {
     var json: JSONValue {
         .fields([
-            "before": .string(Hex.encode(change.before)), "after": .string(Hex.encode(change.after)),
+            "before": .hex(change.before), "after": .hex(change.after),
             "valid_until_ms": .number(change.validUntil), "approvals": .array(approvals.map(\.json)),
         ])
     }
@@ -92,7 +92,7 @@ extension ApprovedChange {
 extension ChangeMembersRequest.Approval {
     var json: JSONValue {
         .fields([
-            "role": .number(role), "member_alias": .string(memberAlias), "signature": .string(Hex.encode(signature)),
+            "role": .number(role), "member_alias": .string(memberAlias), "signature": .hex(signature),
         ])
     }
 

@@ -42,7 +42,7 @@ extension DrillAnswer {
     var json: JSONValue {
         .fields([
             "member_alias": .string(alias), "time_ms": .number(UInt64(clamping: moment.milliseconds)),
-            "signature": .string(Hex.encode(signature)),
+            "signature": .hex(signature),
         ])
     }
 

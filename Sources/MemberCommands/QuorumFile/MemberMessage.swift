@@ -64,8 +64,8 @@ enum MemberMessage: Sendable {
         case .share(let share, let hash):
             .fields([
                 "share": .fields([
-                    "member_alias": .string(share.alias), "sealed_share": .string(Hex.encode(share.envelope)),
-                    "signature": .string(Hex.encode(share.signature)), "manifest_hash": .string(Hex.encode(hash)),
+                    "member_alias": .string(share.alias), "sealed_share": .hex(share.envelope),
+                    "signature": .hex(share.signature), "manifest_hash": .hex(hash),
                 ])
             ])
         case .drill(let answer): .fields(["drill": answer.json])

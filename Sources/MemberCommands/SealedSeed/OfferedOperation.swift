@@ -96,6 +96,6 @@ struct OfferedOperation: Equatable, Sendable {
 extension OperationApproval {
     /// An element of `approvals`, as a file.
     var file: [UInt8] {
-        JSONValue.fields(["member_alias": .string(memberAlias), "signature": .string(Hex.encode(signature))]).compact()
+        JSONValue.fields(["member_alias": .string(memberAlias), "signature": .hex(signature)]).compact()
     }
 }

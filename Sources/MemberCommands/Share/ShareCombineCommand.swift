@@ -91,7 +91,7 @@ struct ShareCombineCommand: MemberCommand {
             return try screen.json(
                 JSONValue.fields([
                     "secret_file": .string(output),
-                    "public_key": .string(Hex.encode(key.bytes)),
+                    "public_key": .hex(key.bytes),
                     "fingerprint": .string(fingerprint),
                 ]).line
             )

@@ -89,7 +89,7 @@ struct WalletSignCommand: MemberCommand {
         if let typedData { return (.typedData, try MemberFiles.read(typedData, "typed data", in: session)) }
         if let messageFile {
             let bytes = try MemberFiles.read(messageFile, "message", in: session)
-            return (.message, JSONValue.fields(["hex": .string(Hex.encode(bytes))]).compact())
+            return (.message, JSONValue.fields(["hex": .hex(bytes)]).compact())
         }
         let bytes = try MemberFiles.read(transaction ?? "-", "transaction", in: session)
         if bytes.beginsAsObject || bytes.withoutLayout.first == UInt8(ascii: "\"") { return (.transaction, bytes) }
