@@ -10,6 +10,9 @@ import Synchronization
 /// One peer. Its own thread reads frames into locked memory, and answers all complete frames of a read in one write.
 /// Only a message that exceeds this memory and has no secrets is collected outside of it.
 final class Connection: Sendable {
+    /// How often the time limits of a silent peer are checked.
+    static let tickMilliseconds: Int32 = 250
+
     private let descriptor: Int32
     private let receive: LockedBuffer
     private let frameLimit: Int
@@ -43,7 +46,7 @@ final class Connection: Sendable {
         var reader = FrameReader(limit: frameLimit)
         var session = Session()
         while !session.isOver {
-            switch fill(&reader) {
+            switch fill(&reader, hasTimeLimit: !session.isGreeted || reader.isInFrame) {
             case .bytes:
                 takeFrames(&reader, &session)
                 outbox.flush()
@@ -82,7 +85,10 @@ final class Connection: Sendable {
         case end
     }
 
-    private func fill(_ reader: inout FrameReader) -> Read {
+    private func fill(_ reader: inout FrameReader, hasTimeLimit: Bool) -> Read {
+        // A thread that waits in `recv` is also woken whenever the peer reads an answer. One in `poll` is not.
+        var input = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+        guard unsafe poll(&input, 1, hasTimeLimit ? Self.tickMilliseconds : -1) != 0 else { return .nothing }
         let start = reader.filled
         let count = receive.buffer.withMutableBytes { span in
             unsafe span.withUnsafeMutableBytes { bytes in

@@ -21,8 +21,7 @@ package final class EnclaveServer: Sendable {
     /// Bytes of answers that are collected before a write.
     private static let sendBufferBytes = 32 * 1024
 
-    /// Milliseconds after which a blocked read checks for a stop, and after which a peer that reads nothing is dropped.
-    private static let receiveTick = 250
+    /// Milliseconds after which a peer that reads nothing is dropped.
     private static let sendTimeout = 5000
 
     private struct Memory {
@@ -103,7 +102,7 @@ package final class EnclaveServer: Sendable {
             close(descriptor)
             return
         }
-        guard renclave_set_timeouts(descriptor, Int32(Self.receiveTick), Int32(Self.sendTimeout)) == 0,
+        guard renclave_set_timeouts(descriptor, Connection.tickMilliseconds, Int32(Self.sendTimeout)) == 0,
             let buffers = memory.withLock({ $0.popLast() })
         else {
             warn("a peer was refused: too many connections", uid: peer.name)

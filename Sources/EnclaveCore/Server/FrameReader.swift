@@ -51,9 +51,12 @@ struct FrameReader {
         begunAt = begunAt ?? now
     }
 
+    /// Whether a frame has begun, but is not complete.
+    var isInFrame: Bool { filled > taken || passOver > 0 || partsLeft > 0 }
+
     /// Whether an unfinished frame began too long ago.
     func isOverdue(at now: ContinuousClock.Instant) -> Bool {
-        guard let begunAt, filled > taken || passOver > 0 || partsLeft > 0 else { return false }
+        guard let begunAt, isInFrame else { return false }
         return now - begunAt > .milliseconds(Limits.halfFrameMilliseconds)
     }
 
