@@ -16,20 +16,25 @@ extension EnclaveProcess {
         private let arena: SecretArena
         private let library = WordlistLibrary()
 
-        /// Locks memory and runs the self-test.
-        init(_ vouched: VouchedEnclave) throws(StartFailure) {
-            self.vouched = vouched
-            entropy = try vouched.entropySource()
+        /// Locks memory and runs the self-test. Most of it runs while the executable is being hashed.
+        init(_ policy: EnclavePolicy, rootFile: String?, _ vouching: Vouching) throws(StartFailure) {
+            let executable = RunningExecutable()
             do {
                 arena = try SecretArena()
             } catch {
                 throw StartFailure(error)
             }
             do {
-                try SelfTest.run(arena: arena, entropy: entropy, library: library)
+                try SelfTest.run(arena: arena, entropy: EntropySource(), library: library)
+            } catch {
+                throw StartFailure(error)
+            }
+            vouched = try VouchedEnclave(policy, rootFile: rootFile, executable: executable, vouching)
+            entropy = try vouched.entropySource()
+            do {
                 try SelfTest.run(vouched.module, measured: vouched.measurements, entropy: entropy)
             } catch {
-                throw StartFailure("the self-test failed: \(error.primitive)", .internalFailure)
+                throw StartFailure(error)
             }
         }
 
@@ -53,5 +58,11 @@ extension EnclaveProcess {
                 now: try vouched.clock(policy)
             )
         }
+    }
+}
+
+extension StartFailure {
+    fileprivate init(_ failure: SelfTest.Failure) {
+        self.init("the self-test failed: \(failure.primitive)", .internalFailure)
     }
 }

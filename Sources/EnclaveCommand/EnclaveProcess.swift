@@ -34,14 +34,14 @@ package enum EnclaveProcess {
         do throws(StartFailure) {
             let flags = CommandLineFlags.parse(EnclaveFlags.self)
             let settings = try readSettings(flags, environment)
-            if case .port = settings.socket, flags.question == nil { host = HostMachine() }
+            if case .port = settings.socket, flags?.question == nil { host = HostMachine() }
             try refuseSteering(policy, environment)
             try refuseOtherRoots(policy, settings)
             let stopSignals = renclave_open_stop_signals()
             guard stopSignals >= 0 else { throw StartFailure("signals could not be set up", .internalFailure) }
             let group = try protect(settings)
             let effective = settings.rehearsesProduction ? policy.rehearsingProduction : policy
-            if let question = flags.question {
+            if let question = flags?.question {
                 let vouched = try VouchedEnclave(effective, rootFile: settings.attestationRootFile, vouching)
                 print(try vouched.answer(question), terminator: "")
                 exit(ExitStatus.success.rawValue)
@@ -60,12 +60,12 @@ package enum EnclaveProcess {
     }
 
     private static func readSettings(
-        _ flags: EnclaveFlags,
+        _ flags: EnclaveFlags?,
         _ environment: [String: String]
     ) throws(StartFailure) -> EnclaveSettings {
         do {
             let reader = try SettingsReader(
-                flags: flags.bySettingName,
+                flags: flags?.bySettingName ?? [:],
                 environment: environment,
                 knownNames: SettingNames.all
             )
@@ -131,7 +131,7 @@ package enum EnclaveProcess {
             format: LineFormat(rawValue: settings.logFormat.rawValue) ?? .text
         )
         if let warning = settings.logLevelWarning { logger.warning("\(warning)") }
-        let parts = try Parts(VouchedEnclave(policy, rootFile: settings.attestationRootFile, vouching))
+        let parts = try Parts(policy, rootFile: settings.attestationRootFile, vouching)
         let entrance = try openEntrance(settings, group: group, host: host)
         do throws(StartFailure) {
             // Before the threads that serve start, because Landlock binds only those that start later.

@@ -7,7 +7,10 @@ import Glibc
 /// Reads a daemon's command line; an invalid one ends the process with ``ExitStatus/misuse``.
 package enum CommandLineFlags {
     /// The flags; does not return if they are invalid or only ask for help.
-    package static func parse<Flags: ParsableCommand>(_ type: Flags.Type) -> Flags {
+    ///
+    /// - Returns: nil without arguments, because even then the parser takes milliseconds.
+    package static func parse<Flags: ParsableCommand>(_ type: Flags.Type) -> Flags? {
+        guard CommandLine.arguments.count != 1 else { return nil }
         // Swift reads them from /proc. A flag that cannot be read must not be ignored.
         guard !CommandLine.arguments.isEmpty else {
             StandardError.write("the command line cannot be read: /proc is not mounted\n")

@@ -22,7 +22,7 @@ enum RenclaveHost {
         let account: AccountFile?
         do {
             let reader = try SettingsReader(
-                flags: flags.bySettingName,
+                flags: flags?.bySettingName ?? [:],
                 environment: ProcessEnvironment.variables(),
                 knownNames: SettingNames.all
             )
