@@ -55,12 +55,11 @@ let package = Package(
         // MARK: System libraries and C
 
         .systemLibrary(name: "CSodium"),
-        .systemLibrary(name: "COpenSSL"),
         .systemLibrary(name: "CUTF8Proc"),
         .target(name: "CLinux"),
         .target(name: "CMachine"),
         .target(name: "CConstantTime"),
-        .target(name: "CPrimitives", dependencies: ["COpenSSL"], linkerSettings: [.linkedLibrary("secp256k1")]),
+        .target(name: "CPrimitives", linkerSettings: [.linkedLibrary("crypto"), .linkedLibrary("secp256k1")]),
         .target(name: "CNetwork"),
         .target(name: "CTokenHash"),
 
@@ -79,7 +78,7 @@ let package = Package(
 
         .target(name: "SecretMemory", dependencies: ["CConstantTime", "CLinux", "CSodium"]),
         .target(
-            name: "Primitives", dependencies: ["COpenSSL", "CPrimitives", "CSodium", "CUTF8Proc", "SecretMemory"]
+            name: "Primitives", dependencies: ["CPrimitives", "CSodium", "CUTF8Proc", "SecretMemory"]
         ),
         .target(name: "Quorum", dependencies: ["CConstantTime", "Primitives", "SecretMemory", "TextFormats"]),
 
@@ -156,7 +155,8 @@ let package = Package(
         .target(
             name: "HostGateway",
             dependencies: [
-                "CLinux", "CTokenHash", "Contract", "ProcessStart", "Protocol", "Settings", "TAPNetwork", "TextFormats",
+                "CLinux", "CTokenHash", "Contract", "ProcessStart", "Protocol", "Settings", "StructuredLog",
+                "TAPNetwork", "TextFormats",
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
@@ -208,7 +208,7 @@ let package = Package(
         .executableTarget(
             name: "curve-floor",
             dependencies: [
-                "Attestation", "EmulatedAttestation", "Primitives", "Quorum", "SecretMemory",
+                "Attestation", "CReference", "EmulatedAttestation", "Primitives", "Quorum", "SecretMemory",
                 .product(name: "Crypto", package: "swift-crypto"),
             ],
             path: "Benchmarks/curve-floor"
@@ -216,6 +216,7 @@ let package = Package(
 
         // MARK: Tests
 
+        .target(name: "CReference", dependencies: ["CPrimitives"], path: "Tests/Kits/CReference"),
         .target(name: "VectorKit", path: "Tests/Kits/VectorKit"),
         .target(name: "ProcessKit", dependencies: ["CLinux", "Protocol"], path: "Tests/Kits/ProcessKit"),
         .executableTarget(name: "sandbox-probe", dependencies: ["CLinux"], path: "Tests/Executables/sandbox-probe"),
@@ -241,7 +242,9 @@ let package = Package(
         ),
         .testTarget(name: "TAPNetworkTests", dependencies: ["TAPNetwork", "VectorKit"]),
         .testTarget(name: "SecretMemoryTests", dependencies: ["SecretMemory"]),
-        .testTarget(name: "PrimitivesTests", dependencies: ["Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
+        .testTarget(
+            name: "PrimitivesTests",
+            dependencies: ["CReference", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
         .testTarget(
             name: "QuorumTests", dependencies: ["Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
         .testTarget(

@@ -34,7 +34,7 @@ tool_libraries="^(?!($common|$secrets|libz\.so\.1)$)"
 # have a prefix, except for three hooks.
 gateway_symbols='^(sodium_|crypto_|EVP_|OPENSSL_(?!memory_(alloc|free|get_size)$)|utf8proc_|renclave_(p256|aes256gcm)_)'
 gateway_symbols+='|^\$s(11EnclaveCore|14EnclaveCommand|12SecretMemory|6Quorum|11Attestation|16NitroAttestation'
-gateway_symbols+='|19EmulatedAttestation|7CSodium|8COpenSSL|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
+gateway_symbols+='|19EmulatedAttestation|7CSodium|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
 gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|5Rules)|^(secp256k1|renclave_k256)_'
 # Symbols that must not be in an enclave: network code.
 enclave_symbols='^\$s[0-9]+_?(NIO|Hummingbird|AsyncHTTPClient|HostGateway|TAPNetwork)'
@@ -72,7 +72,7 @@ foreign_imports() {
 # implementation of CPrimitives uses libcrypto, but its public header must not expose it.
 foreign_headers() {
     grep -rE --include='*.[ch]' '^\s*#\s*(include|import)\s*[<"](sodium|openssl|utf8proc)' "$1" |
-        grep -vE "^$1/((COpenSSL|CSodium|CUTF8Proc)/|CPrimitives/[^/]*:.*openssl)"
+        grep -vE "^$1/((CSodium|CUTF8Proc)/|CPrimitives/[^/]*:.*openssl)"
 }
 
 check_sources() {
@@ -182,7 +182,7 @@ self_check() {
     finds "$tool_libraries" 'libFoundation.so libssl.so.3' 'libc.so.6 libz.so.1 libcrypto.so.3'
     finds "$gateway_symbols" 'sodium_malloc crypto_auth EVP_DigestInit_ex OPENSSL_cleanse OPENSSL_memory_allocate
         $s11EnclaveCore8MnemonicV $s12SecretMemory0A5ArenaC $s6Quorum5ShareV $s11Attestation8DocumentV
-        $s19EmulatedAttestation4RootV $s7CSodiumMXM $s8COpenSSLMXM $s10Primitives4P256O $s11CPrimitivesMXM
+        $s19EmulatedAttestation4RootV $s7CSodiumMXM $s10Primitives4P256O $s11CPrimitivesMXM
         renclave_p256_sign $s6Crypto6SHA256V' \
         'CNIOBoringSSL_EVP_DigestInit OPENSSL_memory_alloc $s8Protocol11AttestationV $s7NIOCore main'
     finds "$enclave_symbols" '$s7NIOCore10ByteBufferV $s8NIOPosixMXM $s15HummingbirdCore6ServerV CNIOLinux_mmsg

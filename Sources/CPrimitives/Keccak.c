@@ -6,6 +6,10 @@
 
 #include "CPrimitives.h"
 
+#include <string.h>
+
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the lanes are used as bytes");
+
 enum { rate = 136 };
 
 static uint64_t rotated(uint64_t lane, unsigned count) { return lane << count % 64 | lane >> (64 - count % 64) % 64; }
@@ -44,20 +48,21 @@ static void permute(uint64_t state[25]) {
     }
 }
 
+static void absorb(uint64_t state[25], const uint8_t *bytes, size_t count) {
+    for (size_t index = 0; index < count; index++) {
+        ((uint8_t *)state)[index] ^= bytes[index];
+    }
+}
+
 void renclave_keccak256(const uint8_t *message, size_t count, uint8_t padding, uint8_t digest[32]) {
     uint64_t state[25] = {0};
-    size_t place = 0;
-    for (size_t index = 0; index < count; index++) {
-        state[place / 8] ^= (uint64_t)message[index] << 8 * (place % 8);
-        if (++place == rate) {
-            permute(state);
-            place = 0;
-        }
+    for (; count >= rate; message += rate, count -= rate) {
+        absorb(state, message, rate);
+        permute(state);
     }
-    state[place / 8] ^= (uint64_t)padding << 8 * (place % 8);
+    absorb(state, message, count);
+    state[count / 8] ^= (uint64_t)padding << 8 * (count % 8);
     state[rate / 8 - 1] ^= (uint64_t)0x80 << 56;
     permute(state);
-    for (int index = 0; index < 32; index++) {
-        digest[index] = (uint8_t)(state[index / 8] >> 8 * (index % 8));
-    }
+    memcpy(digest, state, 32);
 }

@@ -23,10 +23,10 @@ extension SelfTest {
                 return try wallet.key(at: chain.firstPath, on: chain.curve).address(on: chain)
             }
         } + [
-            KnownAnswer("signatures on secp256k1", "true") { _ in
+            KnownAnswer("signatures on secp256k1", knownSignature) { _ in
                 let signature = try Secp256k1.sign(digest: digest, scalar: secret.span)
                 let point = try Secp256k1.publicPoint(of: secret.span)
-                return "\(Secp256k1.verify(signature.dropLast(), digest: digest, point: point))"
+                return Secp256k1.verify(signature.dropLast(), digest: digest, point: point) ? Hex.encode(signature) : ""
             },
             KnownAnswer("signatures on Ed25519", "true") { _ in
                 let signature = try Ed25519.sign(digest, secret: secret.span)
@@ -34,6 +34,11 @@ extension SelfTest {
             },
         ]
     }
+
+    /// As eth-keys computes it. A signature with a weak nonce would still be valid.
+    private static let knownSignature =
+        "97ef30233ead25d10f7bb2bf9eaf571a16f2deb33a75f20819284f0cb8ff3cc1"
+        + "4870ca05940199c113b4dc77866f001702691cde269f6835581e7aea1ead266000"
 
     /// The seed of BIP39's all-zero phrase, without a passphrase.
     private static let seedOfZeros =

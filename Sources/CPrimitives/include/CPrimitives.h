@@ -39,6 +39,11 @@ void renclave_sha256(const uint8_t *message, size_t count, uint8_t digest[32]);
 /// SHA-384 (FIPS 180-4).
 void renclave_sha384(const uint8_t *message, size_t count, uint8_t digest[48]);
 
+/// PBKDF2 with HMAC-SHA512 (RFC 8018), for at least one round and fewer than 2^32 blocks of output.
+void renclave_pbkdf2(
+    const uint8_t *password, size_t password_count, const uint8_t *salt, size_t salt_count, int32_t rounds,
+    uint8_t *output, size_t count);
+
 /// Whether 32 bytes, big-endian, are within 1 to n - 1; 1 or 0, in a time that does not depend on them.
 int renclave_p256_is_scalar(const uint8_t scalar[32]);
 
