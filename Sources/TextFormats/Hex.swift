@@ -18,6 +18,14 @@ package enum Hex {
         }
     }
 
+    /// Appends the text of `bytes`, which must fit.
+    package static func append(_ bytes: borrowing Span<UInt8>, to text: inout OutputRawSpan) {
+        for index in bytes.indices {
+            text.append(digit(bytes[index] >> 4))
+            text.append(digit(bytes[index] & 15))
+        }
+    }
+
     /// Writes the text of `bytes`.
     ///
     /// - Parameter text: twice as long as `bytes`.

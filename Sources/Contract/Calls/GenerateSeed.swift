@@ -134,9 +134,7 @@ extension SeedRequest {
 
     /// A warning about input that is easy to overlook and leads to another wallet.
     package var hint: String? {
-        // Most requests have neither, and nothing that could be overlooked.
-        guard origin != nil || passphrase != nil else { return nil }
-        return SeedHint.text(
+        SeedHint.text(
             origin: origin.map { ($0.type, $0.data) }, passphrase: passphrase?.hasOuterSpace ?? false)
     }
 }

@@ -21,7 +21,7 @@ package struct GenesisBody: Sendable {
         let body = try JSONBody(bytes, GenesisBoot.call.request)
         let (flat, envelope) = (GenesisBoot.Flat.keys, GenesisBoot.Envelope.keys)
         isEnvelope = body.has(envelope.parameters)
-        try body.allowOnly(isEnvelope ? Fields(envelope) : Fields(flat))
+        try body.allowOnly(isEnvelope ? GenesisBoot.forms.envelope : GenesisBoot.forms.flat)
         guard isEnvelope else {
             hasOneThreshold = false
             (request, renamedMembers) = try Self.read(

@@ -5,10 +5,13 @@ package import Protocol
 
 /// `POST /enclave/genesis-boot`, and `GET /enclave/genesis`, which repeats its answer.
 package enum GenesisBoot {
+    /// The fields of the two forms of a request.
+    static let forms = (flat: Fields(Flat.keys), envelope: Fields(Envelope.keys))
+
     /// The declaration.
     package static let call = Call(
         .post, "/enclave/genesis-boot", "Creates a quorum key and splits it into one share for each member.",
-        body: .either(Fields(Flat.keys), or: Fields(Envelope.keys)), sample: "@genesis.json",
+        body: .either(forms.flat, or: forms.envelope), sample: "@genesis.json",
         answer: .object(Fields(answer)),
         reasons: [
             .badPublicKey, .duplicateMember, .pivotMismatch, .wrongState, .entropyFailed,

@@ -82,6 +82,9 @@ package struct Bytes: Form {
     /// Counts all integers, but keeps no more than the field allows.
     private func integers(_ place: Place, in body: JSONBody) throws(RequestError) -> [UInt8] {
         let span = body.bytes.readableBytesUInt8Span
+        if let bytes = ByteList.plain(span.extracting(place.range), atMost: range.upperBound), isAllowed(bytes.count) {
+            return bytes
+        }
         let most = max(range.upperBound, other ?? 0)
         var walker = JSONWalker(in: place.range)
         var bytes: [UInt8] = []
@@ -113,19 +116,9 @@ package struct Bytes: Form {
     }
 
     package func write(_ value: [UInt8], to buffer: inout ByteBuffer) {
-        // At most three digits and a comma per byte. The digits are written without creating strings, because there can
-        // be a megabyte of bytes.
-        var text: [UInt8] = []
-        text.reserveCapacity(4 * value.count + 2)
-        text.append(UInt8(ascii: "["))
-        for byte in value {
-            if text.count > 1 { text.append(UInt8(ascii: ",")) }
-            if byte >= 100 { text.append(UInt8(ascii: "0") + byte / 100) }
-            if byte >= 10 { text.append(UInt8(ascii: "0") + byte / 10 % 10) }
-            text.append(UInt8(ascii: "0") + byte % 10)
+        buffer.writeWithOutputRawSpan(minimumWritableBytes: ByteList.longestText(for: value.count)) {
+            ByteList.append(value, to: &$0)
         }
-        text.append(UInt8(ascii: "]"))
-        buffer.writeBytes(text)
     }
 }
 

@@ -54,7 +54,7 @@ package struct Whole<Number: FixedWidthInteger & Sendable>: Form {
     }
 
     package func write(_ value: Number, to buffer: inout ByteBuffer) {
-        buffer.writeString(String(value))
+        buffer.writeJSON(value)
     }
 }
 
@@ -250,7 +250,7 @@ extension UInt16: ChosenValue {
     }
 
     /// Writes a number.
-    package func write(to buffer: inout ByteBuffer) { buffer.writeString(String(self)) }
+    package func write(to buffer: inout ByteBuffer) { buffer.writeJSON(self) }
 }
 
 /// One of a few words that only answers use.

@@ -103,7 +103,7 @@ extension JSONBody {
     }
 
     private func place(_ name: String) -> Place? {
-        for member in members where member.name == name {
+        for member in members where member.name.utf8.count == name.utf8.count && member.name == name {
             return Place(name: name, index: nil, kind: member.kind, range: member.value)
         }
         return nil

@@ -14,10 +14,10 @@ package struct JSONObject {
         buffer.writeInteger(UInt8(ascii: "{"))
     }
 
-    /// Ends the object.
-    package consuming func finished() -> ByteBuffer {
+    /// Ends the object, and gives its bytes away.
+    package mutating func finished() -> ByteBuffer {
         buffer.writeInteger(UInt8(ascii: "}"))
-        return buffer
+        return exchange(&buffer, with: ByteBuffer())
     }
 
     /// Writes a field; an optional field without a value is left out.
@@ -79,10 +79,13 @@ package struct JSONObject {
     }
 
     private mutating func key(_ name: String) {
-        buffer.writeStaticString(isEmpty ? "\"" : ",\"")
-        isEmpty = false
-        buffer.writeString(name)
-        buffer.writeStaticString("\":")
+        let isFirst = exchange(&isEmpty, with: false)
+        buffer.writeWithOutputRawSpan(minimumWritableBytes: name.utf8.count + 4) { output in
+            if !isFirst { output.append(literal: ",") }
+            output.append(literal: "\"")
+            output.append(text: name)
+            output.append(literal: "\":")
+        }
     }
 }
 
@@ -104,28 +107,36 @@ extension JSONObject {
     /// Writes text from the word lists, which needs no escaping. It never becomes a `String`.
     package mutating func write(_ field: Field<Secret>, words: ByteBuffer) {
         key(field.name)
-        buffer.writeInteger(UInt8(ascii: "\""))
-        buffer.writeImmutableBuffer(words)
-        buffer.writeInteger(UInt8(ascii: "\""))
+        buffer.writeQuoted(words.readableBytes) { $0.append(bytes: words.readableBytesUInt8Span) }
     }
 }
 
 extension ByteBuffer {
     fileprivate mutating func writeDigits(_ bytes: ByteBuffer) {
-        var digits = [UInt8](repeating: 0, count: 2 * bytes.readableBytes)
-        var text = digits.mutableSpan
-        Hex.encode(bytes.readableBytesUInt8Span, into: &text)
-        writeInteger(UInt8(ascii: "\""))
-        writeBytes(digits)
-        writeInteger(UInt8(ascii: "\""))
+        writeQuoted(2 * bytes.readableBytes) { Hex.append(bytes.readableBytesUInt8Span, to: &$0) }
+    }
+
+    /// Writes this many bytes in quotation marks.
+    fileprivate mutating func writeQuoted(_ count: Int, _ text: (inout OutputRawSpan) -> Void) {
+        writeWithOutputRawSpan(minimumWritableBytes: count + 2) { output in
+            output.append(literal: "\"")
+            text(&output)
+            output.append(literal: "\"")
+        }
+    }
+
+    /// Writes a whole number of at most 64 bits.
+    mutating func writeJSON(_ number: some FixedWidthInteger) {
+        writeWithOutputRawSpan(minimumWritableBytes: 21) { output in
+            if number < 0 { output.append(literal: "-") }
+            output.append(digitsOf: UInt64(number.magnitude))
+        }
     }
 
     /// Writes a JSON string.
     mutating func writeJSON(_ text: String) {
         guard JSONString.isPlain(text) else { return writeJSON(utf8: text.utf8) }
-        writeInteger(UInt8(ascii: "\""))
-        writeString(text)
-        writeInteger(UInt8(ascii: "\""))
+        writeQuoted(text.utf8.count) { $0.append(text: text) }
     }
 
     /// The same for bytes in UTF-8, without creating a `String`.

@@ -123,6 +123,7 @@ extension JSONScanner {
         var index = 0
         while true {
             skipWhiteSpace(bytes)
+            index += skipPlainIntegers(bytes)
             if index > 0, next(bytes) == UInt8(ascii: "]") { throw unexpected(.commaBefore("]"), bytes) }
             _ = try value(bytes, depth: depth + 1, step: .element(index))
             index += 1
@@ -131,6 +132,24 @@ extension JSONScanner {
             try expect("]", or: .noComma(or: "]"), bytes)
             return
         }
+    }
+
+    /// Passes over elements of plain digits that a comma follows, as in a list of bytes, and counts them.
+    private mutating func skipPlainIntegers(_ bytes: Span<UInt8>) -> Int {
+        var (start, count) = (position, 0)
+        while true {
+            var end = start
+            while end < bytes.count, bytes[end] &- 0x30 < 10 { end += 1 }
+            guard end > start, end < bytes.count, bytes[end] == UInt8(ascii: ","),
+                end == start + 1 || bytes[start] != UInt8(ascii: "0")
+            else { break }
+            start = end + 1
+            if start < bytes.count, bytes[start] == 0x20 { start += 1 }
+            count += 1
+        }
+        position = start
+        skipWhiteSpace(bytes)
+        return count
     }
 
     private mutating func object(_ bytes: Span<UInt8>, depth: Int) throws(JSONFault) {
@@ -172,7 +191,7 @@ extension JSONScanner {
             return
         }
         // A duplicate among many names is not detected yet here; keep the first.
-        guard !members.contains(where: { $0.name == field }) else { return }
+        guard !members.contains(where: { $0.name.utf8.count == field.utf8.count && $0.name == field }) else { return }
         members.append(Member(name: field, kind: kind, value: value))
     }
 

@@ -21,6 +21,7 @@ extension JSONText {
 extension JSONText {
     /// The text as UTF-8.
     package func unescaped(in bytes: Span<UInt8>) -> [UInt8] {
+        if let plain = unsafe ifPlain(in: bytes, { unsafe Array($0) }) { return plain }
         var text = [UInt8](repeating: 0, count: range.count)
         var span = text.mutableSpan
         let count = unescape(in: bytes, into: &span)
@@ -49,7 +50,15 @@ extension JSONText {
 
     /// The text as a `String`, for public data.
     package func string(in bytes: Span<UInt8>) -> String {
-        String(decoding: unescaped(in: bytes), as: UTF8.self)
+        unsafe ifPlain(in: bytes) { unsafe String(decoding: $0, as: UTF8.self) }
+            ?? String(decoding: unescaped(in: bytes), as: UTF8.self)
+    }
+
+    /// Copies a text without escapes at once. The buffer is valid during the call.
+    private func ifPlain<Copy>(in bytes: Span<UInt8>, _ copy: (UnsafeBufferPointer<UInt8>) -> Copy) -> Copy? {
+        unsafe bytes.extracting(range).withUnsafeBufferPointer { text in
+            unsafe isEscaped && text.contains(UInt8(ascii: "\\")) ? nil : copy(text)
+        }
     }
 
     private static func write(_ byte: UInt8, to text: inout MutableSpan<UInt8>, at count: inout Int) {

@@ -41,8 +41,8 @@ package struct JSONWalker {
 
     private mutating func string(_ bytes: Span<UInt8>) -> JSONText {
         let start = position
-        skipString(bytes)
-        return JSONText(string: start..<position)
+        let isEscaped = skipString(bytes)
+        return JSONText(range: start + 1..<position - 1, isEscaped: isEscaped)
     }
 
     private mutating func value(_ bytes: Span<UInt8>) -> Value {
@@ -145,12 +145,16 @@ package struct JSONWalker {
         }
     }
 
-    private mutating func skipString(_ bytes: Span<UInt8>) {
-        position += 1
-        while position < bytes.count, bytes[position] != UInt8(ascii: "\"") {
-            position += bytes[position] == UInt8(ascii: "\\") ? 2 : 1
+    /// - Returns: whether the string has an escape.
+    @discardableResult
+    private mutating func skipString(_ bytes: Span<UInt8>) -> Bool {
+        var (end, isEscaped) = (position + 1, false)
+        while end < bytes.count, bytes[end] != UInt8(ascii: "\"") {
+            if bytes[end] == UInt8(ascii: "\\") { (end, isEscaped) = (end + 1, true) }
+            end += 1
         }
-        position += 1
+        position = end + 1
+        return isEscaped
     }
 
     private mutating func skipContainer(_ bytes: Span<UInt8>) {

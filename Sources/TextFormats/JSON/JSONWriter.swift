@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Glibc
+
 extension JSONValue {
     /// The value as JSON without white space. Members keep their order, `null` is included, and numbers stay numbers.
     ///
@@ -23,7 +25,7 @@ private struct CompactJSON {
         case .bool(let bool): append(bool ? "true" : "false")
         case .integer(let integer):
             if integer.isNegative { append(mark: "-") }
-            append(digitsOf: integer.magnitude)
+            bytes.append(atMost: 20) { $0.append(digitsOf: integer.magnitude) }
         case .string(let string): JSONString.append(string, to: &bytes)
         case .array(let elements):
             list(in: ("[", "]"), elements) { text, element in text.append(element) }
@@ -34,11 +36,6 @@ private struct CompactJSON {
                 text.append(member.value)
             }
         }
-    }
-
-    private mutating func append(digitsOf number: UInt64) {
-        if number >= 10 { append(digitsOf: number / 10) }
-        bytes.append(UInt8(ascii: "0") + UInt8(number % 10))
     }
 
     private mutating func list<Element>(
@@ -70,27 +67,24 @@ private struct CompactJSON {
 package enum JSONString {
     /// Whether a text needs no escapes.
     package static func isPlain(_ text: String) -> Bool {
-        text.allBytes { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
+        // The C library compares many bytes at once. It also stops at a zero, and both texts are valid during the call.
+        unsafe strcspn(text, "\"\\") == text.utf8.count && text.allBytes { $0 >= 0x20 }
     }
 
     /// Appends a text in quotation marks. Only characters that must be escaped are, in their shortest form; `/`, U+007F
     /// and non-ASCII characters stay as they are.
     package static func append(_ text: String, to bytes: inout [UInt8]) {
-        bytes.append(UInt8(ascii: "\""))
         // Most text needs no escapes and is copied at once.
-        if isPlain(text) {
-            bytes.append(contentsOf: text.utf8)
-        } else {
-            for byte in text.utf8 { append(byte, to: &bytes) }
-        }
-        bytes.append(UInt8(ascii: "\""))
-    }
-
-    private static func append(_ byte: UInt8, to bytes: inout [UInt8]) {
-        if let escape = escape(of: byte) {
-            bytes.append(contentsOf: escape.utf8)
-        } else {
-            bytes.append(byte)
+        let escaped =
+            isPlain(text)
+            ? text
+            : String(
+                decoding: text.utf8.flatMap { byte in escape(of: byte).map { Array($0.utf8) } ?? [byte] }, as: UTF8.self
+            )
+        bytes.append(atMost: escaped.utf8.count + 2) { output in
+            output.append(literal: "\"")
+            output.append(text: escaped)
+            output.append(literal: "\"")
         }
     }
 
@@ -114,7 +108,11 @@ extension String {
     /// Whether all bytes of the UTF-8 pass a test. Iterating `utf8` takes several times as long.
     @inlinable package func allBytes(_ test: (UInt8) -> Bool) -> Bool {
         var text = self
-        // The buffer is valid during the call.
-        return text.withUTF8 { unsafe $0.allSatisfy(test) }
+        // The buffer is valid during the call. Without an early end, the compiler tests many bytes at once.
+        return text.withUTF8 { bytes in
+            var failures: UInt8 = 0
+            for index in 0..<bytes.count { failures |= unsafe test(bytes[index]) ? 0 : 1 }
+            return failures == 0
+        }
     }
 }

@@ -90,9 +90,18 @@ package struct JSONNode: Sendable {
         return kind == .number ? written : try utf8()
     }
 
+    /// The value of 1 to 19 decimal digits, which fit in 64 bits. They may be in a string.
+    private var smallNumber: UInt64? {
+        let digits = kind == .string ? JSONText(string: range).range : range
+        guard (1...19).contains(digits.count), digits.allSatisfy({ text[$0] &- 0x30 < 10 }) else { return nil }
+        return digits.reduce(0) { 10 * $0 + UInt64(text[$1] - 0x30) }
+    }
+
     /// A whole number: in decimal digits, or in hexadecimal digits after `0x`.
     package func amount(bits: Int = 256) throws(WalletRefusal) -> Amount {
-        guard let amount = Amount(digits: try digits()[...]), amount.bitCount <= bits else {
+        let amount: Amount? = if let smallNumber { Amount(smallNumber) } else { Amount(digits: try digits()[...]) }
+        guard let amount, amount.bitCount <= bits
+        else {
             throw refusal(
                 .outOfRange, "must be a whole number from 0 to 2^\(bits) - 1",
                 hint: "write decimal digits without a point or exponent, or 0x and hexadecimal digits")

@@ -33,7 +33,10 @@ package struct EthereumTransaction: Equatable, Sendable {
     package var tokenCall: TokenCall? { to == nil ? nil : TokenCall(data) }
 
     /// The bytes that are hashed, or with a signature r ‖ s ‖ v those that are sent to the network.
-    func encoded(signature: [UInt8]? = nil) -> [UInt8] {
+    func encoded(signature: [UInt8]? = nil) -> [UInt8] { encoded(commonFields, signature: signature) }
+
+    /// The fields that are the same with and without a signature.
+    private var commonFields: [UInt8] {
         var fields: [UInt8] = []
         fields.reserveCapacity(192 + data.count)
         if type > 0 { fields.append(rlp: chainID.bytes) }
@@ -41,6 +44,10 @@ package struct EthereumTransaction: Equatable, Sendable {
         if type == 2 { fields.append(rlp: priorityFee.bytes) }
         for field in [price.bytes, gas.bytes, to?.bytes ?? [], value.bytes, data] { fields.append(rlp: field) }
         if type > 0 { fields.append(rlpList: encodedAccessList) }
+        return fields
+    }
+
+    private func encoded(_ fields: consuming [UInt8], signature: [UInt8]?) -> [UInt8] {
         if let signature {
             let parity = UInt64(signature[64])
             fields.append(rlp: (type == 0 ? chainID.times(2, plus: 35 + parity) : Amount(parity)).bytes)
@@ -66,8 +73,9 @@ package struct EthereumTransaction: Equatable, Sendable {
         if let sender, try sender != EthereumAddress(of: key) {
             throw WalletRefusal(.foreignKey, "transaction.from", "is not the address of this wallet at this path")
         }
-        let signature = try key.sign(ChainHash.keccak256(encoded()))
-        let signed = encoded(signature: signature)
+        let fields = commonFields
+        let signature = try key.sign(ChainHash.keccak256(encoded(fields, signature: nil)))
+        let signed = encoded(fields, signature: signature)
         return Signed(
             key: key, signature: Hex.encode(signature), transaction: "0x" + Hex.encode(signed),
             identifier: "0x" + Hex.encode(ChainHash.keccak256(signed)))

@@ -1,26 +1,27 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Synchronization
+public import Synchronization
 
 /// Keeps the values that were used last.
-package final class RecentlyUsed<Key: Hashable & Sendable, Value: Sendable>: Sendable {
-    private struct Entry {
-        let hash: Int
-        let key: Key
-        let value: Value
+@usableFromInline package final class RecentlyUsed<Key: Hashable & Sendable, Value: Sendable>: Sendable {
+    @usableFromInline struct Entry {
+        @usableFromInline let hash: Int
+        @usableFromInline let key: Key
+        @usableFromInline let value: Value
     }
 
     /// The last one is the newest. A search from there is short, because there are few.
-    private let entries = Mutex<[Entry]>([])
+    @usableFromInline let entries = Mutex<[Entry]>([])
     private let limit: Int
 
     package init(limit: Int) {
         self.limit = limit
     }
 
-    /// The value, which then counts as the newest.
-    package subscript(key: Key) -> Value? {
+    /// The value, which then counts as the newest. Other modules inline this, because generic code would look up its
+    /// types in every call.
+    @inlinable package subscript(key: Key) -> Value? {
         let hash = key.hashValue
         return entries.withLock { entries in
             guard let place = entries.lastIndex(where: { $0.hash == hash && $0.key == key }) else { return nil }
