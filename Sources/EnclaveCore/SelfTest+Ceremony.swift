@@ -45,7 +45,18 @@ extension SelfTest {
         let shares = try keys.enumerated().map { index, key in
             try sealedShare(of: key, at: index, genesis, means)
         }
+        try codeInjection()
         return try inject(shares, into: enclave)
+    }
+
+    /// The messages with which most enclaves get their key.
+    private static func codeInjection() throws {
+        let (request, result) = (
+            InjectKeyRequest(ciphertext: [1], signature: [2], rules: [3]), InjectKeyResult(phase: .applicationReady)
+        )
+        guard try received(Payload(.injectKey, request: request)).request(of: .injectKey) == request,
+            try received(Payload(.injectKey, result: result)).result(of: .injectKey) == result
+        else { throw OtherMessage() }
     }
 
     /// The identity of no real executable or machine.

@@ -56,11 +56,11 @@ package final class BinaryDecoder {
 
     /// Reads a little-endian integer.
     package func readInteger<T: FixedWidthInteger>(_ type: T.Type) throws(FrameError) -> T {
-        let width = T.bitWidth / 8
-        guard end - position >= width else { throw .malformed }
+        let (start, width) = (position, T.bitWidth / 8)
+        guard end - start >= width else { throw .malformed }
         var value: T = 0
         for index in 0..<width {
-            value |= T(truncatingIfNeeded: bytes[position + index]) << T(truncatingIfNeeded: 8 * index)
+            value |= T(truncatingIfNeeded: bytes[start + index]) << T(truncatingIfNeeded: 8 * index)
         }
         position += width
         return value
@@ -113,12 +113,26 @@ package final class BinaryDecoder {
         if layout == .fixed, type == CommitmentsText.self, let text = try CommitmentsText(versionOne: self) as? T {
             return text
         }
-        let outer = (end, isInStruct)
-        isInStruct = false
+        let outer = enterValue()
         let value = try T(from: Form(decoder: self))
+        try leaveValue(outer)
+        return value
+    }
+
+    /// Reads what ``decode(_:)`` would, without the types of `Codable`.
+    func readFlat<Value: FlatMessage>() throws(FrameError) -> Value {
+        let outer = enterValue()
+        try beginStruct()
+        let value = try Value(fields: self)
+        try leaveValue(outer)
+        return value
+    }
+
+    private func enterValue() -> (end: Int, isInStruct: Bool) { (end, exchange(&isInStruct, with: false)) }
+
+    private func leaveValue(_ outer: (end: Int, isInStruct: Bool)) throws(FrameError) {
         if isInStruct { try endStruct() }
         (end, isInStruct) = outer
-        return value
     }
 
     // MARK: Structs with room for more

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import TextFormats
+
 /// Writes `Codable` values in the compact format of the socket.
 ///
 /// The format is Borsh: little-endian integers; `Bool` as one byte; a string or byte array as its `u32` length and the
@@ -29,10 +31,15 @@ package final class BinaryEncoder {
     ///
     /// - Throws: ``FrameError/malformed`` for types that the format does not support (floating point, dictionaries).
     package func encode(_ value: some Encodable, as layout: StructLayout = .fixed) throws(FrameError) {
+        try encode(as: layout) { try write(value) }
+    }
+
+    /// Runs the code that writes one value.
+    func encode(as layout: StructLayout, _ write: () throws -> Void) throws(FrameError) {
         self.layout = layout
         isInside = false
         do {
-            try write(value)
+            try write()
         } catch {
             throw .malformed
         }
@@ -40,11 +47,7 @@ package final class BinaryEncoder {
 
     /// Writes an integer, little-endian.
     package func append(_ value: some FixedWidthInteger) {
-        var rest = value.littleEndian
-        for _ in 0..<(value.bitWidth / 8) {
-            bytes.append(UInt8(truncatingIfNeeded: rest))
-            rest = rest >> 8
-        }
+        bytes.append(atMost: value.bitWidth / 8) { $0.append(integer: value) }
     }
 
     func append(_ field: SecretField) {
@@ -60,8 +63,15 @@ package final class BinaryEncoder {
     }
 
     func append(_ text: String) {
-        append(UInt32(text.utf8.count))
-        bytes.append(contentsOf: text.utf8)
+        bytes.append(atMost: 4 + text.utf8.count) { output in
+            output.append(integer: UInt32(text.utf8.count))
+            output.append(text: text)
+        }
+    }
+
+    func append(_ raw: [UInt8]) {
+        append(UInt32(raw.count))
+        bytes.append(contentsOf: raw)
     }
 
     func append(presence: Bool) {
@@ -79,17 +89,29 @@ package final class BinaryEncoder {
         if T.self == SecretField.self, let field = value as? SecretField {
             append(field)
         } else if T.self == [UInt8].self, let raw = value as? [UInt8] {
-            append(UInt32(raw.count))
-            bytes.append(contentsOf: raw)
+            append(raw)
         } else if layout == .fixed, T.self == CommitmentsText.self, let text = value as? CommitmentsText {
             text.writeVersionOne(to: self)
         } else {
-            let outer = openStruct
-            openStruct = nil
-            try value.encode(to: Form(encoder: self))
-            if let openStruct { endStruct(openStruct) }
-            openStruct = outer
+            try nested { try value.encode(to: Form(encoder: self)) }
         }
+    }
+
+    /// Writes what ``write(_:)`` would, without the types of `Codable`.
+    func write(flat message: some FlatMessage) throws {
+        try nested {
+            beginStruct()
+            try message.write(fields: self)
+        }
+    }
+
+    /// Writes a value, and ends it if it is a struct.
+    private func nested(_ write: () throws -> Void) throws {
+        let outer = openStruct
+        openStruct = nil
+        try write()
+        if let openStruct { endStruct(openStruct) }
+        openStruct = outer
     }
 
     func openArray(count: Int) {

@@ -3,7 +3,7 @@
 
 /// A message on the way of every request, which codes its fields without keyed containers. Those look up generic types
 /// at run time, for each field. The bytes are the same as with them.
-package protocol FlatMessage: Codable {
+package protocol FlatMessage: Codable, Sendable {
     /// Reads the fields in order.
     init(fields: BinaryDecoder) throws(FrameError)
     /// Writes the fields in order.
@@ -85,14 +85,14 @@ extension WalletRequest: FlatMessage {
 extension WalletResult: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         (answer, usesKey) = (Array(try fields.readBytes()), try fields.readBool())
-        (refusal, decision) = try (fields.readOptional(), fields.readOptional())
+        (refusal, decision) = try (fields.readOptional(), fields.readPresence() ? fields.readFlat() : nil)
     }
 
     package func write(fields: BinaryEncoder) throws {
-        try fields.write(answer)
+        fields.append(answer)
         fields.append(presence: usesKey)
         try fields.append(optional: refusal, fields.write)
-        try fields.append(optional: decision, fields.write)
+        try fields.append(optional: decision, fields.write(flat:))
     }
 }
 

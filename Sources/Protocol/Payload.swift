@@ -24,8 +24,8 @@ package struct Payload: Sendable {
     /// The operation's tag for requests, the result's tag for replies.
     package let tag: UInt8
     private let content: Content
-    /// The refusal that replaces a result which version 1 does not have.
-    private var refusalInVersionOne: EnclaveError?
+    /// The refusal that replaces a result which version 1 does not have. It is boxed, to keep payloads small.
+    private var refusalInVersionOne: (any Error)?
 
     private init<Value: Encodable & Sendable>(_ tag: UInt8, _ value: Value) {
         self.tag = tag
@@ -55,8 +55,8 @@ package struct Payload: Sendable {
     /// Writes the tag and fields; a received payload cannot be forwarded.
     func write(to encoder: BinaryEncoder, version: UInt16) throws(FrameError) {
         guard case .value(let write) = content else { throw .malformed }
-        if version == 1, let refusalInVersionOne {
-            return try Payload(refusal: refusalInVersionOne).write(to: encoder, version: version)
+        if version == 1, let refusal = refusalInVersionOne as? EnclaveError {
+            return try Payload(refusal: refusal).write(to: encoder, version: version)
         }
         encoder.append(tag)
         try write(encoder, StructLayout(version: version))
@@ -104,14 +104,18 @@ package struct Payload: Sendable {
     private func read<Value: Decodable>(
         _ type: Value.Type, tag expected: UInt8, passesOver: Bool
     ) throws(FrameError) -> Value {
-        guard tag == expected else { throw .malformed }
-        let fields = try fields(as: .open)
-        let decoder = BinaryDecoder(
-            fields.plain, from: fields.start, secretCount: fields.secretCount, as: fields.layout,
-            passesOver: passesOver)
+        let decoder = try decoder(for: expected, passesOver: passesOver)
         let value = try decoder.decode(type)
         try decoder.finish()
         return value
+    }
+
+    private func decoder(for expected: UInt8, passesOver: Bool) throws(FrameError) -> BinaryDecoder {
+        guard tag == expected else { throw .malformed }
+        let fields = try fields(as: .open)
+        return BinaryDecoder(
+            fields.plain, from: fields.start, secretCount: fields.secretCount, as: fields.layout, passesOver: passesOver
+        )
     }
 
     /// The fields of a payload, received or to be sent.
@@ -129,6 +133,48 @@ package struct Payload: Sendable {
 
     private var receivedLayout: StructLayout? {
         if case .received(let fields) = content { fields.layout } else { nil }
+    }
+}
+
+// MARK: The same, but faster, where a message is known to be flat
+
+extension Payload {
+    private init(_ tag: UInt8, flat message: some FlatMessage) {
+        self.tag = tag
+        content = .value { encoder, layout throws(FrameError) in
+            try encoder.encode(as: layout) { try encoder.write(flat: message) }
+        }
+    }
+
+    /// A request.
+    package init<Request: FlatMessage, Result>(_ operation: EnclaveOperation<Request, Result>, request: Request) {
+        self.init(operation.tag, flat: request)
+    }
+
+    /// The result that answers a request.
+    package init<Request, Result: FlatMessage>(_ operation: EnclaveOperation<Request, Result>, result: Result) {
+        self.init(operation.resultTag, flat: result)
+    }
+
+    /// Reads the fields of a request.
+    package func request<Request: FlatMessage, Result>(
+        of operation: EnclaveOperation<Request, Result>
+    ) throws(FrameError) -> Request {
+        try readFlat(tag: operation.tag, passesOver: false)
+    }
+
+    /// Reads the result of an operation.
+    package func result<Request, Result: FlatMessage>(
+        of operation: EnclaveOperation<Request, Result>
+    ) throws(FrameError) -> Result {
+        try readFlat(tag: operation.resultTag, passesOver: true)
+    }
+
+    private func readFlat<Value: FlatMessage>(tag: UInt8, passesOver: Bool) throws(FrameError) -> Value {
+        let decoder = try decoder(for: tag, passesOver: passesOver)
+        let value: Value = try decoder.readFlat()
+        try decoder.finish()
+        return value
     }
 }
 

@@ -11,6 +11,8 @@ package enum SeedHint {
     ///   - origin: `seed_type` and `seed_data` of a derived phrase.
     ///   - isSpaced: whether the passphrase begins or ends with white space.
     package static func text(origin: (type: String, data: String)?, passphrase isSpaced: Bool) -> String? {
+        let isSimple = { (text: String) in text.allBytes { (0x21...0x7E).contains($0) } }
+        guard isSpaced || origin.map({ isSimple($0.type) && isSimple($0.data) }) == false else { return nil }
         let texts = origin.map { [("seed_type", $0.type), ("seed_data", $0.data)] } ?? []
         let spaced = texts.first { hasOuterSpace(Array($1.utf8).span) }?.0 ?? (isSpaced ? "passphrase" : nil)
         if let spaced { return "\(spaced) begins or ends with white space, which counts as part of it" }

@@ -19,26 +19,26 @@ enum JSONLine {
         line.appendQuoted(record.label, limit: limits.label)
         line.append(contentsOf: ",\"message\":".utf8)
         line.appendQuoted(record.message, limit: limits.message)
-        for (key, value) in renamed(record.metadata).sorted(by: { $0.key < $1.key }) {
-            var pair = [UInt8(ascii: ",")]
-            append(key, value, to: &pair, limit: limits.value)
-            guard pair.count <= limits.line - line.count - ending.utf8.count else { continue }
-            line.append(contentsOf: pair)
+        for pair in renamed(record.pairs) {
+            let start = line.count
+            line.append(UInt8(ascii: ","))
+            append(pair.key, pair.value, to: &line, limit: limits.value)
+            if line.count > limits.line - ending.utf8.count { line.removeLast(line.count - start) }
         }
         line.append(contentsOf: ending.utf8)
         return line
     }
 
     /// Adds `meta_` to every metadata key that the line itself uses, repeatedly if necessary to make it unique.
-    private static func renamed(_ metadata: Logger.Metadata) -> Logger.Metadata {
-        var renamed = metadata
-        for key in reservedKeys {
-            guard let value = renamed.removeValue(forKey: key) else { continue }
-            var name = "meta_" + key
-            while renamed[name] != nil { name = "meta_" + name }
-            renamed[name] = value
+    private static func renamed(_ pairs: [LogPair]) -> [LogPair] {
+        guard pairs.contains(where: { reservedKeys.contains($0.key) }) else { return pairs }
+        var renamed = pairs
+        for index in pairs.indices where reservedKeys.contains(pairs[index].key) {
+            while pairs.contains(where: { $0.key == renamed[index].key }) {
+                renamed[index].key = "meta_" + renamed[index].key
+            }
         }
-        return renamed
+        return renamed.sorted { $0.key < $1.key }
     }
 
     private static func append(

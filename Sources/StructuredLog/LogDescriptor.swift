@@ -42,11 +42,11 @@ final class LogDescriptor: Sendable {
         if isOwned { close(descriptor) }
     }
 
-    /// Writes a line in one call. If that fails, the line is lost, because the log must not stop the process.
-    func write(_ line: LogLine) {
+    /// Writes whole lines in one call. If that fails, they are lost, because the log must not stop the process.
+    func write(_ lines: [UInt8]) {
         guard descriptor >= 0 else { return }
         // Unsafe: pointer and count belong to one buffer.
-        unsafe line.bytes.withUnsafeBytes { bytes in
+        unsafe lines.withUnsafeBytes { bytes in
             var result: Int
             repeat {
                 result = unsafe Glibc.write(descriptor, bytes.baseAddress, bytes.count)

@@ -13,9 +13,9 @@ package struct StructuredLogHandler: LogHandler {
     package var metadata: Logger.Metadata = [:]
     package var metadataProvider: Logger.MetadataProvider?
 
-    private let label: String
-    private let format: LineFormat
-    private let descriptor: LogDescriptor
+    let label: String
+    let format: LineFormat
+    let descriptor: LogDescriptor
 
     init(label: String, level: Logger.Level, format: LineFormat, descriptor: LogDescriptor) {
         self.label = label
@@ -39,7 +39,7 @@ package struct StructuredLogHandler: LogHandler {
             message: event.message.description,
             metadata: merged(with: event)
         )
-        descriptor.write(LogLine(record, format: format))
+        descriptor.write(LogLine(record, format: format).bytes)
     }
 
     private func merged(with event: LogEvent) -> Logger.Metadata {

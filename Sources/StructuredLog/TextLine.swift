@@ -14,44 +14,45 @@ enum TextLine {
         var line: [UInt8] = []
         line.reserveCapacity(256)
         record.time.appendRFC3339(to: &line)
-        line.append(contentsOf: " \(word(record.level)) ".utf8)
+        line.append(contentsOf: word(record.level).utf8)
         line.appendEscaped(record.label, quotes: false, limit: limits.label)
         line.append(UInt8(ascii: " "))
         line.appendEscaped(record.message, quotes: false, limit: limits.message)
-        for (key, value) in record.metadata.sorted(by: { $0.key < $1.key }) {
+        for pair in record.pairs {
             let start = line.count
-            append(key, value, limit: limits.value, to: &line)
+            append(pair.key, pair.value, limit: limits.value, to: &line)
             if line.count > limits.line - ending.utf8.count { line.removeLast(line.count - start) }
         }
         line.append(contentsOf: ending.utf8)
         return line
     }
 
-    /// Padded to five columns; only the two longest levels exceed that.
+    /// Between spaces, and padded to five columns; only the two longest levels exceed that.
     private static func word(_ level: Logger.Level) -> String {
         switch level {
-        case .trace: "TRACE"
-        case .debug: "DEBUG"
-        case .info: "INFO "
-        case .notice: "NOTICE"
-        case .warning: "WARN "
-        case .error: "ERROR"
-        case .critical: "CRITICAL"
+        case .trace: " TRACE "
+        case .debug: " DEBUG "
+        case .info: " INFO  "
+        case .notice: " NOTICE "
+        case .warning: " WARN  "
+        case .error: " ERROR "
+        case .critical: " CRITICAL "
         }
     }
 
     private static func append(_ key: String, _ value: Logger.MetadataValue, limit: Int, to line: inout [UInt8]) {
-        line.append(UInt8(ascii: " "))
-        for byte in key.utf8 {
-            line.append(isKeyByte(byte) ? byte : UInt8(ascii: "_"))
-        }
-        line.append(UInt8(ascii: "="))
+        let name =
+            key.allBytes(isKeyByte)
+            ? key : String(decoding: key.utf8.map { isKeyByte($0) ? $0 : UInt8(ascii: "_") }, as: UTF8.self)
         let text = text(of: value)
-        if !text.isEmpty && text.utf8.count <= limit && text.allBytes(isBareByte) {
-            line.append(contentsOf: text.utf8)
-        } else {
-            line.appendQuoted(text, limit: limit)
+        let isBare = !text.isEmpty && text.utf8.count <= limit && text.allBytes(isBareByte)
+        line.append(atMost: name.utf8.count + text.utf8.count + 2) { output in
+            output.append(literal: " ")
+            output.append(text: name)
+            output.append(literal: "=")
+            if isBare { output.append(text: text) }
         }
+        if !isBare { line.appendQuoted(text, limit: limit) }
     }
 
     private static func text(of value: Logger.MetadataValue) -> String {

@@ -19,6 +19,7 @@ import Testing
 struct Conversation {
     let channel: EmbeddedChannel
     let admission: Admission
+    let batch: AnswerBatch
 
     /// - Parameters:
     ///   - timeout: the time limit of a request. It is compared with the real clock, so 0 ends at once and an hour does
@@ -31,8 +32,9 @@ struct Conversation {
         let loop = EmbeddedEventLoop()
         let gateway = Self.context(loop, timeout: timeout, inFlight: inFlight, queue: queue, drain: drain)
         admission = gateway.admission
+        batch = try #require(gateway.enclave.link(on: loop)).answers
         channel = EmbeddedChannel(
-            handlers: [HalfClose(), HTTPConversation(gateway: gateway, place: place)], loop: loop)
+            handlers: [HalfClose(), HTTPConversation(gateway: gateway, on: loop, place: place)], loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 

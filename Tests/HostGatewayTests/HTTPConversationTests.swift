@@ -99,6 +99,37 @@ struct HTTPConversationAnswerTests {
         #expect(client.admission.tryToEnter())
     }
 
+    @Test("an answer that is collected leaves after the others are made, and before the next one of its client")
+    func collected() throws {
+        let conversation = try Conversation()
+        try conversation.request("/later")
+        try conversation.request("/now")
+        conversation.batch.collect {
+            conversation.channel.embeddedEventLoop.advanceTime(by: .seconds(1))
+            #expect((try? conversation.answers().isEmpty) == true)
+        }
+        #expect(try conversation.answers().map(\.body) == ["later", "now"])
+    }
+
+    @Test("no answer is sent twice if the enclave's socket is read while answers are being sent")
+    func collectedAgain() throws {
+        final class Reading: ChannelOutboundHandler {
+            typealias OutboundIn = ByteBuffer
+            var batch: AnswerBatch?
+
+            func flush(context: ChannelHandlerContext) {
+                context.flush()
+                batch.take()?.collect {}
+            }
+        }
+        let (conversation, reading) = (try Conversation(), Reading())
+        try conversation.channel.pipeline.syncOperations.addHandler(reading, position: .first)
+        try conversation.request("/later")
+        reading.batch = conversation.batch
+        conversation.batch.collect { conversation.channel.embeddedEventLoop.advanceTime(by: .seconds(1)) }
+        #expect(try conversation.answers().map(\.body) == ["later"])
+    }
+
     @Test("if the queue is full, a call is refused as busy, with Retry-After")
     func busy() throws {
         let client = try Conversation(inFlight: 0, queue: 0)

@@ -21,7 +21,7 @@ struct RequestReaderTests {
             self.budget = budget
             let loop = EmbeddedEventLoop()
             let conversation = HTTPConversation(
-                gateway: Conversation.context(loop, timeout: timeout, budget: budget))
+                gateway: Conversation.context(loop, timeout: timeout, budget: budget), on: loop)
             let reader = RequestReader(conversation: conversation, budget: budget)
             channel = EmbeddedChannel(
                 handlers: [reader, conversation], loop: loop)

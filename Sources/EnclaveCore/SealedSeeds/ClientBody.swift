@@ -29,11 +29,13 @@ struct ClientBody {
             }
         }
         guard scanner.unknown == nil || passesOver else { throw EnclaveError(.badBody) }
-        members = scanner.members.filter { $0.kind != .null }
+        members = scanner.members
     }
 
     private func member(_ field: StaticString) -> JSONScanner.Member? {
-        members.first { $0.name.utf8.count == field.utf8CodeUnitCount && $0.name == field.description }
+        members.first {
+            $0.name.utf8.count == field.utf8CodeUnitCount && $0.name == field.description && $0.kind != .null
+        }
     }
 
     func has(_ field: StaticString) -> Bool { member(field) != nil }

@@ -7,11 +7,13 @@ import SecretMemory
 
 /// The handler of each operation.
 struct HandlerTable: Sendable {
+    typealias Handle =
+        @Sendable (RequestHandler, Payload, borrowing Span<UInt8>, RequestHandler.Caller) throws(FrameError) -> Void
+
     /// One operation's handler.
     struct Entry: Sendable {
         let name: String
-        let handle:
-            @Sendable (RequestHandler, Payload, borrowing Span<UInt8>, RequestHandler.Caller) throws(FrameError) -> Void
+        let handle: Handle
     }
 
     /// The log message for a result, with its metadata; `nil` to log only at debug level.
@@ -39,7 +41,11 @@ struct HandlerTable: Sendable {
     private mutating func addSeeds() {
         addSeed(.generateSeed) { enclave, request throws(EnclaveError) in try enclave.order(request) }
         addSeed(.deriveSeed) { enclave, request throws(EnclaveError) in try enclave.order(request) }
-        add(.sealSeed, answering: { $0.sealSeed($1, $2, for: $3) })
+        add(
+            .sealSeed,
+            answering: { handler, payload, secrets, caller throws(FrameError) in
+                handler.sealSeed(try payload.request(of: .sealSeed), secrets, for: caller)
+            })
         add(.validateSeed) { enclave, request, secrets throws(EnclaveError) in
             try enclave.validateSeed(request, phrase: secrets.extracting(request.phrase.range))
         } work: { _, verdict in
@@ -48,7 +54,11 @@ struct HandlerTable: Sendable {
     }
 
     private mutating func addWallets() {
-        add(.wallet, answering: { $0.useWallet($1, $2, for: $3) })
+        add(
+            .wallet,
+            answering: { handler, payload, secrets, caller throws(FrameError) in
+                handler.useWallet(try payload.request(of: .wallet), secrets, for: caller)
+            })
         add(.rules, Enclave.heldRules)
         add(.entries, Enclave.entries)
         add(.loadRules, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
@@ -165,7 +175,7 @@ struct HandlerTable: Sendable {
     }
 
     /// Adds an operation that returns a phrase: at once, or from a worker if there is a passphrase to stretch.
-    private mutating func addSeed<Request>(
+    private mutating func addSeed<Request: FlatMessage>(
         _ operation: EnclaveOperation<Request, SeedResult>,
         _ order: @escaping @Sendable (Enclave, Request) throws(EnclaveError) -> SeedOrder
     ) {
@@ -186,15 +196,11 @@ struct HandlerTable: Sendable {
         }
     }
 
-    /// Adds an operation whose handler also answers it.
+    /// Adds an operation whose handler also reads and answers it.
     private mutating func add<Request, Result>(
         _ operation: EnclaveOperation<Request, Result>,
-        answering handle:
-            @escaping @Sendable (RequestHandler, Request, borrowing Span<UInt8>, RequestHandler.Caller) -> Void
+        answering handle: @escaping Handle
     ) {
-        entries[Int(operation.tag)] = Entry(name: operation.name) {
-            handler, payload, secrets, caller throws(FrameError) in
-            handle(handler, try payload.request(of: operation), secrets, caller)
-        }
+        entries[Int(operation.tag)] = Entry(name: operation.name, handle: handle)
     }
 }

@@ -25,7 +25,7 @@ final class PendingRequests: Sendable {
         }
     }
 
-    private let tickets = Mutex<[UInt64: Ticket]>([:])
+    private let tickets = Mutex([UInt64: Ticket](minimumCapacity: 16))
 
     /// Registers a request from its head.
     func enter(_ head: RequestHead) -> Ticket {

@@ -68,7 +68,7 @@ extension Step {
         _ answer: @escaping @Sendable (Value) throws -> Answer
     ) -> Step {
         .call(
-            EnclaveCall(operation, request, secrets: secrets, timeout: timeout) { outcome in
+            EnclaveCall(Payload(operation, request: request), secrets: secrets, timeout: timeout) { outcome in
                 do {
                     return try answer(outcome.get().result(of: operation))
                 } catch let error as EnclaveError {
@@ -83,11 +83,13 @@ extension Step {
 /// All methods and paths of the gateway.
 struct RouteTable: Sendable {
     let routes: [Route]
-    private let byPath: [String: [Int]]
+    /// The indices by the length of the path, which is found faster than its hash.
+    private let byLength: [[Int]]
 
     init(_ routes: [Route]) {
         self.routes = routes
-        byPath = Dictionary(grouping: routes.indices) { routes[$0].path }
+        let lengths = routes.map(\.path.utf8.count)
+        byLength = (0...(lengths.max() ?? 0)).map { length in routes.indices.filter { lengths[$0] == length } }
     }
 
     /// The result of looking up a request.
@@ -100,10 +102,14 @@ struct RouteTable: Sendable {
 
     /// Looks a request up. `HEAD` finds what `GET` does.
     func match(_ method: HTTPRequest.Method, _ path: String) -> Match {
-        guard let candidates = byPath[path] else { return .none }
+        guard path.utf8.count < byLength.count else { return .none }
+        let candidates = byLength[path.utf8.count]
         let wanted = method == .head ? .get : method
-        if let index = candidates.first(where: { routes[$0].method == wanted }) { return .route(index) }
-        return .otherMethods(candidates.map { routes[$0] })
+        if let index = candidates.first(where: { routes[$0].path == path && routes[$0].method == wanted }) {
+            return .route(index)
+        }
+        let others = routes.filter { $0.path == path }
+        return others.isEmpty ? .none : .otherMethods(others)
     }
 
     /// The value of `Allow` for routes of one path.

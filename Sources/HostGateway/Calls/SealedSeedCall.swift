@@ -15,7 +15,7 @@ extension SeedCalls {
         // Only the enclave reads the body. This is for the log alone.
         let isDerived = body.readableBytesView.contains(Array(#""seed_type""#.utf8))
         return .call(
-            EnclaveCall(.sealSeed, request, secrets: [secret], timeout: timeout) { outcome in
+            EnclaveCall(Payload(.sealSeed, request: request), secrets: [secret], timeout: timeout) { outcome in
                 do {
                     let phrase = try Answer.sealedSeed(outcome.get().result(of: .sealSeed))
                     return isDerived ? phrase.madeWithKey : phrase

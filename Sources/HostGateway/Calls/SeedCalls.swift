@@ -32,12 +32,14 @@ struct SeedCalls: Sendable {
         }
         guard let origin = request.origin else {
             let fresh = GenerateSeedRequest(strength: strength, language: language, passphrase: passphrase)
-            return .call(EnclaveCall(.generateSeed, fresh, secrets: secrets, timeout: timeout, answer: answer))
+            return .call(
+                EnclaveCall(Payload(.generateSeed, request: fresh), secrets: secrets, timeout: timeout, answer: answer))
         }
         let derived = DeriveSeedRequest(
             seedType: origin.type, seedData: origin.data, strength: strength, language: language,
             passphrase: passphrase)
-        return .call(EnclaveCall(.deriveSeed, derived, secrets: secrets, timeout: timeout, answer: answer))
+        return .call(
+            EnclaveCall(Payload(.deriveSeed, request: derived), secrets: secrets, timeout: timeout, answer: answer))
     }
 
     // MARK: Validate

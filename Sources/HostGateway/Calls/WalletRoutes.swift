@@ -43,7 +43,9 @@ struct WalletRoutes: Sendable {
             call, body: isLarge ? nil : SecretField(count: bytes.count), largeBody: isLarge ? bytes : nil,
             context: received.context)
         return .call(
-            EnclaveCall(.wallet, request, secrets: isLarge ? [] : [RedactedText(bytes)], timeout: timeout) { outcome in
+            EnclaveCall(
+                Payload(.wallet, request: request), secrets: isLarge ? [] : [RedactedText(bytes)], timeout: timeout
+            ) { outcome in
                 do {
                     return try Self.answer(outcome.get().result(of: .wallet))
                 } catch let error as EnclaveError where error.reason == .badBody {

@@ -18,11 +18,16 @@ struct EnclaveAnswer: Sendable {
     ///
     /// - Throws: ``EnclaveCallError/wrongAnswer`` if the answer is for another operation.
     func result<Request, Value>(of operation: EnclaveOperation<Request, Value>) throws(EnclaveCallError) -> Value {
-        do {
-            return try payload.result(of: operation)
-        } catch {
-            throw .wrongAnswer
-        }
+        guard let result = try? payload.result(of: operation) else { throw .wrongAnswer }
+        return result
+    }
+
+    /// The same for a flat result.
+    func result<Request, Value: FlatMessage>(
+        of operation: EnclaveOperation<Request, Value>
+    ) throws(EnclaveCallError) -> Value {
+        guard let result = try? payload.result(of: operation) else { throw .wrongAnswer }
+        return result
     }
 
     /// The bytes of a secret field of the result.

@@ -16,14 +16,13 @@ struct EnclaveCall: Sendable {
     /// Turns the outcome into an answer, or throws an error that becomes a refusal.
     let answer: @Sendable (Outcome) throws -> Answer
 
-    init<Request, Value>(
-        _ operation: EnclaveOperation<Request, Value>,
-        _ request: Request,
+    init(
+        _ request: Payload,
         secrets: [RedactedText] = [],
         timeout: TimeAmount,
         answer: @escaping @Sendable (Outcome) throws -> Answer
     ) {
-        self.request = Payload(operation, request: request)
+        self.request = request
         self.secrets = secrets
         self.timeout = timeout
         self.answer = answer
@@ -31,6 +30,6 @@ struct EnclaveCall: Sendable {
 
     /// A call for the enclave's information.
     static func info(timeout: TimeAmount, answer: @escaping @Sendable (Outcome) throws -> Answer) -> EnclaveCall {
-        EnclaveCall(.info, NoFields(), timeout: timeout, answer: answer)
+        EnclaveCall(Payload(.info, request: NoFields()), timeout: timeout, answer: answer)
     }
 }

@@ -34,7 +34,7 @@ final class EnclaveClient: Service {
     ) {
         self.address = address
         self.expectedUser = expectedUser
-        links = eventLoops.map { EnclaveLink(eventLoop: $0) }
+        links = eventLoops.map { EnclaveLink(eventLoop: $0, metrics: metrics, logger: logger) }
         self.metrics = metrics
         self.logger = logger
     }
@@ -73,18 +73,13 @@ final class EnclaveClient: Service {
         requestIdentifier: String,
         completion: @escaping PendingCalls.Completion
     ) -> Ongoing {
-        let begin = NIODeadline.now()
-        let measured: PendingCalls.Completion = { [metrics] outcome in
-            metrics.callFinished(nanoseconds: (.now() - begin).nanoseconds)
-            completion(outcome)
-        }
-        let own = links.first { $0.eventLoop === eventLoop }
+        let own = link(on: eventLoop)
         if let own, own.isUp || !links.contains(where: \.isUp) {
-            return .near(own, own.start(call, requestIdentifier: requestIdentifier, completion: measured))
+            return .near(own, own.start(call, requestIdentifier: requestIdentifier, completion: completion))
         }
         let other = links.first(where: \.isUp) ?? links[0]
         let identifier = NIOLoopBoundBox<UInt64?>.makeEmptyBox(valueType: UInt64.self, eventLoop: other.eventLoop)
-        let bound = NIOLoopBound(measured, eventLoop: eventLoop)
+        let bound = NIOLoopBound(completion, eventLoop: eventLoop)
         other.eventLoop.execute {
             identifier.value = other.start(call, requestIdentifier: requestIdentifier) { outcome in
                 eventLoop.execute { bound.value(outcome) }
@@ -92,6 +87,8 @@ final class EnclaveClient: Service {
         }
         return .far(other, identifier)
     }
+
+    func link(on eventLoop: any EventLoop) -> EnclaveLink? { links.first { $0.eventLoop === eventLoop } }
 
     /// Whether calls are possible now. Can be read from any thread.
     var isUp: Bool { links.contains(where: \.isUp) }
@@ -110,7 +107,9 @@ final class EnclaveClient: Service {
         let ongoing = NIOLoopBoundBox<Ongoing?>.makeEmptyBox(valueType: Ongoing.self, eventLoop: eventLoop)
         eventLoop.execute {
             // This call has no client, so its answer closure is never used.
-            let call = EnclaveCall(operation, request, timeout: timeout) { _ in throw EnclaveCallError.wrongAnswer }
+            let call = EnclaveCall(Payload(operation, request: request), timeout: timeout) { _ in
+                throw EnclaveCallError.wrongAnswer
+            }
             ongoing.value = self.start(call, on: eventLoop, requestIdentifier: requestIdentifier) { outcome in
                 answer.settle(outcome)
             }

@@ -67,6 +67,10 @@ final class EnclaveHandler: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         splitter.append(unwrapInboundIn(data))
+        link.answers.collect { takeFrames(context) }
+    }
+
+    private func takeFrames(_ context: ChannelHandlerContext) {
         do throws(FrameError) {
             while let frame = try splitter.next() {
                 switch frame.message {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Logging
 import NIOCore
 import NIOPosix
 import Protocol
@@ -9,9 +10,9 @@ import Synchronization
 
 /// One connection to the enclave on one event loop, which is opened again after it is lost.
 ///
-/// While calls are pending, all frames of one turn of the event loop are sent in one write.
-/// Answers can arrive in any order and are matched by
-/// identifier. Everything happens on the event loop, so a call needs no lock and no change of thread.
+/// While calls are pending, the frames of one turn of the event loop share few writes. Answers can arrive in any order
+/// and are matched by identifier. Everything happens on the event loop, so a call needs no lock and no change of
+/// thread.
 final class EnclaveLink: Sendable {
     private final class State {
         /// The channel, once the handshake is done.
@@ -21,21 +22,40 @@ final class EnclaveLink: Sendable {
         var version = Version.spoken.upperBound
         var nextIdentifier: UInt64 = 1
         var calls = PendingCalls()
+        let answers: AnswerBatch
+
+        init(logger: Logger) {
+            answers = AnswerBatch(logger: logger)
+        }
+
+        /// Whether so many bytes wait for an enclave that does not read that further frames are refused.
+        var isFull: Bool {
+            let unsent = channel.map { $0.isWritable ? 0 : $0.unsentBytes } ?? 0
+            return unsent + calls.outgoingBytes > 8 * 1024 * 1024
+        }
     }
+
+    /// How many frames are worth a write before the turn of the event loop ends.
+    private static let shortestBatch = 16
 
     let eventLoop: any EventLoop
     private let state: NIOLoopBoundBox<State>
+    private let metrics: EnclaveMetrics
     private let isConnected = Atomic(false)
 
-    init(eventLoop: any EventLoop) {
+    init(eventLoop: any EventLoop, metrics: EnclaveMetrics, logger: Logger) {
+        self.metrics = metrics
         self.eventLoop = eventLoop
-        state = .makeBoxSendingValue(State(), eventLoop: eventLoop)
+        state = .makeBoxSendingValue(State(logger: logger), eventLoop: eventLoop)
     }
 
     /// Whether calls are possible. Can be read from any thread.
     var isUp: Bool { isConnected.load(ordering: .acquiring) }
 
     // MARK: Calls, on the event loop
+
+    /// The answers of this event loop to its clients.
+    var answers: AnswerBatch { state.value.answers }
 
     /// Calls the enclave.
     ///
@@ -49,9 +69,10 @@ final class EnclaveLink: Sendable {
         let state = state.value
         let identifier = state.nextIdentifier
         state.nextIdentifier += 1
+        let pending = PendingCalls.Call(begin: .now(), timeout: call.timeout, completion: completion)
         do {
             guard state.channel != nil else { throw EnclaveCallError.unavailable }
-            guard !state.calls.isFull else { throw EnclaveCallError.busy }
+            guard !state.isFull else { throw EnclaveCallError.busy }
             let head = RequestHead(
                 identifier: identifier,
                 deadlineMilliseconds: UInt32(clamping: call.timeout.nanoseconds / 1_000_000),
@@ -62,14 +83,19 @@ final class EnclaveLink: Sendable {
                 secretCount: secretCount, version: state.version)
             let header = FrameHeader(plainCount: plain.count, secretCount: secretCount)
             guard header.length <= state.frameLimit else { throw EnclaveCallError.tooLarge }
-            state.calls.add(identifier, deadline: .now() + call.timeout, completion)
+            state.calls.add(identifier, pending)
             append(header, plain, call.secrets)
         } catch is FrameError {
-            completion(.failure(EnclaveCallError.olderEnclave))
+            complete(pending, .failure(EnclaveCallError.olderEnclave))
         } catch {
-            completion(.failure(error))
+            complete(pending, .failure(error))
         }
         return identifier
+    }
+
+    private func complete(_ pending: PendingCalls.Call, _ outcome: EnclaveCall.Outcome) {
+        metrics.callFinished(nanoseconds: (.now() - pending.begin).nanoseconds)
+        pending.completion(outcome)
     }
 
     /// Abandons a call without completing it, and tells the enclave.
@@ -78,7 +104,7 @@ final class EnclaveLink: Sendable {
     }
 
     private func cancel(_ identifier: UInt64) {
-        guard !state.value.calls.isFull, let plain = try? Message.cancel(identifier: identifier).encoded() else {
+        guard !state.value.isFull, let plain = try? Message.cancel(identifier: identifier).encoded() else {
             return
         }
         append(FrameHeader(plainCount: plain.count, secretCount: 0), plain, [])
@@ -86,20 +112,21 @@ final class EnclaveLink: Sendable {
 
     private func append(_ header: FrameHeader, _ plain: [UInt8], _ secrets: [RedactedText]) {
         let state = state.value
-        let isFirst = state.calls.hasNothingToWrite
         state.calls.append(header, plain, secrets)
-        // An idle enclave gets its work at once.
-        if isFirst { state.calls.count == 1 ? flush() : eventLoop.execute { self.flush() } }
+        // An enclave without work gets it at once, and one with little work before it runs out.
+        let (waiting, all) = (state.calls.outgoingFrames, state.calls.count)
+        if all == 1 || waiting >= max(Self.shortestBatch, all - waiting) {
+            flush()
+        } else if waiting == 1 {
+            eventLoop.execute { self.flush() }
+        }
     }
 
     private func flush() {
         let state = state.value
         let bytes = state.calls.takeOutgoing()
         guard let channel = state.channel, bytes.readableBytes > 0 else { return }
-        let count = bytes.readableBytes
-        channel.writeAndFlush(bytes).assumeIsolated().whenComplete { _ in
-            state.calls.written(count)
-        }
+        channel.pipeline.syncOperations.writeAndFlush(NIOAny(bytes), promise: nil)
     }
 
     // MARK: What the handler reports, on the event loop
@@ -114,21 +141,21 @@ final class EnclaveLink: Sendable {
     func didDisconnect() {
         isConnected.store(false, ordering: .releasing)
         state.value.channel = nil
-        for completion in state.value.calls.takeAll() { completion(.failure(EnclaveCallError.unavailable)) }
+        for pending in state.value.calls.takeAll() { complete(pending, .failure(EnclaveCallError.unavailable)) }
     }
 
     /// - Throws: ``FrameError/malformed`` for a refusal that cannot be read.
     func deliver(_ payload: Payload, _ secrets: ByteBuffer, to identifier: UInt64) throws(FrameError) {
         let refusal = try payload.refusal
-        guard let completion = state.value.calls.take(identifier) else { return }
-        completion(refusal.map { .failure($0) } ?? .success(EnclaveAnswer(payload, secrets: secrets)))
+        guard let pending = state.value.calls.take(identifier) else { return }
+        complete(pending, refusal.map { .failure($0) } ?? .success(EnclaveAnswer(payload, secrets: secrets)))
     }
 
     /// Fails the calls whose deadline has passed.
     func expire() {
-        for call in state.value.calls.takeExpired(at: .now()) {
-            cancel(call.identifier)
-            call.completion(.failure(EnclaveCallError.timedOut))
+        for (identifier, pending) in state.value.calls.takeExpired(at: .now()) {
+            cancel(identifier)
+            complete(pending, .failure(EnclaveCallError.timedOut))
         }
     }
 
@@ -147,6 +174,7 @@ final class EnclaveLink: Sendable {
         do {
             let bootstrap = ClientBootstrap(group: eventLoop)
                 .connectTimeout(handshake)
+                .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 32 * 1024))
                 .channelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
                         if case .monitor(_, let port) = address {

@@ -8,34 +8,28 @@ import Protocol
 struct PendingCalls {
     typealias Completion = (EnclaveCall.Outcome) -> Void
 
-    private struct Entry {
+    struct Call {
+        let begin: NIODeadline
+        let timeout: TimeAmount
         let completion: Completion
-        let deadline: NIODeadline
     }
 
-    /// The maximum number of bytes that wait for an enclave that does not read.
-    static let outgoingLimit = 8 * 1024 * 1024
-
-    private var entries: [UInt64: Entry] = [:]
+    private var calls: [UInt64: Call] = [:]
     private var outgoing = ByteBuffer()
-    private var bytesInFlight = 0
+    private(set) var outgoingFrames = 0
 
-    var count: Int { entries.count }
+    var count: Int { calls.count }
 
-    /// Whether no bytes wait to be sent.
-    var hasNothingToWrite: Bool { outgoing.readableBytes == 0 }
+    var outgoingBytes: Int { outgoing.readableBytes }
 
-    /// Whether so many bytes are waiting that further frames are refused.
-    var isFull: Bool { bytesInFlight + outgoing.readableBytes > Self.outgoingLimit }
-
-    /// Registers a call.
-    mutating func add(_ identifier: UInt64, deadline: NIODeadline, _ completion: @escaping Completion) {
-        entries[identifier] = Entry(completion: completion, deadline: deadline)
+    mutating func add(_ identifier: UInt64, _ call: Call) {
+        calls[identifier] = call
     }
 
     /// Appends a frame.
-    mutating func append(_ header: FrameHeader, _ plain: [UInt8], _ secrets: [RedactedText] = []) {
-        if hasNothingToWrite { outgoing = ByteBufferAllocator().buffer(capacity: 512) }
+    mutating func append(_ header: FrameHeader, _ plain: [UInt8], _ secrets: [RedactedText]) {
+        if outgoingBytes == 0 { outgoing = ByteBufferAllocator().buffer(capacity: 1024) }
+        outgoingFrames += 1
         outgoing.writeBytes(header.bytes)
         outgoing.writeBytes(plain)
         for secret in secrets { outgoing.writeBytes(secret.bytes) }
@@ -43,33 +37,20 @@ struct PendingCalls {
 
     /// Removes and returns all waiting bytes.
     mutating func takeOutgoing() -> ByteBuffer {
-        let taken = outgoing
-        outgoing = ByteBuffer()
-        bytesInFlight += taken.readableBytes
-        return taken
-    }
-
-    /// Records that bytes were sent.
-    mutating func written(_ count: Int) {
-        bytesInFlight -= count
+        outgoingFrames = 0
+        return exchange(&outgoing, with: ByteBuffer())
     }
 
     /// Removes and returns the call of an answer; `nil` if no one waits for it.
-    mutating func take(_ identifier: UInt64) -> Completion? {
-        entries.removeValue(forKey: identifier)?.completion
-    }
+    mutating func take(_ identifier: UInt64) -> Call? { calls.removeValue(forKey: identifier) }
 
-    /// Removes and returns the calls whose deadline has passed.
-    mutating func takeExpired(at now: NIODeadline) -> [(identifier: UInt64, completion: Completion)] {
-        let expired = entries.filter { $0.value.deadline <= now }
-        for identifier in expired.keys { entries[identifier] = nil }
-        return expired.map { ($0.key, $0.value.completion) }
+    /// Removes and returns the calls whose time is over.
+    mutating func takeExpired(at now: NIODeadline) -> [UInt64: Call] {
+        let expired = calls.filter { $0.value.begin + $0.value.timeout <= now }
+        for identifier in expired.keys { calls[identifier] = nil }
+        return expired
     }
 
     /// Removes and returns all calls, after the connection was lost.
-    mutating func takeAll() -> [Completion] {
-        let all = entries.values.map(\.completion)
-        self = PendingCalls()
-        return all
-    }
+    mutating func takeAll() -> [Call] { Array(exchange(&self, with: PendingCalls()).calls.values) }
 }

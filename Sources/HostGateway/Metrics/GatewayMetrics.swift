@@ -6,8 +6,8 @@ import Synchronization
 
 /// The metrics of requests.
 ///
-/// All labels come from closed lists, never from a request. Recording a request creates no text and takes no lock,
-/// except for the first one with an unexpected status.
+/// All labels come from closed lists, never from a request. Recording a request creates no text, except for the first
+/// one with an unexpected status.
 package final class GatewayMetrics: Sendable {
     /// The labels of a route: the pattern of its path, and its method.
     package struct Route: Sendable {
@@ -91,18 +91,21 @@ extension GatewayMetrics {
     private func counter(route: Int, status: Int) -> Counter {
         let column = Self.statuses.firstIndex(of: status)
         let place = requests[route * (Self.statuses.count + 1) + (column ?? Self.statuses.count)]
-        if let counter = place.counter.load() { return counter }
+        if let counter = place.counter.withLock({ $0 }) { return counter }
         // If two threads get here at the same time, the registry gives both the same series.
         let dimensions = [
             ("route", routes[route].path), ("method", routes[route].method),
             ("status", column == nil ? "other" : "\(status)"),
         ]
-        return place.counter.storeIfNil(Counter(label: Name.requests, dimensions: dimensions, factory: registry))
+        let counter = Counter(label: Name.requests, dimensions: dimensions, factory: registry)
+        place.counter.withLock { $0 = counter }
+        return counter
     }
 
     /// The counter of one route and status, created when it is first needed.
     private final class CounterPlace: Sendable {
-        let counter = AtomicLazyReference<Counter>()
+        /// `AtomicLazyReference` would look up its generic type for each request.
+        let counter = Mutex<Counter?>(nil)
     }
 }
 

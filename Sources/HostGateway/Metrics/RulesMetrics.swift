@@ -12,7 +12,8 @@ final class RulesMetrics: Sendable {
     private static let refusals = "renclave_rule_refusals_total"
 
     private let registry: PrometheusRegistry
-    private let counters = Mutex<[[String]: Counter]>([:])
+    /// By caller and chain.
+    private let counters = Mutex<[String: [String: Counter]]>([:])
     /// Up to 4096 operations that lacked approvals, and when their time is over.
     private let waiting = Mutex<[[UInt8]: NIODeadline]>([:])
 
@@ -40,10 +41,10 @@ final class RulesMetrics: Sendable {
             }
         } else if let chain = decision.chain {
             counters.withLock { counters in
-                if let known = counters[[caller, chain]] { return known }
+                if let known = counters[caller]?[chain] { return known }
                 let counter = Counter(
                     label: Self.signatures, dimensions: [("caller", caller), ("chain", chain)], factory: registry)
-                counters[[caller, chain]] = counter
+                counters[caller, default: [:]][chain] = counter
                 return counter
             }.increment()
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import TextFormats
 import Protocol
 import Synchronization
 
@@ -21,7 +22,7 @@ final class RequestIdentifier: Sendable {
     /// - Parameter proposed: the client's `X-Request-Id`; kept if it is 1 to 128 of `[A-Za-z0-9._-]`.
     func identifier(proposed: String?) -> String {
         if let proposed, Self.isSafe(proposed) { return proposed }
-        return prefix + String(counter.wrappingAdd(1, ordering: .relaxed).newValue, radix: 36)
+        return prefix + String(digitsOf: counter.wrappingAdd(1, ordering: .relaxed).newValue, radix: 36)
     }
 
     static func isSafe(_ text: String) -> Bool {

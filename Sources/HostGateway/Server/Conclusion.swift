@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import TextFormats
+import StructuredLog
 import Protocol
 import HTTPTypes
 import Logging
@@ -43,7 +45,10 @@ struct Conclusion {
     /// Updates the metrics and logs. Each use of the quorum key has a line in the log, with the client's address. Paths
     /// come from the table and reasons from the closed list. The only logged values that a client chooses are the
     /// identifiers of request and trace, which have only safe characters.
-    func record(_ exchange: Exchange, at end: NIODeadline, from client: String?, _ gateway: GatewayContext) {
+    func record(
+        _ exchange: Exchange, at end: NIODeadline, from client: String?, _ gateway: GatewayContext,
+        in log: inout LogBatch
+    ) {
         let nanoseconds = (end - exchange.begin).nanoseconds
         let status = answer.status.code
         gateway.metrics.requestFinished(route: exchange.route, status: status, nanoseconds: nanoseconds)
@@ -53,21 +58,23 @@ struct Conclusion {
         let level: Logger.Level =
             refusal == nil ? (answer.usesKey ? .info : .debug) : (status >= 500 ? .warning : .info)
         guard level >= gateway.logLevel else { return }
-        var metadata = Logger.Metadata(minimumCapacity: 8)
-        metadata["request_id"] = .string(exchange.identifier)
-        metadata["status"] = .string(String(status))
-        metadata["duration_us"] = .string(String(nanoseconds / 1000))
         let routes = gateway.dispatcher.table.routes
-        if routes.indices.contains(exchange.route) {
-            metadata["method"] = .string(routes[exchange.route].method.rawValue)
-            metadata["path"] = .string(routes[exchange.route].path)
+        let route = routes.indices.contains(exchange.route) ? routes[exchange.route] : nil
+        var pairs: [LogPair] = []
+        pairs.reserveCapacity(8)
+        func add(_ key: String, _ value: String?) {
+            if let value { pairs.append(LogPair(key, .string(value))) }
         }
-        if let refusal { metadata["reason"] = "\(refusal.reason)" }
-        if let trace = exchange.trace { metadata["trace_id"] = .string(trace) }
-        if let caller = decision?.caller { metadata["caller"] = .string(caller) }
-        if case .token(let name) = exchange.pass { metadata["token"] = .string(name) }
-        if answer.usesKey || status == 401 || status == 429, let client { metadata["client"] = .string(client) }
-        let event: Logger.Message = refusal != nil ? "refused" : answer.usesKey ? "used the quorum key" : "answered"
-        gateway.logger.log(level: level, event, metadata: metadata)
+        add("caller", decision?.caller)
+        if answer.usesKey || status == 401 || status == 429 { add("client", client) }
+        add("duration_us", String(digitsOf: UInt64(clamping: nanoseconds / 1000)))
+        add("method", route?.method.rawValue)
+        add("path", route?.path)
+        add("reason", refusal?.reason)
+        add("request_id", exchange.identifier)
+        add("status", String(digitsOf: UInt64(status)))
+        if case .token(let name) = exchange.pass { add("token", name) }
+        add("trace_id", exchange.trace)
+        log.add(level, refusal != nil ? "refused" : answer.usesKey ? "used the quorum key" : "answered", pairs)
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import TextFormats
 import HTTPTypes
 import NIOCore
 
@@ -36,32 +37,31 @@ struct ConventionsConfiguration: Sendable {
         requestIdentifier: String,
         fields: [(name: String, value: String)],
         connection: String?,
-        hasBody: Bool,
-        _ allocator: ByteBufferAllocator
+        hasBody: Bool
     ) -> ByteBuffer {
-        let count = answer.body.readableBytes
-        var bytes = allocator.buffer(capacity: 256 + (hasBody ? count : 0))
-        bytes.writeStaticString("HTTP/1.1 ")
-        if answer.status.code == 200 {
-            bytes.writeStaticString("200 OK")
-        } else {
-            bytes.writeString("\(answer.status.code) \(answer.status.reasonPhrase)")
+        let (body, date) = (answer.body, date.value())
+        let status = answer.status.code == 200 ? "200 OK" : "\(answer.status.code) \(answer.status.reasonPhrase)"
+        var more = connection.map { "\r\nConnection: \($0)" } ?? ""
+        for (name, value) in fields { more += "\r\n\(name): \(value)" }
+        // The literals, the date and the length take less than 160 bytes.
+        let texts = status.utf8.count + answer.contentType.utf8.count + requestIdentifier.utf8.count + more.utf8.count
+        let room = 160 + texts + (hasBody ? body.readableBytes : 0)
+        var bytes = ByteBufferAllocator().buffer(capacity: room)
+        bytes.writeWithOutputRawSpan(minimumWritableBytes: room) { output in
+            output.append(literal: "HTTP/1.1 ")
+            output.append(text: status)
+            output.append(literal: "\r\nContent-Type: ")
+            output.append(text: answer.contentType)
+            output.append(literal: "\r\nContent-Length: ")
+            output.append(digitsOf: UInt64(body.readableBytes))
+            output.append(literal: "\r\nCache-Control: no-store\r\nX-Request-Id: ")
+            output.append(text: requestIdentifier)
+            output.append(literal: "\r\nDate: ")
+            output.append(text: date)
+            output.append(text: more)
+            output.append(literal: "\r\n\r\n")
+            if hasBody { output.append(bytes: body.readableBytesUInt8Span) }
         }
-        bytes.writeStaticString("\r\nContent-Type: ")
-        bytes.writeString(answer.contentType)
-        bytes.writeStaticString("\r\nContent-Length: ")
-        bytes.writeString(String(count))
-        bytes.writeStaticString("\r\nCache-Control: no-store\r\nX-Request-Id: ")
-        bytes.writeString(requestIdentifier)
-        bytes.writeStaticString("\r\nDate: ")
-        bytes.writeString(date.value())
-        if let connection {
-            bytes.writeStaticString("\r\nConnection: ")
-            bytes.writeString(connection)
-        }
-        for (name, value) in fields { bytes.writeString("\r\n\(name): \(value)") }
-        bytes.writeStaticString("\r\n\r\n")
-        if hasBody { bytes.writeImmutableBuffer(answer.body) }
         return bytes
     }
 }

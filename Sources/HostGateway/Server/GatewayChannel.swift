@@ -28,7 +28,7 @@ struct GatewayChannel: ServerChildChannel {
             let options = channel.syncOptions
             try options?.setOption(.maxMessagesPerRead, value: 1)
             try options?.setOption(.recvAllocator, value: Self.reads)
-            let conversation = HTTPConversation(gateway: gateway, place: place)
+            let conversation = HTTPConversation(gateway: gateway, on: channel.eventLoop, place: place)
             let reader = RequestReader(conversation: conversation, budget: gateway.bodyBudget)
             let pipeline = channel.pipeline.syncOperations
             if let tls = gateway.lock?.tlsContext { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }

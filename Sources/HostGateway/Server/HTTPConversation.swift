@@ -29,6 +29,7 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     let gateway: GatewayContext
     private let place: ConnectionLimit.Place
+    private let answers: AnswerBatch
     var exchange: Exchange?
     /// The decoder stops after a request for another protocol, so the reader must replace it.
     var isDecoderSpent = false
@@ -44,15 +45,18 @@ final class HTTPConversation: ChannelDuplexHandler {
     private var acceptedHost: String?
     private var backlog = CircularBuffer<Arrival>()
     private var isTakingBacklog = false
+    /// As the channel reports it. Asking the channel for each part of a request takes longer.
+    private var isWritable = true
     private var isReadHeld = false
     private var isInputClosed = false
     /// Whether the server is stopping. The current answer is then the last one.
     private var isStopping = false
 
     /// - Parameter place: whether the client is served at all.
-    init(gateway: GatewayContext, place: ConnectionLimit.Place = .served) {
+    init(gateway: GatewayContext, on eventLoop: any EventLoop, place: ConnectionLimit.Place = .served) {
         self.gateway = gateway
         self.place = place
+        answers = gateway.enclave.link(on: eventLoop)?.answers ?? AnswerBatch(logger: gateway.logger)
     }
 
     // MARK: From the client
@@ -80,7 +84,7 @@ final class HTTPConversation: ChannelDuplexHandler {
     /// read cannot send more requests.
     private func arrive(_ context: ChannelHandlerContext, _ arrival: Arrival) {
         guard !isDone else { return }
-        guard !isTakingBacklog, isReady(context.channel) else { return backlog.append(arrival) }
+        guard !isTakingBacklog, isReady else { return backlog.append(arrival) }
         takeBacklog(context, after: arrival)
     }
 
@@ -89,7 +93,7 @@ final class HTTPConversation: ChannelDuplexHandler {
         guard !isTakingBacklog else { return }
         isTakingBacklog = true
         if let first { take(context, first) }
-        while !backlog.isEmpty, !isDone, exchange?.isComplete != true, context.channel.isWritable,
+        while !backlog.isEmpty, !isDone, exchange?.isComplete != true, isWritable,
             let arrival = backlog.popFirst()
         {
             take(context, arrival)
@@ -99,7 +103,7 @@ final class HTTPConversation: ChannelDuplexHandler {
     }
 
     func resumeReading(_ context: ChannelHandlerContext) {
-        guard isReadHeld, isReady(context.channel) else { return }
+        guard isReadHeld, isReady else { return }
         isReadHeld = false
         context.read()
     }
@@ -117,8 +121,8 @@ final class HTTPConversation: ChannelDuplexHandler {
     }
 
     /// Whether more input can be handled: no request waits for its answer, and the client reads its answers.
-    func isReady(_ channel: any Channel) -> Bool {
-        isDone || exchange?.isComplete != true && backlog.isEmpty && channel.isWritable
+    var isReady: Bool {
+        isDone || exchange?.isComplete != true && backlog.isEmpty && isWritable
     }
 
     /// How many bytes of the current body are still missing, if its length was announced.
@@ -128,7 +132,7 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     /// Keeps reading while no input waits, because stopping and restarting would cost two system calls per request.
     func read(context: ChannelHandlerContext) {
-        if isDone || backlog.isEmpty && context.channel.isWritable { context.read() } else { holdRead() }
+        if isDone || backlog.isEmpty && isWritable { context.read() } else { holdRead() }
     }
 
     /// Delays reading until more input can be handled.
@@ -137,7 +141,8 @@ final class HTTPConversation: ChannelDuplexHandler {
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if context.channel.isWritable { takeBacklog(context) }
+        isWritable = context.channel.isWritable
+        if isWritable { takeBacklog(context) }
         context.fireChannelWritabilityChanged()
     }
 
@@ -321,19 +326,24 @@ final class HTTPConversation: ChannelDuplexHandler {
             requestIdentifier: exchange.identifier,
             fields: conclusion.fields,
             connection: isLast ? "close" : persistence == .asksToStay ? "keep-alive" : nil,
-            hasBody: exchange.head.method != .head,
-            context.channel.allocator
+            hasBody: exchange.head.method != .head
         )
         discarded = 0
         lastActive = .now()
-        conclusion.record(exchange, at: lastActive, from: client, gateway)
+        conclusion.record(exchange, at: lastActive, from: client, gateway, in: &answers.log)
+        answers.deliver(AnswerBatch.Delivery(conversation: self, context: context, bytes: bytes, isLast: isLast))
+    }
+
+    /// Writes an answer, and goes on with the next request.
+    func send(_ delivery: AnswerBatch.Delivery) {
+        let (context, bytes) = (delivery.context, delivery.bytes)
         if isInputClosed {
             isDone = true
             context.writeAndFlush(wrapOutboundOut(bytes)).assumeIsolated().whenComplete { _ in
                 context.close(promise: nil)
             }
             closeLater(context)
-        } else if isLast {
+        } else if delivery.isLast {
             context.write(wrapOutboundOut(bytes), promise: nil)
             linger(context)
         } else {

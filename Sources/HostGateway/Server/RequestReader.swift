@@ -68,7 +68,7 @@ final class RequestReader: ChannelDuplexHandler {
     func read(context: ChannelHandlerContext) {
         guard !isParsing else { return }
         parse(context)
-        if input.readableBytes == 0 || conversation.isReady(context.channel) {
+        if input.readableBytes == 0 || conversation.isReady {
             context.read()
         } else {
             conversation.holdRead()
@@ -88,7 +88,7 @@ final class RequestReader: ChannelDuplexHandler {
     private func parse(_ context: ChannelHandlerContext) {
         guard !isParsing else { return }
         isParsing = true
-        while input.readableBytes > seen, conversation.isReady(context.channel) { parseWindow(context) }
+        while input.readableBytes > seen, conversation.isReady { parseWindow(context) }
         isParsing = false
         // Releases an empty buffer, so that the channel can reuse it.
         if input.readableBytes == 0 { input = ByteBuffer() }

@@ -23,7 +23,7 @@ extension ShareCollection {
         memory: SecretSupply = .guarded
     ) throws(QuorumError) -> ShareCollection {
         try check(secretBytes: secret.count, count: count, threshold: threshold)
-        var shares = try ShareCollection(numbering: count, secretBytes: secret.count)
+        var shares = try ShareCollection(numbering: count, secretBytes: secret.count, memory: memory)
         var draw = try memory.secret(drawBytes)
         var column = 0
         while column < secret.count {
@@ -65,8 +65,8 @@ extension ShareCollection {
     }
 
     /// `count` shares with x = 1, 2, and so on, and all values 0.
-    private init(numbering count: Int, secretBytes: Int) throws(QuorumError) {
-        try self.init(capacity: count, shareBytes: secretBytes + 1)
+    private init(numbering count: Int, secretBytes: Int, memory: SecretSupply = .guarded) throws(QuorumError) {
+        try self.init(capacity: count, shareBytes: secretBytes + 1, memory: memory)
         let shareBytes = secretBytes + 1
         withMutableShares { shares in
             for index in 0..<count { shares[index * shareBytes] = UInt8(index + 1) }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import SecretMemory
+package import SecretMemory
 
 /// Shares of one secret in QuorumOS's layout: x (one byte, 1 to 255), then one byte for each byte of the secret.
 ///
-/// They are in one guarded allocation, which is zeroed at the end. It accepts any shares, right or wrong; only
+/// They are in one locked allocation, which is zeroed at the end. It accepts any shares, right or wrong; only
 /// combining checks them, all together.
 package struct ShareCollection: ~Copyable, Sendable {
     /// Bytes of a share of a master seed, which is 32 bytes.
@@ -23,16 +23,17 @@ package struct ShareCollection: ~Copyable, Sendable {
     private let capacity: Int
     private var storage: SecretBytes
 
-    /// Reserves guarded memory for `capacity` shares of `shareBytes` each; the collection starts empty.
+    /// Reserves memory for `capacity` shares of `shareBytes` each; the collection starts empty.
     ///
     /// - Throws: ``QuorumError/tooManyShares`` if `capacity` is not 0 to 255, ``QuorumError/badShare`` if `shareBytes`
     ///   is negative, ``QuorumError/memory(_:)``.
-    package init(capacity: Int, shareBytes: Int) throws(QuorumError) {
+    package init(capacity: Int, shareBytes: Int, memory: SecretSupply = .guarded) throws(QuorumError) {
         guard (0...Self.maximumCount).contains(capacity) else { throw .tooManyShares }
         guard shareBytes >= 0 else { throw .badShare }
         let (bytes, overflow) = capacity.multipliedReportingOverflow(by: shareBytes)
         guard !overflow else { throw .memory(.tooLarge) }
-        let storage = try SecretSupply.guarded.secret(max(bytes, 1))
+        // The arena has few larger slots.
+        let storage = try (bytes <= 1024 ? memory : .guarded).secret(max(bytes, 1))
         self.capacity = capacity
         self.shareBytes = shareBytes
         self.storage = storage

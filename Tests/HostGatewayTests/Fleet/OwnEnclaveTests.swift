@@ -70,6 +70,20 @@ struct OwnEnclaveTests {
         }
     }
 
+    @Test("once 8 MiB wait for an enclave that does not read, calls are refused as busy")
+    func unread() async throws {
+        try await LoopbackEnclave.with { own, enclave in
+            try await enclave.stopReading()
+            let rules = RulesText(json: [UInt8](repeating: 0x20, count: 60_000), context: nil)
+            await withThrowingTaskGroup(of: Void.self) { group in
+                for _ in 0..<400 { group.addTask { _ = try await own.ask(.loadRules, rules, requestIdentifier: "r") } }
+                let first = await group.nextResult()
+                #expect(throws: EnclaveCallError.busy) { try first?.get() }
+                group.cancelAll()
+            }
+        }
+    }
+
     @Test("calls fail when the connection breaks, and until there is a new one")
     func unavailable() async throws {
         try await LoopbackEnclave.with { own, enclave in
@@ -139,6 +153,11 @@ private final class LoopbackEnclave: Sendable {
         try? await enclave.stop()
         unsafe _ = unlink(path)
         try await group.shutdownGracefully()
+    }
+
+    func stopReading() async throws {
+        try await until("both links are there") { state.withLock { $0.connections.count >= 2 } }
+        for channel in state.withLock({ $0.connections }) { try await channel.setOption(.autoRead, value: false).get() }
     }
 
     func stop() async throws {
