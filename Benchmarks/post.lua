@@ -19,9 +19,7 @@ end
 function done(summary, latency, requests)
   local e = summary.errors
   io.write(string.format(
-    'figures {"requests":%d,"duration_us":%d,"connect":%d,"read":%d,"write":%d,"timeout":%d,"status":%d,',
-    summary.requests, summary.duration, e.connect, e.read, e.write, e.timeout, e.status))
-  io.write(string.format(
-    '"p50_us":%d,"p90_us":%d,"p99_us":%d,"max_us":%d}\n',
-    latency:percentile(50), latency:percentile(90), latency:percentile(99), latency.max))
+    'figures {"requests":%d,"errors":%d,"p50_us":%d,"p99_us":%d,"max_us":%d}\n',
+    summary.requests, e.connect + e.read + e.write + e.timeout + e.status,
+    latency:percentile(50), latency:percentile(99), latency.max))
 end

@@ -6,15 +6,15 @@ Every run uses a new enclave, the same gateway, and a connection that is already
 operations alone, at the same time. The members' work is not measured.
 """
 
-import functools
+import collections
 import json
 import re
 import socket
 from statistics import median
 from time import perf_counter
 
+from bench_load import DERIVED_SEED, Load, compare, print_runs, ratio
 from bench_ratios import Ratio
-from bench_seeds import DERIVED_SEED, RANDOM_SEED, compare, ratio, run_wrk
 from instances import PATIENCE, Failure, Instance, Quorum, wait_until
 
 # Members, threshold and runs. After the last ceremony, the instance has a key for the derived seeds.
@@ -73,9 +73,10 @@ def restart_enclave(instance):
     instance.start("enclave")
 
 
-def floor_now(quorum):
-    """The milliseconds of each curve operation at this moment."""
-    return {name: each["median_us"] / 1000 for name, each in json.loads(quorum.run("curve-floor")).items()}
+def floor_now(quorum, operations=None):
+    """The milliseconds of each curve operation at this moment, and as "once" those of these numbers of them."""
+    said = quorum.run("curve-floor", *collections.Counter(operations).elements())
+    return {name: microseconds / 1000 for name, microseconds in json.loads(said).items()}
 
 
 def describe(name, pairs, operations):
@@ -90,7 +91,7 @@ def describe(name, pairs, operations):
     return step
 
 
-def hold_ceremonies(instance, quorum, threshold, runs):
+def hold_ceremonies(instance, quorum, threshold, runs, operations):
     """Hold ceremonies with these members. Return the milliseconds and the floor of each run of each step."""
     request = json.loads(quorum.request.read_text("utf-8"))
     namespace = {name: request["parameters"][name] for name in ("namespace_name", "namespace_nonce")}
@@ -98,7 +99,7 @@ def hold_ceremonies(instance, quorum, threshold, runs):
     for _ in range(runs):
         restart_enclave(instance)
         milliseconds, genesis = call(instance, "genesis-boot", request)
-        taken["genesis"].append((milliseconds, floor_now(quorum)))
+        taken["genesis"].append((milliseconds, floor_now(quorum, operations["genesis"])))
     file, answer_file = quorum.folder / "genesis.json", quorum.folder / "boot.json"
     file.write_text(json.dumps(genesis), "utf-8")
     manifest = {name: genesis[name] for name in ("manifest_envelope", "share_commitments")}
@@ -132,15 +133,17 @@ def measure(chosen, folder):
             ceremony = f"{threshold}of{members}"
             quorum = Quorum(ceremony, folder, chosen.bin_dir, threshold, members)
             operations = ceremony_operations(members, threshold)
-            for name, taken in hold_ceremonies(instance, quorum, threshold, runs).items():
+            for name, taken in hold_ceremonies(instance, quorum, threshold, runs, operations).items():
+                if name == "genesis":
+                    figures[f"genesis_{ceremony}_once_ratio"] = Ratio(each / floor["once"] for each, floor in taken)
                 step = describe(f"{name}_{ceremony}", taken, operations[name])
                 figures["ceremony_steps"].append(step)
                 figures |= {f"{name}_{ceremony}_ms": step["p50_ms"], f"{name}_{ceremony}_p99_ms": step["p99_ms"],
                             f"{name}_{ceremony}_rest_ms": step["p50_ms"] - step["floor_ms"],
                             f"{name}_{ceremony}_ratio": step["ratio"]}
-        seeds = {"derived": DERIVED_SEED, "random": RANDOM_SEED}
-        runs = compare({name: functools.partial(run_wrk, [instance], 32, chosen.seconds, body)
-                        for name, body in seeds.items()}, chosen.rounds)
+        runs = compare({"derived": Load([instance], body=DERIVED_SEED), "random": Load([instance])},
+                       chosen.rounds, chosen.seconds)
+    print_runs(runs)
     return figures | {
         "derived_over_random_c32": ratio(runs["derived"], runs["random"]),
         "derived_per_second_c32": median(run["per_second"] for run in runs["derived"]),

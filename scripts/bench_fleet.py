@@ -3,23 +3,36 @@
 """Measure derived seeds of one instance directly and of one, two and three behind HAProxy, and a rolling restart under
 load. All three instances always run, so the runs differ only in the number of instances that HAProxy uses."""
 
+import contextlib
 import functools
+import pathlib
 import threading
 import time
 from statistics import median
 
-from bench_seeds import DERIVED_SEED, compare, print_runs, ratio, run_wrk
-from fleet import Fleet, load
-from instances import wait_until
+from bench_load import DERIVED_SEED, Load, compare, print_runs, ratio
+from bench_ratios import Ratio
+from bench_seeds import CONSTANT, other_server
+from fleet import Balancer, Fleet, load
+from instances import Server
 
 
-def run_through(fleet, count, seconds):
-    """Load HAProxy while it uses this number of instances."""
-    for number, instance in enumerate(fleet.instances):
-        fleet.balancer.command(f"set server fleet/{instance.name} state {'ready' if number < count else 'maint'}")
-    for instance in fleet.instances[:count]:
-        wait_until(f"HAProxy uses {instance.name}", lambda each=instance: fleet.balancer.uses(each))
-    return run_wrk([fleet.balancer, *fleet.instances], 32, seconds, DERIVED_SEED)
+def use(balancer: Balancer, servers: list[Server], count: int) -> None:
+    """Let HAProxy send requests to this number of its servers."""
+    for number, server in enumerate(servers):
+        balancer.command(f"set server fleet/{server.name} weight {int(number < count)}")
+
+
+def through(balancer: Balancer, servers: list[Server], count: int) -> Load:
+    return Load([balancer, *servers], body=DERIVED_SEED, before_turn=functools.partial(use, balancer, servers, count))
+
+
+def constant_loads(folder: pathlib.Path, stack: contextlib.ExitStack) -> dict[str, Load]:
+    """The same with servers that do nothing, to show what it costs that more processes share the cores."""
+    folder.mkdir()
+    servers = [stack.enter_context(other_server(f"tee{number}", folder, CONSTANT).running()) for number in (1, 2, 3)]
+    balancer = stack.enter_context(Balancer(folder, servers).running())
+    return {f"constant {count}": through(balancer, servers, count) for count in (1, 3)}
 
 
 def restart_all(fleet):
@@ -54,12 +67,11 @@ def restart_all(fleet):
 
 def measure(chosen, folder):
     with Fleet(folder, chosen.bin_dir).running() as fleet:
-        ways = {"direct": functools.partial(run_wrk, fleet.instances[:1], 32, chosen.seconds, DERIVED_SEED)}
-        ways |= {str(count): functools.partial(run_through, fleet, count, chosen.seconds) for count in (1, 2, 3)}
-        runs = compare(ways, chosen.rounds)
-        for instance in fleet.instances:
-            fleet.balancer.command(f"set server fleet/{instance.name} state ready")
-            fleet.wait_for(instance)
+        loads = {"direct": Load(fleet.instances[:1], body=DERIVED_SEED)}
+        loads |= {str(count): through(fleet.balancer, fleet.instances, count) for count in (1, 2, 3)}
+        with contextlib.ExitStack() as stack:
+            runs = compare(loads | constant_loads(folder / "constant", stack), chosen.rounds, chosen.seconds)
+        use(fleet.balancer, fleet.instances, 3)
         restarts = [restart_all(fleet) for _ in range(min(chosen.rounds, 3))]
     print_runs({f"fleet, {name}": each for name, each in runs.items()})
     for restart in restarts:
@@ -68,9 +80,13 @@ def measure(chosen, folder):
               f" {restart['without_ready_ms']:.0f} ms without a ready instance in {restart['looks']} checks;"
               f" {restart['answered']} requests answered, {restart['sent_again']} of them after a retry,"
               f" {restart['failed']} failed")
+    cpu = [[run["cpu_us_total"] for run in runs[name]] for name in ("3", "1", "constant 3", "constant 1")]
     figures = {"fleet_runs": runs, "fleet_restarts": restarts,
                "fleet_ratio_2": ratio(runs["2"], runs["1"]), "fleet_ratio_3": ratio(runs["3"], runs["1"]),
                "fleet_cpu_ratio_3": ratio(runs["3"], runs["1"], "cpu_us_total"),
+               "fleet_constant_ratio_3": ratio(runs["constant 3"], runs["constant 1"], "cpu_us_total"),
+               "fleet_over_constant": Ratio(three / one / (other_three / other_one)
+                                            for three, one, other_three, other_one in zip(*cpu)),
                "fleet_errors": sum(run["errors"] for each in runs.values() for run in each),
                "fleet_restart_failed": sum(restart["failed"] for restart in restarts),
                "fleet_without_ready_ms": max(restart["without_ready_ms"] for restart in restarts)}

@@ -10,8 +10,8 @@ import pathlib
 import ssl
 
 from bench_ceremony import floor_now
+from bench_load import Load, compare, print_runs, ratio
 from bench_ratios import Ratio
-from bench_seeds import compare, print_runs, ratio, run_wrk
 from instances import Quorum, ask, make_certificate
 from rules_trial import SMALL, Members, payment
 from wallet_trial import Trial
@@ -35,15 +35,14 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
         # Only the last rule matches, and the others fail late.
         members.load(ruled, *(SMALL | {"name": str(limit), "max_value": str(limit)} for limit in range(50)))
         runs = compare({
-            # Longer, so that the handshakes count little.
-            "TLS": lambda: run_wrk([secure], 32, 4 * chosen.seconds),
-            "open": lambda: run_wrk([plain], 32, chosen.seconds),
-            "token": lambda: run_wrk([locked], 32, chosen.seconds, authorization=f"Bearer {token}"),
-            "signature": lambda: run_wrk([plain], 32, chosen.seconds, body, "/sign"),
-            "with rules": lambda: run_wrk([ruled], 32, chosen.seconds, body, "/sign", members.header("/sign", body)),
-            "P-256": lambda: floor_now(quorum),
-        }, chosen.rounds)
-    curve_us = [1000 * (floor["verification"] + floor["signature"]) for floor in runs.pop("P-256")]
+            "TLS": Load([secure]), "open": Load([plain]),
+            "token": Load([locked], authorization=lambda: f"Bearer {token}"),
+        }, chosen.rounds, 2 * chosen.seconds)  # longer, so that the handshakes count little
+        runs |= compare({
+            "signature": Load([plain], "/sign", body),
+            "with rules": Load([ruled], "/sign", body, authorization=lambda: members.header("/sign", body)),
+        }, chosen.rounds, chosen.seconds, lambda: floor_now(quorum))
+    curve_us = [run["floor_us"]["verification"] + run["floor_us"]["signature"] for run in runs["with rules"]]
     print_runs(runs)
     return {"rules_runs": runs, "rules_errors": sum(run["errors"] for each in runs.values() for run in each),
             "rules_ratio": ratio(runs["with rules"], runs["signature"], "cpu_us_total"),

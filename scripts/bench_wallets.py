@@ -4,15 +4,14 @@
 
 import argparse
 import contextlib
-import functools
 import json
 import pathlib
 import shutil
 import subprocess
 
 from bench_ceremony import floor_now
+from bench_load import Load, compare, print_runs, ratio
 from bench_ratios import Ratio
-from bench_seeds import compare, print_runs, ratio, run_wrk
 from instances import ROOT, Instance, Quorum, Server
 
 WALLET = {"seed_type": "bench", "seed_data": "warm", "chain": "ethereum"}
@@ -34,25 +33,29 @@ def node_server(folder: pathlib.Path) -> Server | None:
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
     quorum = Quorum("wallets", folder, chosen.bin_dir)
-
-    def load(server: Server, route: str, body: dict) -> dict:
-        return run_wrk([server], 32, chosen.seconds, json.dumps(body), route) | {
-            f"{name}_us": 1000 * each for name, each in floor_now(quorum).items()}
-
     with contextlib.ExitStack() as stack:
         instance = stack.enter_context(Instance("wallets", folder, chosen.bin_dir).running())
         quorum.create_key(instance.url)
+        # On the same instance, cold wallets would push the warm one out of the cache.
+        other = stack.enter_context(Instance("cold", folder, chosen.bin_dir).running())
+        quorum.restore_key(other.url)
         ways = {"seed": (instance, "/generate-seed", {}), "warm": (instance, "/sign", TRANSFER),
-                "cold": (instance, "/sign", TRANSFER | {"seed_data": "COUNT"}),
+                "cold": (other, "/sign", TRANSFER | {"seed_data": "COUNT"}),
                 "100 addresses": (instance, "/derive-address", WALLET | {"count": 100})}
         if node := node_server(folder):
             ways["node"] = stack.enter_context(node.running()), "/sign", TRANSFER
-        runs = compare({name: functools.partial(load, *way) for name, way in ways.items()}, chosen.rounds)
+        loads = {name: Load([server], route, json.dumps(body)) for name, (server, route, body) in ways.items()}
+        runs = compare(loads, chosen.rounds, chosen.seconds, lambda: floor_now(quorum))
     print_runs(runs)
-    return {
+    figures = {}
+    for own in ("", "own_"):
+        figures[f"sign_warm_{own}ratio"] = Ratio(
+            run["cpu_us_total"] / (seed["cpu_us_total"] + run["floor_us"][f"{own}k256_signature"])
+            for run, seed in zip(runs["warm"], runs["seed"]))
+        figures[f"sign_cold_{own}ratio"] = Ratio(run["cpu_us_total"] / run["floor_us"][f"{own}pbkdf2"]
+                                                 for run in runs["cold"])
+    return figures | {
         "wallet_runs": runs, "wallet_errors": sum(run["errors"] for each in runs.values() for run in each),
-        "sign_warm_ratio": Ratio(run["cpu_us_total"] / (seed["cpu_us_total"] + run["k256_signature_us"])
-                                 for run, seed in zip(runs["warm"], runs["seed"])),
-        "sign_cold_ratio": Ratio(run["cpu_us_total"] / run["pbkdf2_us"] for run in runs["cold"]),
-        "addresses_ratio": Ratio(run["cpu_us_total"] / run["derivation_us"] / 100 for run in runs["100 addresses"]),
+        "addresses_ratio": Ratio(run["cpu_us_total"] / run["floor_us"]["derivation"] / 100
+                                 for run in runs["100 addresses"]),
     } | ({"sign_ratio_node": ratio(runs["warm"], runs["node"])} if node else {})

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CReference
 import Primitives
 
 /// The cryptography of wallets, without anything around it.
@@ -19,6 +20,18 @@ struct WalletInputs {
         var seed = [UInt8](repeating: 0, count: 64)
         var span = seed.mutableSpan
         return PBKDF2.derive(password: key.span, salt: salt.span, rounds: 2048, into: &span)
+    }
+
+    /// The same signature by libsecp256k1 alone.
+    func signByLibrary(_ number: Int) -> Bool {
+        var signature = [UInt8](repeating: 0, count: 65)
+        return unsafe reference_k256_sign(digests[number % digests.count], key, &signature) == 1
+    }
+
+    /// The same seed by libcrypto alone.
+    func stretchByLibrary(_ number: Int) -> Bool {
+        var seed = [UInt8](repeating: 0, count: 64)
+        return unsafe reference_pbkdf2(key, 32, digests[number % digests.count], 32, 2048, &seed, 64) == 1
     }
 
     /// One step of BIP32, and the public key that it leads to.
