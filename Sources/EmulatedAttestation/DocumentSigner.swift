@@ -41,7 +41,7 @@ package struct DocumentSigner {
             named: .instance(of: module), pathLength: 0, validity: first...second + Self.day
         )
         lastSecond = second + Self.lifetime
-        key = P384.Signing.PrivateKey(compactRepresentable: false)
+        key = try .random()
         certificate = try instance.issuer.certificate(
             for: .enclave(of: module),
             key: key.publicKey,
@@ -81,7 +81,7 @@ extension CertificateIssuer {
         pathLength: Int,
         validity: ClosedRange<Int64>
     ) throws -> (issuer: CertificateIssuer, certificate: [UInt8]) {
-        let below = CertificateIssuer(name: name, key: P384.Signing.PrivateKey(compactRepresentable: false))
+        let below = CertificateIssuer(name: name, key: try .random())
         let certificate = try certificate(
             for: name,
             key: below.key.publicKey,
@@ -95,6 +95,14 @@ extension CertificateIssuer {
             }
         )
         return (below, certificate)
+    }
+}
+
+extension P384.Signing.PrivateKey {
+    /// The library's generator also signs and verifies with each key, which takes four times as long. One in 2¹⁹⁴ draws
+    /// is out of range, and throws.
+    fileprivate static func random() throws -> Self {
+        try Self(rawRepresentation: SymmetricKey(size: SymmetricKeySize(bitCount: 384)))
     }
 }
 

@@ -71,21 +71,21 @@ extension WalletRequest: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         try self.init(
             fields.readWord(), body: fields.readOptionalSecret(),
-            largeBody: fields.readPresence() ? Array(fields.readBytes()) : nil, context: fields.readOptional())
+            largeBody: fields.readOptionalBytes(), context: fields.readOptionalFlat())
     }
 
     package func write(fields: BinaryEncoder) throws {
         fields.append(call.rawValue)
         fields.append(optional: body) { fields.append($0) }
-        try fields.append(optional: largeBody, fields.write)
-        try fields.append(optional: context, fields.write)
+        fields.append(optional: largeBody) { fields.append($0) }
+        try fields.append(optional: context, fields.write(flat:))
     }
 }
 
 extension WalletResult: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         (answer, usesKey) = (Array(try fields.readBytes()), try fields.readBool())
-        (refusal, decision) = try (fields.readOptional(), fields.readPresence() ? fields.readFlat() : nil)
+        (refusal, decision) = try (fields.readOptional(), fields.readOptionalFlat())
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -99,17 +99,56 @@ extension WalletResult: FlatMessage {
 extension Decision: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         (caller, rule, chain) = try (fields.readOptionalText(), fields.readOptionalText(), fields.readOptionalText())
-        (operation, receipt) = try (fields.readOptional(), fields.readOptional())
+        (operation, receipt) = try (fields.readOptionalBytes(), fields.readOptionalFlat())
     }
 
     package func write(fields: BinaryEncoder) throws {
         for text in [caller, rule, chain] { fields.append(optional: text) { fields.append($0) } }
-        try fields.append(optional: operation, fields.write)
-        try fields.append(optional: receipt, fields.write)
+        fields.append(optional: operation) { fields.append($0) }
+        try fields.append(optional: receipt, fields.write(flat:))
+    }
+}
+
+extension CallContext: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        try self.init(
+            authorization: fields.readOptionalText(), target: fields.readString(), needsCaller: fields.readBool(),
+            lastEntry: fields.readOptionalBytes())
+    }
+
+    package func write(fields: BinaryEncoder) {
+        fields.append(optional: authorization) { fields.append($0) }
+        fields.append(target)
+        fields.append(presence: needsCaller)
+        fields.append(optional: lastEntry) { fields.append($0) }
+    }
+}
+
+extension Receipt: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        try self.init(
+            run: Array(fields.readBytes()), number: fields.readInteger(UInt64.self), hash: Array(fields.readBytes()),
+            signature: Array(fields.readBytes()), nonce: fields.readOptionalBytes())
+    }
+
+    package func write(fields: BinaryEncoder) {
+        fields.append(run)
+        fields.append(number)
+        fields.append(hash)
+        fields.append(signature)
+        fields.append(optional: nonce) { fields.append($0) }
     }
 }
 
 extension BinaryDecoder {
+    fileprivate func readOptionalBytes() throws(FrameError) -> [UInt8]? {
+        try readPresence() ? Array(readBytes()) : nil
+    }
+
+    fileprivate func readOptionalFlat<Value: FlatMessage>() throws(FrameError) -> Value? {
+        try readPresence() ? readFlat() : nil
+    }
+
     fileprivate func readOptionalText() throws(FrameError) -> String? { try readPresence() ? readString() : nil }
 
     fileprivate func readOptional<Value: Decodable>() throws(FrameError) -> Value? {

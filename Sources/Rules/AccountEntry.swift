@@ -64,7 +64,7 @@ package struct AccountEntry: Sendable {
     private init(_ event: AccountEvent, _ previous: [UInt8], _ json: [UInt8], _ receipt: Receipt) {
         (self.event, self.previous, self.receipt) = (event, previous, receipt)
         line =
-            json.dropLast()
+            Array(json[..<(json.count - 1)])
             + Array(#","hash":"\#(Hex.encode(receipt.hash))","signature":"\#(Hex.encode(receipt.signature))"}"#.utf8)
     }
 

@@ -56,9 +56,9 @@ package struct Rule: Sendable {
 
     /// The first condition that fails.
     func obstacle(to effect: borrowing Effect, by caller: String) -> Condition? {
-        guard callers.contains(caller) else { return .callers }
-        guard effect.seedType.map(seedTypes.contains) ?? wallets.contains(effect.walletID ?? []) else { return .wallet }
-        guard allows.contains(effect.kind) else { return .allows }
+        guard callers.has(caller) else { return .callers }
+        guard effect.seedType.map(seedTypes.has) ?? wallets.has(effect.walletID ?? []) else { return .wallet }
+        guard allows.has(effect.kind) else { return .allows }
         guard effect.kind != .export else { return recipients.admits(effect.recipient) ? nil : .recipients }
         guard chain == effect.chain else { return .chain }
         guard effect.kind == .transaction || effect.kind == .typedData else { return nil }
@@ -71,7 +71,7 @@ package struct Rule: Sendable {
         guard method == effect.method else { return .method }
         guard isContract, movesTokens || effect.contracts.isEmpty else { return .contract }
         if let to {
-            guard effect.payees.allSatisfy(to.contains), effect.tokenPayments.allSatisfy({ $0.pays(oneOf: to) }) else {
+            guard effect.payees.allSatisfy(to.has), effect.tokenPayments.allSatisfy({ $0.pays(oneOf: to) }) else {
                 return .to
             }
         }
@@ -131,8 +131,15 @@ extension Rule {
     }
 }
 
+extension Set {
+    /// Most sets of a rule have one element, and comparing it is faster than hashing.
+    fileprivate func has(_ element: Element) -> Bool { count == 1 ? first == element : contains(element) }
+}
+
 extension Optional where Wrapped: SetAlgebra {
-    fileprivate func admits(_ element: Wrapped.Element?) -> Bool { map { element.map($0.contains) ?? false } ?? true }
+    fileprivate func admits<Element>(_ element: Element?) -> Bool where Wrapped == Set<Element> {
+        map { element.map($0.has) ?? false } ?? true
+    }
     fileprivate func covers(_ other: Self) -> Bool { map { other?.isSubset(of: $0) ?? false } ?? true }
     fileprivate func meets(_ other: Self) -> Bool { flatMap { other?.isDisjoint(with: $0) } != true }
 }

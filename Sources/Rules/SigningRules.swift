@@ -9,6 +9,15 @@ package import Wallets
 
 /// The document in which members decide who may sign what. `docs/rules.md` describes it.
 package struct SigningRules: Sendable {
+    /// A class lends its rule. An array would copy each one, with all its sets, for every signature.
+    private final class Held: Sendable {
+        let rule: Rule
+
+        init(_ rule: Rule) {
+            self.rule = rule
+        }
+    }
+
     private static let format = "renclave/rules/v1"
 
     /// The document as it was written, and its SHA-256.
@@ -21,7 +30,9 @@ package struct SigningRules: Sendable {
     /// Milliseconds since 1970, UTC.
     package let validUntil: Int64
     package let callers: [KnownCaller]
-    package let rules: [Rule]
+    private let held: [Held]
+
+    package var rules: [Rule] { held.map(\.rule) }
 
     /// - Throws: ``WalletRefusal`` with the reason `badRules`.
     package init(_ bytes: [UInt8]) throws {
@@ -56,7 +67,7 @@ package struct SigningRules: Sendable {
         validUntil = moment.milliseconds
         callers = try object.required("callers").elements(atMost: 256).map(KnownCaller.init)
         let names = Set(callers.map(\.name))
-        rules = try object.required("rules").elements(atMost: 256).map { try Rule($0, callers: names) }
+        held = try object.required("rules").elements(atMost: 256).map { Held(try Rule($0, callers: names)) }
         // A call's signature does not cover the caller's name.
         guard names.count == callers.count, Set(callers.map(\.point)).count == callers.count else {
             throw WalletRefusal(.badRules, "callers", "has a name or a key twice")
@@ -90,10 +101,7 @@ package struct SigningRules: Sendable {
     /// The first rule of which every condition holds.
     package func rule(for operation: WalletOperation, by caller: String) -> Rule? {
         let effect = Effect(operation)
-        // A span lends each rule; a loop over the array would copy it.
-        let all = rules.span
-        for index in all.indices where all[index].obstacle(to: effect, by: caller) == nil { return all[index] }
-        return nil
+        return held.first { $0.rule.obstacle(to: effect, by: caller) == nil }?.rule
     }
 
     /// Each rule, and its first condition that fails.

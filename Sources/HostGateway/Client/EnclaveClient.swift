@@ -13,8 +13,8 @@ import Settings
 /// The enclave may start later, crash, hang or be replaced. Without a connection, calls fail at once. No call is ever
 /// sent twice, because it could change the enclave.
 final class EnclaveClient: Service {
-    /// Milliseconds between two attempts to connect. The interval grows by a tenth each time. So after a slow start,
-    /// the enclave waits for the gateway for at most a tenth of its starting time.
+    /// Milliseconds between two attempts to connect. The interval grows by a twentieth each time. So after a slow
+    /// start, the enclave waits for the gateway for at most a twentieth of its starting time.
     private static let retryIntervals = 2.0...200.0
 
     private let address: EnclaveAddress
@@ -158,7 +158,7 @@ final class EnclaveClient: Service {
                 lastFailure = error
             }
             try? await Task.sleep(for: .milliseconds(interval))
-            interval = min(interval * 1.1, Self.retryIntervals.upperBound)
+            interval = min(interval * 1.05, Self.retryIntervals.upperBound)
         }
     }
 

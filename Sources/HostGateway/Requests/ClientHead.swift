@@ -55,10 +55,9 @@ final class ClientHead {
 
     /// What follows this scheme in `Authorization`.
     func credentials(_ scheme: StaticString) -> Substring? {
-        guard let value = fields.authorization, let space = value.utf8.firstIndex(of: 0x20),
-            String(decoding: value.utf8[..<space], as: UTF8.self).is(scheme)
-        else { return nil }
-        return Substring(value.utf8[space...].drop { $0 == 0x20 })
+        guard let value = fields.authorization, value.begins(with: scheme) else { return nil }
+        let rest = value.utf8.dropFirst(scheme.utf8CodeUnitCount)
+        return rest.first == 0x20 ? Substring(rest.drop { $0 == 0x20 }) : nil
     }
 
     /// The id of the trace in a valid `traceparent` (W3C Trace Context, section 3.2).
@@ -137,12 +136,14 @@ extension String? {
 
 extension String {
     /// Compares with a word in lower case, ignoring the case of ASCII letters.
-    func `is`(_ word: StaticString) -> Bool {
+    func `is`(_ word: StaticString) -> Bool { utf8.count == word.utf8CodeUnitCount && begins(with: word) }
+
+    fileprivate func begins(with word: StaticString) -> Bool {
         var text = self
         // Both buffers are valid during the calls.
         return text.withUTF8 { text in
             word.withUTF8Buffer { word in
-                unsafe text.elementsEqual(word) { $0 == $1 || $0 &- 0x41 < 26 && $0 | 0x20 == $1 }
+                unsafe text.starts(with: word) { $0 == $1 || $0 &- 0x41 < 26 && $0 | 0x20 == $1 }
             }
         }
     }
