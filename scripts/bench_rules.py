@@ -37,7 +37,7 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
         runs = compare({
             "TLS": Load([secure]), "open": Load([plain]),
             "token": Load([locked], authorization=lambda: f"Bearer {token}"),
-        }, chosen.rounds, 2 * chosen.seconds)  # longer, so that the handshakes count little
+        }, chosen.rounds, 4 * chosen.seconds)  # longer, so that the handshakes count little
         runs |= compare({
             "signature": Load([plain], "/sign", body),
             "with rules": Load([ruled], "/sign", body, authorization=lambda: members.header("/sign", body)),

@@ -7,12 +7,13 @@ import contextlib
 import pathlib
 import re
 import shutil
+import socket
 import time
 from statistics import median
 
 from bench_load import Load, alone, compare, print_runs, ratio
 from bench_ratios import Ratio
-from instances import ENVIRONMENT, ROOT, Instance, Server
+from instances import ENVIRONMENT, ROOT, Instance, Server, wait_until
 
 CONNECTIONS = (1, 32, 256)
 STARTS = 31
@@ -25,11 +26,23 @@ def resident_mb(process, kind="VmRSS"):
     return int(re.search(rf"{kind}:\s+(\d+) kB", status)[1]) * 1024 / 1e6
 
 
-def start_ms(server):
-    """Milliseconds from the start of the server's processes until it is ready."""
+def start_ms(instance):
+    """Milliseconds from the start of both processes until they are ready.
+
+    It asks over one plain socket, because an HTTP client would take much of the CPU that the start needs."""
+    def is_ready():
+        connection.sendall(b"HEAD /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        return connection.recv(4096).startswith(b"HTTP/1.1 200")
+
     began = time.perf_counter()
-    with server.running():
-        return (time.perf_counter() - began) * 1000
+    try:
+        instance.start()
+        with socket.socket() as connection:
+            wait_until("the gateway listens", lambda: connection.connect_ex(("127.0.0.1", instance.port)) == 0)
+            wait_until("the instance is ready", is_ready)
+            return (time.perf_counter() - began) * 1000
+    finally:
+        instance.stop()
 
 
 def other_server(name: str, folder: pathlib.Path, command: list) -> Server:
