@@ -75,17 +75,20 @@ package enum JSONString {
     /// and non-ASCII characters stay as they are.
     package static func append(_ text: String, to bytes: inout [UInt8]) {
         // Most text needs no escapes and is copied at once.
-        let escaped =
-            isPlain(text)
-            ? text
-            : String(
-                decoding: text.utf8.flatMap { byte in escape(of: byte).map { Array($0.utf8) } ?? [byte] }, as: UTF8.self
-            )
+        let escaped = isPlain(text) ? text : escaping(text)
         bytes.append(atMost: escaped.utf8.count + 2) { output in
             output.append(literal: "\"")
             output.append(text: escaped)
             output.append(literal: "\"")
         }
+    }
+
+    private static func escaping(_ text: String) -> String {
+        var bytes: [UInt8] = []
+        for byte in text.utf8 {
+            if let escape = escape(of: byte) { bytes += escape.utf8 } else { bytes.append(byte) }
+        }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     /// The escape for a byte of UTF-8; nil if it needs none.
