@@ -40,14 +40,15 @@ struct RulesFile {
     /// - Returns: whether all can.
     func remarkOnOrder(to output: CommandOutput) -> Bool {
         var isSound = true
-        for (index, rule) in rules.rules.enumerated() {
-            let cover = rules.rules.prefix(index).first { $0.covers(rule) }.map {
+        let all = rules.rules
+        for (index, rule) in all.enumerated() {
+            let cover = all.prefix(index).first { $0.covers(rule) }.map {
                 "\($0.name.quoted) comes first and matches all that it does"
             }
             if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
                 output.remark("Warning: The rule \(rule.name.quoted) is unreachable: \(cause).")
                 isSound = false
-            } else if let other = rules.rules.prefix(index).first(where: rule.overlaps) {
+            } else if let other = all.prefix(index).first(where: rule.overlaps) {
                 output.remark(
                     "Note: The rule \(rule.name.quoted) overlaps \(other.name.quoted), which decides where both match.")
             }
