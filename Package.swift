@@ -208,7 +208,7 @@ let package = Package(
         .executableTarget(
             name: "curve-floor",
             dependencies: [
-                "Attestation", "CReference", "EmulatedAttestation", "Primitives", "Quorum", "SecretMemory",
+                "Attestation", "CReference", "EmulatedAttestation", "Primitives",
                 .product(name: "Crypto", package: "swift-crypto"),
             ],
             path: "Benchmarks/curve-floor"

@@ -2,9 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Glibc
-import Primitives
-import Quorum
-import SecretMemory
 
 /// Measures the lower limit for the steps of a ceremony and of key forwarding: each curve operation, and the
 /// verification of an attestation document, alone on one thread.
@@ -21,8 +18,7 @@ struct CurveFloor {
             "k256_signature": wallets.signByLibrary, "own_k256_signature": wallets.sign,
             "pbkdf2": wallets.stretchByLibrary, "own_pbkdf2": wallets.stretch, "derivation": wallets.derive,
             "key_generation": inputs.generateKey, "point_check": inputs.checkPoint, "agreement": inputs.agree,
-            "signature": inputs.sign, "verification": inputs.verify, "envelope_seal": inputs.sealEnvelope,
-            "guarded_memory": inputs.takeGuardedMemory, "p384_signature": documents.sign,
+            "signature": inputs.sign, "verification": inputs.verify, "p384_signature": documents.sign,
             "p384_verification": documents.verifySignature, "document_verification": documents.verifyDocument,
         ]
         var figures = try operations.mapValues(repeatedly)

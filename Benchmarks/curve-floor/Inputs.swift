@@ -2,8 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Primitives
-import Quorum
-import SecretMemory
 
 /// Keys and messages for the operations. They rotate, so that no operation gets the same ones twice in a row.
 struct Inputs {
@@ -12,20 +10,14 @@ struct Inputs {
         let point: [UInt8]
         let digest: [UInt8]
         let signature: [UInt8]
-        let receiver: QuorumPublicKey
     }
 
     private static let count = 64
 
-    private let entropy = EntropySource()
-    private let arena: SecretArena
-    private let share: [UInt8]
     private let pairs: [Pair]
 
     init() throws {
-        let entropy = entropy
-        arena = try SecretArena()
-        share = try entropy.bytes(ShareCollection.seedShareBytes)
+        let entropy = EntropySource()
         pairs = try (0..<Self.count).map { _ in
             // A random value is out of range about once in 2³² times.
             let scalar = try entropy.bytes(P256.scalarBytes)
@@ -34,8 +26,7 @@ struct Inputs {
                 scalar: scalar,
                 point: try P256.publicPoint(of: scalar.span),
                 digest: digest,
-                signature: try P256.sign(digest: digest, scalar: scalar.span),
-                receiver: try QuorumKeyPair.generate(from: entropy).publicKey
+                signature: try P256.sign(digest: digest, scalar: scalar.span)
             )
         }
     }
@@ -66,18 +57,5 @@ struct Inputs {
     /// Verifies one signature.
     func verify(_ number: Int) throws -> Bool {
         try P256.verify(pair(number).signature, digest: pair(number).digest, point: pair(number).point) == .valid
-    }
-
-    /// Seals a share as the enclave does: a key generation, an agreement and the rest of the work.
-    func sealEnvelope(_ number: Int) throws -> Bool {
-        let envelope = try Envelope.seal(
-            share.span, to: pair(number).receiver, entropy: entropy, memory: .arena(arena))
-        return envelope.count == share.count + Envelope.overhead
-    }
-
-    /// Allocates and frees locked memory. This is not a curve operation, but keys and held shares need it.
-    func takeGuardedMemory(_: Int) throws -> Bool {
-        let memory = try SecretSupply.guarded.take(P256.scalarBytes)
-        return memory.count == P256.scalarBytes
     }
 }
