@@ -69,6 +69,16 @@ struct RequestReaderTests {
         #expect(client.channel.isActive)
     }
 
+    @Test("a body that looks like a plain request stays a body")
+    func requestInBody() throws {
+        let client = try Client()
+        let inner = "GET /now HTTP/1.1\r\nHost: localhost\r\n\r\n"
+        try client.send(inner)
+        try client.send("GET /absent HTTP/1.1\r\nHost: localhost\r\nContent-Length: \(inner.utf8.count)\r\n\r\n")
+        try client.send(inner)
+        #expect(try client.answers() == ["now", "404"])
+    }
+
     @Test("several long requests in a row are parsed completely")
     func long() throws {
         let client = try Client()

@@ -33,19 +33,22 @@ final class ClientHead {
     /// Whether the client asks for another protocol. That is ignored (RFC 9110, section 7.8).
     let asksForUpgrade: Bool
 
-    init(_ head: HTTPRequestHead) {
-        let fields = Fields(head.headers)
-        let isOld = head.version == .http1_0
-        let target = Self.withoutHost(head.uri)
+    convenience init(_ head: HTTPRequestHead) {
+        self.init(head.method, head.uri, head.version, Fields(head.headers))
+    }
+
+    init(_ verb: HTTPMethod, _ uri: String, _ version: HTTPVersion, _ fields: Fields) {
+        let isOld = version == .http1_0
+        let target = Self.withoutHost(uri)
         let mark = target.utf8.firstIndex(of: UInt8(ascii: "?"))
-        let options = fields.connection.map { $0.lowercased().split { ", \t".contains($0) } } ?? []
-        method = head.method == .POST ? .post : HTTPRequest.Method(head.method.rawValue) ?? .trace
+        let options = fields.connection.map { $0.lowercased().split { $0 == "," || $0 == " " || $0 == "\t" } } ?? []
+        method = verb == .POST ? .post : HTTPRequest.Method(verb.rawValue) ?? .trace
         path = mark.map { String(target[..<$0]) } ?? target
         query = mark.map { target[target.utf8.index(after: $0)...] } ?? ""
         authority = fields.hostCount > 1 ? nil : fields.host ?? (isOld ? "localhost" : nil)
         expectsContinue = !isOld && fields.expect?.lowercased() == "100-continue"
         asksForUpgrade = fields.upgrade != nil && options.contains("upgrade")
-        if head.method == .CONNECT || options.contains("close") {
+        if verb == .CONNECT || options.contains("close") {
             persistence = .closes
         } else {
             persistence = options.contains("keep-alive") ? .asksToStay : isOld ? .closes : .stays
@@ -55,7 +58,7 @@ final class ClientHead {
 
     /// What follows this scheme in `Authorization`.
     func credentials(_ scheme: StaticString) -> Substring? {
-        guard let value = fields.authorization, value.begins(with: scheme) else { return nil }
+        guard let value = fields.authorization, value.utf8Span.span.begins(with: scheme) else { return nil }
         let rest = value.utf8.dropFirst(scheme.utf8CodeUnitCount)
         return rest.first == 0x20 ? Substring(rest.drop { $0 == 0x20 }) : nil
     }
@@ -82,7 +85,7 @@ final class ClientHead {
 
 extension ClientHead {
     /// The values of header fields. Those of a repeated field are joined by commas (RFC 9110, section 5.3).
-    struct Fields {
+    struct Fields: Equatable {
         private(set) var hostCount = 0
         private(set) var host: String?
         private(set) var contentLength: Int?
@@ -100,29 +103,34 @@ extension ClientHead {
         private(set) var origins: [String] = []
         private(set) var isCrossSite = false
 
+        init() {}
+
         init(_ headers: HTTPHeaders) {
-            for (name, text) in headers {
-                var value = text
-                // The parser removes white space only before a value.
-                while value.utf8.last == 0x20 || value.utf8.last == 0x09 { value.unicodeScalars.removeLast() }
-                switch name.utf8.count {
-                case 4 where name.is("host"): (host, hostCount) = (value, hostCount + 1)
-                case 6 where name.is("accept"): accept.join(value)
-                case 6 where name.is("origin"): origins.append(value)
-                case 6 where name.is("expect"): expect.join(value)
-                case 7 where name.is("upgrade"): upgrade.join(value)
-                case 10 where name.is("connection"): connection.join(value)
-                case 12 where name.is("content-type"): (contentType, contentTypeCount) = (value, contentTypeCount + 1)
-                case 12 where name.is("x-request-id"): requestIdentifier.join(value)
-                case 11 where name.is("traceparent"): traceParent.join(value)
-                case 13 where name.is("authorization"): authorization.join(value)
-                // The parser allows only one.
-                case 14 where name.is("content-length"): contentLength = Int(value)
-                case 14 where name.is("sec-fetch-site"): isCrossSite = isCrossSite || value.is("cross-site")
-                case 16 where name.is("content-encoding"): contentEncoding.join(value)
-                case 17 where name.is("transfer-encoding"): transferEncoding.join(value)
-                default: break
-                }
+            for (name, value) in headers { add(name.utf8Span.span, value.utf8Span.span) }
+        }
+
+        mutating func add(_ name: Span<UInt8>, _ padded: Span<UInt8>) {
+            // The parser removes white space only before a value.
+            var end = padded.count
+            while end > 0, padded[end - 1] == 0x20 || padded[end - 1] == 0x09 { end -= 1 }
+            let value = padded.extracting(first: end)
+            switch name.count {
+            case 4 where name.is("host"): (host, hostCount) = (value.text, hostCount + 1)
+            case 6 where name.is("accept"): accept.join(value.text)
+            case 6 where name.is("origin"): origins.append(value.text)
+            case 6 where name.is("expect"): expect.join(value.text)
+            case 7 where name.is("upgrade"): upgrade.join(value.text)
+            case 10 where name.is("connection"): connection.join(value.text)
+            case 12 where name.is("content-type"): (contentType, contentTypeCount) = (value.text, contentTypeCount + 1)
+            case 12 where name.is("x-request-id"): requestIdentifier.join(value.text)
+            case 11 where name.is("traceparent"): traceParent.join(value.text)
+            case 13 where name.is("authorization"): authorization.join(value.text)
+            // The parser allows only one.
+            case 14 where name.is("content-length"): contentLength = Int(value.text)
+            case 14 where name.is("sec-fetch-site"): isCrossSite = isCrossSite || value.is("cross-site")
+            case 16 where name.is("content-encoding"): contentEncoding.join(value.text)
+            case 17 where name.is("transfer-encoding"): transferEncoding.join(value.text)
+            default: break
             }
         }
     }
@@ -131,20 +139,5 @@ extension ClientHead {
 extension String? {
     fileprivate mutating func join(_ value: String) {
         self = map { "\($0), \(value)" } ?? value
-    }
-}
-
-extension String {
-    /// Compares with a word in lower case, ignoring the case of ASCII letters.
-    func `is`(_ word: StaticString) -> Bool { utf8.count == word.utf8CodeUnitCount && begins(with: word) }
-
-    fileprivate func begins(with word: StaticString) -> Bool {
-        var text = self
-        // Both buffers are valid during the calls.
-        return text.withUTF8 { text in
-            word.withUTF8Buffer { word in
-                unsafe text.starts(with: word) { $0 == $1 || $0 &- 0x41 < 26 && $0 | 0x20 == $1 }
-            }
-        }
     }
 }

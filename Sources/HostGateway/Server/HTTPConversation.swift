@@ -30,6 +30,7 @@ final class HTTPConversation: ChannelDuplexHandler {
     let gateway: GatewayContext
     private let place: ConnectionLimit.Place
     private let answers: AnswerBatch
+    private var context: ChannelHandlerContext?
     var exchange: Exchange?
     /// The decoder stops after a request for another protocol, so the reader must replace it.
     var isDecoderSpent = false
@@ -61,6 +62,9 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     // MARK: From the client
 
+    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+    func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
+
     func channelActive(context: ChannelHandlerContext) {
         client = context.remoteAddress?.ipAddress
         if place == .closed { close(context) } else { armTimer(context) }
@@ -73,11 +77,25 @@ final class HTTPConversation: ChannelDuplexHandler {
             let head = ClientHead(parsed)
             isUpgradeAsked = head.asksForUpgrade
             arrive(context, .head(head))
-        case .body(let bytes): if isDone { discard(context, bytes) } else { arrive(context, .body(bytes)) }
+        case .body(let bytes): arrive(context, body: bytes)
         case .end:
             if isUpgradeAsked { isDecoderSpent = true }
             arrive(context, .end)
         }
+    }
+
+    /// Takes a whole request, which has bypassed the decoder.
+    func receive(_ request: PlainRequest) {
+        guard let context else { return }
+        arrive(context, .head(request.head))
+        arrive(context, body: request.body)
+        arrive(context, .end)
+    }
+
+    private func arrive(_ context: ChannelHandlerContext, body: ByteBuffer) {
+        guard isDone else { return arrive(context, .body(body)) }
+        discarded += body.readableBytes
+        if discarded > Self.lingerBytes { close(context) }
     }
 
     /// Keeps input until the previous request is answered and the client has read the answer. So a client that does not
@@ -175,11 +193,6 @@ final class HTTPConversation: ChannelDuplexHandler {
         } catch {
             finish(context, .failure(error), closes: true)
         }
-    }
-
-    private func discard(_ context: ChannelHandlerContext, _ bytes: ByteBuffer) {
-        discarded += bytes.readableBytes
-        if discarded > Self.lingerBytes { close(context) }
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {

@@ -19,7 +19,8 @@ final class RequestReader: ChannelDuplexHandler {
 
     private let conversation: HTTPConversation
     private let budget: BodyBudget
-    private var decoder = RequestReader.newDecoder()
+    /// nil while all requests were plain. After that it gets all bytes, because only it knows where a request begins.
+    private var decoder: HTTPRequestDecoder?
     /// Bytes that have not been parsed completely.
     private var input = ByteBuffer()
     /// How many of the first bytes in `input` the decoder has already seen: an incomplete header field or target.
@@ -37,22 +38,21 @@ final class RequestReader: ChannelDuplexHandler {
         self.budget = budget
     }
 
-    private static func newDecoder() -> HTTPRequestDecoder {
+    private func newDecoder(_ context: ChannelHandlerContext) -> HTTPRequestDecoder {
         var limits = NIOHTTPDecoderLimitConfiguration()
         limits.maxHeaderFieldSize = ConventionsConfiguration.headerBytes
         limits.maxHeaderListSize = ConventionsConfiguration.headerBytes
         limits.maxHeaderFieldCount = ConventionsConfiguration.headerFields
-        return HTTPRequestDecoder(limitConfiguration: limits)
+        let decoder = HTTPRequestDecoder(limitConfiguration: limits)
+        decoder.decoderAdded(context: context)
+        self.decoder = decoder
+        return decoder
     }
 
     // MARK: Events
 
-    func handlerAdded(context: ChannelHandlerContext) {
-        decoder.decoderAdded(context: context)
-    }
-
     func handlerRemoved(context: ChannelHandlerContext) {
-        decoder.decoderRemoved(context: context)
+        decoder?.decoderRemoved(context: context)
         input = ByteBuffer()
         account(context)
     }
@@ -97,6 +97,11 @@ final class RequestReader: ChannelDuplexHandler {
     }
 
     private func parseWindow(_ context: ChannelHandlerContext) {
+        if decoder == nil, let request = PlainRequest(input) {
+            input = ByteBuffer()
+            return conversation.receive(request)
+        }
+        let decoder = decoder ?? newDecoder(context)
         let available = input.readableBytes
         let count = min(available, seen + max(Self.windowBytes, conversation.expectedBytes))
         guard var window = input.getSlice(at: input.readerIndex, length: count) else { return }
@@ -111,8 +116,7 @@ final class RequestReader: ChannelDuplexHandler {
         input.moveReaderIndex(forwardBy: consumed)
         guard conversation.isDecoderSpent else { return }
         decoder.decoderRemoved(context: context)
-        decoder = Self.newDecoder()
-        decoder.decoderAdded(context: context)
+        _ = newDecoder(context)
         conversation.isDecoderSpent = false
         seen = 0
     }
@@ -136,7 +140,7 @@ final class RequestReader: ChannelDuplexHandler {
         isInputClosed = false
         var rest = input
         input = ByteBuffer()
-        if !isBroken {
+        if !isBroken, let decoder {
             do {
                 _ = try decoder.decodeLast(context: context, buffer: &rest, seenEOF: true)
             } catch {

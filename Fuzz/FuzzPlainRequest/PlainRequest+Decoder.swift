@@ -1,0 +1,1 @@
+../../Tests/HostGatewayTests/PlainRequest+Decoder.swift
