@@ -6,6 +6,8 @@
 #
 #   scripts/build.sh PRODUCT…
 #
+#   RENCLAVE_SYMBOLS=1    keeps the names of functions, for profilers
+#
 # It hides the linker's warnings about functions of the C library that would load more libraries at run time, even in a
 # static executable. They are linked in but never called: the enclave resolves no host names, and reads the files of
 # users and groups itself.
@@ -13,10 +15,20 @@ set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
 # By default, Swift's static libraries export every symbol, which keeps unused code in the executable.
-flags=(-c release --static-swift-stdlib -Xlinker -s -Xlinker --no-export-dynamic)
+flags=(-c release --static-swift-stdlib -Xlinker --no-export-dynamic)
+[[ -n ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xlinker -s)
 flags+=(--explicit-target-dependency-import-check error)
 # Without this, each module puts a hash into the executable that differs in every build of the same code.
 flags+=(-Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen)
+# The linker drops unused functions, public ones too, and sorts the rest (docs/decisions/0011-link-order.md).
+order=$PWD/packaging/link-order.txt
+flags+=(-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link)
+flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
+flags+=(-Xlinker "--symbol-ordering-file=$order" -Xlinker --no-warn-symbol-ordering)
+# Saves 2 MB in the gateway, if the C library can read it.
+if printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
+    flags+=(-Xlinker -z -Xlinker pack-relative-relocs)
+fi
 terminal=0
 [[ ! -t 1 ]] || terminal=1
 
@@ -38,5 +50,7 @@ show() {
 }
 
 for product in "$@"; do
+    # Swift does not know that the executable depends on the list.
+    [[ ! $order -nt .build/release/$product ]] || rm -f ".build/release/$product"
     swift build "${flags[@]}" --product "$product" 2>&1 | show || exit 1
 done

@@ -13,6 +13,7 @@ import os
 import pathlib
 import random
 import socket
+import ssl
 import subprocess
 import time
 
@@ -95,12 +96,13 @@ class Server:
                 self.processes[name] = subprocess.Popen(self.commands[name], env=ENVIRONMENT | self.settings,
                                                         stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def wait(self):
+    def wait(self, condition=None):
+        """Wait for a condition, by default until it is ready. No process may end."""
         def is_ready():
             for name, process in self.processes.items():
                 if process.poll() is not None:
                     raise Failure(f"the {name} of {self.name} ended with exit code {process.returncode}")
-            return self.is_ready()
+            return (condition or self.is_ready)()
 
         wait_until(f"{self.name} is ready", is_ready)
 
@@ -137,12 +139,21 @@ class Server:
 class Instance(Server):
     """An enclave and its gateway."""
 
+    _trust: ssl.SSLContext | None = None
+
     def __init__(self, name, folder, bin_dir, settings=None):
         commands = {"enclave": [bin_dir / "renclave-enclave-dev"], "gateway": [bin_dir / "renclave-host"]}
         super().__init__(name, folder, commands, {"ENCLAVE_SOCKET": str(folder / f"{name}.sock")} | (settings or {}))
 
+    def use_tls(self) -> None:
+        """Give the gateway a new certificate, from its next start."""
+        name = self._log.with_suffix("")
+        make_certificate(name)
+        self.settings |= {"TLS_CERT_FILE": f"{name}.crt", "TLS_KEY_FILE": f"{name}.key"}
+        self.url, self._trust = f"https://127.0.0.1:{self.port}", ssl.create_default_context(cafile=f"{name}.crt")
+
     def is_ready(self):
-        return ask(self.port, "GET", "/readyz")[0] == 200
+        return ask(self.port, "GET", "/readyz", tls=self._trust)[0] == 200
 
 
 class Quorum:

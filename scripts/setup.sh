@@ -18,7 +18,7 @@ swift_wanted=6.3
 # Package, its command (- for a library), and the reason.
 for_building='
 git|git|Swift uses it to fetch libraries
-binutils|readelf|links the executables, and reads them in the checks
+binutils|readelf|links debug builds, and reads executables in the checks
 libsodium-dev|-|locked memory and random numbers in the enclave
 libssl-dev|-|SHA-2, HMAC and PBKDF2 in the enclave (libcrypto)
 libsecp256k1-dev|-|keys and signatures of Bitcoin and Ethereum
