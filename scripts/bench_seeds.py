@@ -4,6 +4,7 @@
 
 import collections
 import contextlib
+import os
 import pathlib
 import re
 import shutil
@@ -13,7 +14,7 @@ from statistics import median
 
 from bench_load import Load, alone, compare, print_runs, ratio
 from bench_ratios import Ratio
-from instances import ENVIRONMENT, ROOT, Instance, Server, wait_until
+from instances import ENVIRONMENT, ROOT, Instance, Server
 
 CONNECTIONS = (1, 32, 256)
 STARTS = 31
@@ -24,6 +25,13 @@ def resident_mb(process, kind="VmRSS"):
     """Resident memory in MB of 1,000,000 bytes."""
     status = pathlib.Path(f"/proc/{process.pid}/status").read_text("ascii")
     return int(re.search(rf"{kind}:\s+(\d+) kB", status)[1]) * 1024 / 1e6
+
+
+def drop_from_cache(file: pathlib.Path) -> None:
+    """As after a reboot. A file that was just written is cached in large pieces, which count as resident as a whole."""
+    with file.open("rb") as opened:
+        os.fsync(opened)
+        os.posix_fadvise(opened.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def start_ms(instance):
@@ -38,8 +46,8 @@ def start_ms(instance):
     try:
         instance.start()
         with socket.socket() as connection:
-            wait_until("the gateway listens", lambda: connection.connect_ex(("127.0.0.1", instance.port)) == 0)
-            wait_until("the instance is ready", is_ready)
+            instance.wait(lambda: connection.connect_ex(("127.0.0.1", instance.port)) == 0)
+            instance.wait(is_ready)
             return (time.perf_counter() - began) * 1000
     finally:
         instance.stop()
@@ -49,20 +57,32 @@ def other_server(name: str, folder: pathlib.Path, command: list) -> Server:
     return Server(name, folder, {name: command}, {"LOG_LEVEL": "error", "ANSWER": "1" * 300})
 
 
+def relay(folder: pathlib.Path) -> Server:
+    """Two processes with a socket between them, like renclave, but with a constant answer."""
+    server = other_server("relay", folder, ["haproxy", "-db", "-f", ROOT / "Benchmarks/relay.cfg"])
+    server.commands["constant"] = CONSTANT
+    server.settings["RELAY_SOCKET"] = str(folder / "relay.sock")
+    return server
+
+
 def servers_to_compare(chosen, folder):
     """renclave first, then the other servers that are installed."""
     yield Instance("pair", folder, chosen.bin_dir)
-    commands = {"bare": [chosen.bin_dir / "bare-hummingbird"], "node": ["node", ROOT / "Benchmarks/node-seed.mjs"],
-                "haproxy": CONSTANT}
-    for name, command in commands.items() if chosen.only != "pair" else ():
-        if shutil.which(command[0], path=ENVIRONMENT["PATH"]):
-            yield other_server(name, folder, command)
+    others = (other_server("bare", folder, [chosen.bin_dir / "bare-hummingbird"]),
+              other_server("node", folder, ["node", ROOT / "Benchmarks/node-seed.mjs"]),
+              other_server("haproxy", folder, CONSTANT), relay(folder))
+    for server in others if chosen.only != "pair" else ():
+        program = server.commands[server.name][0]
+        if shutil.which(program, path=ENVIRONMENT["PATH"]):
+            yield server
         else:
-            print(f"skip the comparison with {name}: {command[0]} is missing")
+            print(f"skip the comparison with {server.name}: {program} is missing")
 
 
 def measure(chosen, folder):
     """Measure all servers, which run at the same time, and renclave's start."""
+    for name in "renclave-host", "renclave-enclave-dev":
+        drop_from_cache(chosen.bin_dir / name)
     starts = [start_ms(Instance("pair", folder, chosen.bin_dir)) for _ in range(STARTS)]
     runs = collections.defaultdict(dict)
     with contextlib.ExitStack() as stack:
@@ -93,4 +113,7 @@ def measure(chosen, folder):
         for count in CONNECTIONS:
             figures[f"ratio_{name}_c{count}"] = ratio(pair[count], others[count])
             figures[f"cpu_ratio_{name}_c{count}"] = ratio(pair[count], others[count], "cpu_us_total")
+    if {"node", "relay"} <= runs.keys():
+        figures["relay_over_node_c1"] = ratio(runs["relay"][1], runs["node"][1])
+        figures["ratio_slower_c1"] = max(figures["ratio_node_c1"], figures["ratio_relay_c1"])
     return figures
