@@ -28,5 +28,5 @@ package struct JSONInteger: Equatable, Sendable {
     package var uint64: UInt64? { isNegative ? nil : magnitude }
 
     /// The decimal digits without leading zeros, with a `-` if it is negative.
-    package var decimal: String { isNegative ? "-\(magnitude)" : "\(magnitude)" }
+    package var decimal: String { (isNegative ? "-" : "") + String(digitsOf: magnitude) }
 }

@@ -8,34 +8,54 @@ extension JSONValue {
     ///
     /// This is the form in which QuorumOS stores manifests of the first two versions, and approvals.
     package func compact() -> [UInt8] {
-        var text = CompactJSON()
-        text.bytes.reserveCapacity(1024)
-        text.append(self)
-        return text.bytes
+        CompactJSON(self, isCanonical: false).bytes
+    }
+
+    /// The canonical JSON of QuorumOS, the form that is hashed.
+    ///
+    /// Members that are `null` are left out and the others sorted by name as UTF-16; integers become decimal strings;
+    /// no white space.
+    package func canonical() -> [UInt8] {
+        CompactJSON(self, isCanonical: true).bytes
     }
 }
 
 /// Writes JSON without white space.
 private struct CompactJSON {
-    fileprivate(set) var bytes: [UInt8] = []
+    private(set) var bytes: [UInt8] = []
+    private let isCanonical: Bool
 
-    mutating func append(_ value: JSONValue) {
+    init(_ value: JSONValue, isCanonical: Bool) {
+        self.isCanonical = isCanonical
+        bytes.reserveCapacity(1024)
+        append(value)
+    }
+
+    private mutating func append(_ value: JSONValue) {
         switch value {
         case .null: append("null")
         case .bool(let bool): append(bool ? "true" : "false")
-        case .integer(let integer):
-            if integer.isNegative { append(mark: "-") }
-            bytes.append(atMost: 20) { $0.append(digitsOf: integer.magnitude) }
+        case .integer(let integer) where isCanonical: JSONString.append(integer.decimal, to: &bytes)
+        case .integer(let integer): append(integer.decimal)
         case .string(let string): JSONString.append(string, to: &bytes)
         case .array(let elements):
+            if !isCanonical, let plain = value.bytes() {
+                return bytes.append(atMost: ByteList.longestText(for: plain.count)) { ByteList.append(plain, to: &$0) }
+            }
             list(in: ("[", "]"), elements) { text, element in text.append(element) }
         case .object(let members):
-            list(in: ("{", "}"), members) { text, member in
+            list(in: ("{", "}"), isCanonical ? Self.canonical(members) : members) { text, member in
                 JSONString.append(member.name, to: &text.bytes)
                 text.append(mark: ":")
                 text.append(member.value)
             }
         }
+    }
+
+    private static func canonical(_ members: [JSONMember]) -> [JSONMember] {
+        var kept = members.filter { $0.value != .null }
+        kept.sort { $0.name.utf16.lexicographicallyPrecedes($1.name.utf16) }
+        return kept
     }
 
     private mutating func list<Element>(
