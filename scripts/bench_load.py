@@ -105,11 +105,17 @@ class Run(contextlib.AbstractContextManager):
                       "cpu_us_total": sum(cpu_us.values())}
 
 
+def stolen_ticks() -> int:
+    """How long the host of this virtual machine has used its cores for other work, in clock ticks."""
+    return int(pathlib.Path("/proc/stat").read_text().split()[8])
+
+
 def alone(load: Load) -> dict:
     """The figures of one second without a pause, which the times of single requests need."""
+    before = stolen_ticks()
     with Run(load) as run:
         run.turn(1, is_last=True)
-        return run.figures()
+        return run.figures() | {"stolen_ticks": stolen_ticks() - before}
 
 
 def one_round(loads: dict[str, Load], seconds: int, floor: Callable[[], dict]) -> dict[str, dict]:
