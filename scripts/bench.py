@@ -4,7 +4,7 @@
 """Measure the speed of renclave on this machine. docs/performance.md describes how, and what the figures mean.
 
 Figures are medians over the rounds. The exit code is 1 if renclave had an error, or if a ratio is more than 10 % worse
-than the one in Benchmarks/recorded.json. Such a ratio is measured once more, and the second result counts.
+than the one in Benchmarks/recorded.json twice in a row. The figures are then those of the second time.
 """
 
 import argparse
@@ -135,11 +135,11 @@ def options():
     return parser.parse_args()
 
 
-def fallen(figures: dict) -> list[str]:
+def fallen(figures: dict) -> set[str]:
     """The ratios of paired runs that are worse than the recorded ones."""
     recorded = bench_ratios.recorded()
-    return [field for _, wanted, field in GOALS if field in figures and field in recorded
-            and bench_ratios.has_fallen(figures[field], recorded[field], wanted[0] in "≥>")]
+    return {field for _, wanted, field in GOALS if field in figures and field in recorded
+            and bench_ratios.has_fallen(figures[field], recorded[field], wanted[0] in "≥>")}
 
 
 def has_errors(figures: dict) -> bool:
@@ -147,22 +147,23 @@ def has_errors(figures: dict) -> bool:
     return any(figures.get(name) for name in errors)
 
 
-def measure_part(part: str, chosen: argparse.Namespace, may_repeat: bool) -> dict:
-    """Slower code shows in every measurement, but a busy neighbour seldom in two."""
-    with tempfile.TemporaryDirectory(prefix="renclave-bench-") as folder:
-        figures = PARTS[part][1](chosen, pathlib.Path(folder))
-    if may_repeat and not has_errors(figures) and (worse := fallen(figures)):
-        print("\nWorse than recorded, so once more:", ", ".join(f"{field} {figures[field]:.2f}" for field in worse))
-        again = measure_part(part, chosen, may_repeat=False)
-        if has_errors(again):
-            return again
-        for field in worse:
-            figures |= {field: again[field], f"{field}_at_first": figures[field]}
-    return figures
+def measure_part(part: str, chosen: argparse.Namespace) -> tuple[dict, set[str]]:
+    """Return the figures, and the ratios that fell twice. Slower code shows each time, a busy neighbour seldom."""
+    def once() -> dict:
+        with tempfile.TemporaryDirectory(prefix="renclave-bench-") as folder:
+            return PARTS[part][1](chosen, pathlib.Path(folder))
+
+    first = once()
+    worse = set() if chosen.record else fallen(first)
+    if not worse or has_errors(first):
+        return first, worse
+    print("\nWorse than recorded, so once more:", ", ".join(f"{field} {first[field]:.2f}" for field in sorted(worse)))
+    second = once()
+    return second, worse & fallen(second)
 
 
-def print_goals(figures: dict) -> None:
-    recorded, worse = bench_ratios.recorded(), fallen(figures)
+def print_goals(figures: dict, worse: set[str]) -> None:
+    recorded = bench_ratios.recorded()
     print(f"\n{'goal':66} {'wanted':>8} {'measured':>9} {'middle half':>12} {'recorded':>8}")
     for name, wanted, field in (goal for goal in GOALS if goal[2] in figures):
         value, (relation, _, limit) = figures[field], wanted.partition(" ")
@@ -182,19 +183,22 @@ def main():
     chosen = options()
     figures = {"seconds": chosen.seconds, "rounds": chosen.rounds, "machine": {
         "cores": os.cpu_count(), "kernel": platform.release(), "architecture": platform.machine()}}
+    worse = set()
     for part in PARTS:
         if chosen.only == part or (chosen.only is None and part != "pair"):
-            figures |= measure_part(part, chosen, may_repeat=not chosen.record)
+            more, more_worse = measure_part(part, chosen)
+            figures |= more
+            worse |= more_worse
     if chosen.record:
         bench_ratios.record({field: figures[field] for _, wanted, field in GOALS
                              if wanted != "reported" and isinstance(figures.get(field), bench_ratios.Ratio)})
-    print_goals(figures)
+    print_goals(figures, worse)
     if not chosen.only:
         figures["finished_at"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         REPORT.parent.mkdir(parents=True, exist_ok=True)
         REPORT.write_text(json.dumps(figures, indent=2) + "\n", encoding="utf-8")
         print(f"\nwritten: {REPORT.relative_to(ROOT)}")
-    return 1 if fallen(figures) or has_errors(figures) else 0
+    return 1 if worse or has_errors(figures) else 0
 
 
 if __name__ == "__main__":
