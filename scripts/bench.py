@@ -28,6 +28,7 @@ import bench_ratios
 import bench_rules
 import bench_seeds
 import bench_wallets
+from bench_load import watch_host
 from instances import ROOT, Failure
 
 REPORT = ROOT / ".build/bench/latest.json"
@@ -65,8 +66,7 @@ GOALS = (
     ("throughput over the slower of these two, 1 connection", "≥ 0.9", "ratio_slower_c1"),
     ("throughput over node, 32 connections", "> 1", "ratio_node_c32"),
     ("throughput over node, 256 connections", "> 1", "ratio_node_c256"),
-    ("p99 over p50, 32 connections", "reported", "p99_over_p50_all_c32"),
-    ("the same, in the seconds with the least stolen time", "≤ 2", "p99_over_p50_c32"),
+    ("p99 over p50, 32 connections", "≤ 2", "p99_over_p50_c32"),
     ("resident memory of both processes after the runs, MB", "≤ 36", "rss_mb_total"),
     ("of that, not shared with the page cache, MB", "≤ 12", "private_mb_total"),
     ("ready after start, ms", "≤ 60", "startup_ms"),
@@ -183,7 +183,7 @@ def main():
     chosen = options()
     figures = {"seconds": chosen.seconds, "rounds": chosen.rounds, "machine": {
         "cores": os.cpu_count(), "kernel": platform.release(), "architecture": platform.machine()}}
-    worse = set()
+    worse, stolen_share = set(), watch_host()
     for part in PARTS:
         if chosen.only == part or (chosen.only is None and part != "pair"):
             more, more_worse = measure_part(part, chosen)
@@ -193,6 +193,10 @@ def main():
         bench_ratios.record({field: figures[field] for _, wanted, field in GOALS
                              if wanted != "reported" and isinstance(figures.get(field), bench_ratios.Ratio)})
     print_goals(figures, worse)
+    figures["stolen_share"] = stolen_share()
+    if figures["stolen_share"] > 0.01:
+        print(f"The host took {figures['stolen_share']:.1%} of this machine's time. That slows p99 and ceremonies most;"
+              " measure again later.")
     if not chosen.only:
         figures["finished_at"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         REPORT.parent.mkdir(parents=True, exist_ok=True)

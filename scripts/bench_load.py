@@ -10,6 +10,7 @@ import collections
 import contextlib
 import dataclasses
 import json
+import os
 import pathlib
 import random
 import re
@@ -25,6 +26,7 @@ from instances import ENVIRONMENT, ROOT, Failure, Server, wait_until
 RANDOM_SEED = '{"strength":256}'
 DERIVED_SEED = '{"strength":256,"seed_type":"bench","seed_data":"wallet-1"}'
 TURN = 0.1  # seconds
+DISTURBED = 0.004  # share of stolen time; in one second on two cores, less than one clock tick
 
 
 @dataclasses.dataclass
@@ -105,17 +107,35 @@ class Run(contextlib.AbstractContextManager):
                       "cpu_us_total": sum(cpu_us.values())}
 
 
-def stolen_ticks() -> int:
-    """How long the host of this virtual machine has used its cores for other work, in clock ticks."""
-    return int(pathlib.Path("/proc/stat").read_text().split()[8])
+def watch_host() -> Callable[[], float]:
+    """Return a function that tells which share of the time from now the host has used our cores for other work."""
+    def stolen_seconds() -> float:
+        return int(pathlib.Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK") / os.cpu_count()
+
+    before, began = stolen_seconds(), time.perf_counter()
+    return lambda: (stolen_seconds() - before) / (time.perf_counter() - began)
+
+
+def least_disturbed(count: int, tries: int, measure: Callable[[], dict[str, dict]]) -> list[dict[str, dict]]:
+    """Measure until enough rounds are undisturbed, or the tries are used up. Return the least disturbed rounds.
+
+    Stolen time slows a chain of processes more than a single one, so taking turns does not cancel it. A round with
+    errors is never left out."""
+    rounds = []
+    while len(rounds) < tries and sum(stolen < DISTURBED for stolen, _ in rounds) < count:
+        stolen_share = watch_host()
+        runs = measure()
+        rounds.append((stolen_share(), runs))
+    kept = sorted(rounds, key=lambda each: (not any(run["errors"] for run in each[1].values()), each[0]))[:count]
+    print(f"kept {count} of {len(rounds)}, with {median(stolen for stolen, _ in kept):.1%} of stolen time", flush=True)
+    return [runs for _, runs in kept]
 
 
 def alone(load: Load) -> dict:
     """The figures of one second without a pause, which the times of single requests need."""
-    before = stolen_ticks()
     with Run(load) as run:
         run.turn(1, is_last=True)
-        return run.figures() | {"stolen_ticks": stolen_ticks() - before}
+        return run.figures()
 
 
 def one_round(loads: dict[str, Load], seconds: int, floor: Callable[[], dict]) -> dict[str, dict]:
@@ -136,7 +156,7 @@ def one_round(loads: dict[str, Load], seconds: int, floor: Callable[[], dict]) -
 def compare(loads: dict[str, Load], rounds: int, seconds: int, floor: Callable[[], dict] = dict) -> dict[str, list]:
     """Return each load's figures for each round. `floor` measures milliseconds of other work between the turns."""
     print(f"{rounds} rounds of: {'; '.join(loads)}", flush=True)
-    each = [one_round(loads, seconds, floor) for _ in range(rounds)]
+    each = least_disturbed(rounds, 2 * rounds, lambda: one_round(loads, seconds, floor))
     return {name: [figures[name] for figures in each] for name in loads}
 
 

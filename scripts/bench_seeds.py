@@ -12,7 +12,7 @@ import socket
 import time
 from statistics import median
 
-from bench_load import Load, alone, compare, print_runs, ratio
+from bench_load import Load, alone, compare, least_disturbed, print_runs, ratio
 from bench_ratios import Ratio
 from instances import ENVIRONMENT, ROOT, Instance, Server
 
@@ -53,16 +53,6 @@ def start_ms(instance):
         instance.stop()
 
 
-def tail(runs: list[dict]) -> Ratio:
-    return Ratio(run["p99_us"] / run["p50_us"] for run in runs)
-
-
-def least_disturbed(runs: list[dict]) -> list[dict]:
-    """At least a quarter of the runs. If the host takes the cores for 1 % of a run, p99 measures the host."""
-    limit = sorted(run["stolen_ticks"] for run in runs)[len(runs) // 4]
-    return [run for run in runs if run["stolen_ticks"] <= limit]
-
-
 def other_server(name: str, folder: pathlib.Path, command: list) -> Server:
     return Server(name, folder, {name: command}, {"LOG_LEVEL": "error", "ANSWER": "1" * 300})
 
@@ -101,7 +91,9 @@ def measure(chosen, folder):
             loads = {f"{server.name}, {count}": Load([server], connections=count) for server in servers}
             for server, each in zip(servers, compare(loads, chosen.rounds, chosen.seconds).values()):
                 runs[server.name][count] = each
-        unpaused = [alone(Load(servers[:1])) for _ in range(12 * chosen.rounds)]
+        print(f"{4 * chosen.rounds} seconds without a pause, for p99")
+        unpaused = [each["pair"] for each in least_disturbed(4 * chosen.rounds, 20 * chosen.rounds,
+                                                             lambda: {"pair": alone(Load(servers[:1]))})]
         memory = {server.name: {name: {"rss_mb": resident_mb(process), "private_mb": resident_mb(process, "RssAnon")}
                                 for name, process in server.processes.items()} for server in servers}
     print_runs({f"{name}, {count}": each for name, counts in runs.items() for count, each in counts.items()})
@@ -112,8 +104,7 @@ def measure(chosen, folder):
     figures = {
         "runs": {"pair": pair, **runs},
         "errors": sum(run["errors"] for each in (*pair.values(), unpaused) for run in each),
-        "p99_over_p50_c32": tail(least_disturbed(unpaused)),
-        "p99_over_p50_all_c32": tail(unpaused),
+        "p99_over_p50_c32": Ratio(run["p99_us"] / run["p50_us"] for run in unpaused),
         "memory": memory,
         "rss_mb_total": sum(process["rss_mb"] for process in memory["pair"].values()),
         "private_mb_total": sum(process["private_mb"] for process in memory["pair"].values()),
