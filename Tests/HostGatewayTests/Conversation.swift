@@ -20,6 +20,7 @@ struct Conversation {
     let channel: EmbeddedChannel
     let admission: Admission
     let batch: AnswerBatch
+    let socket = PretendedSocket()
 
     /// - Parameters:
     ///   - timeout: the time limit of a request. It is compared with the real clock, so 0 ends at once and an hour does
@@ -34,7 +35,7 @@ struct Conversation {
         admission = gateway.admission
         batch = try #require(gateway.enclave.link(on: loop)).answers
         channel = EmbeddedChannel(
-            handlers: [HalfClose(), HTTPConversation(gateway: gateway, on: loop, place: place)], loop: loop)
+            handlers: [socket, HTTPConversation(gateway: gateway, on: loop, place: place)], loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 
@@ -127,7 +128,7 @@ struct Conversation {
     func answers() throws -> [HeardAnswer] {
         var answers: [HeardAnswer] = []
         while let bytes = try channel.readOutbound(as: ByteBuffer.self) {
-            answers.append(try HeardAnswer(String(buffer: bytes)))
+            if bytes.readableBytes > 0 { answers.append(try HeardAnswer(String(buffer: bytes))) }
         }
         return answers
     }
@@ -157,12 +158,25 @@ struct Conversation {
     }
 }
 
-/// Lets the server close its sending side, which an embedded channel treats as closing both.
-private final class HalfClose: ChannelOutboundHandler {
+/// What an embedded channel lacks of a socket: sides that close one by one, and a buffer that can be full.
+final class PretendedSocket: ChannelDuplexHandler {
+    typealias InboundIn = Any
     typealias OutboundIn = ByteBuffer
 
+    var isFull = false
+    private var isInputClosed = false
+
+    func flush(context: ChannelHandlerContext) {
+        if !isFull { context.flush() }
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if event as? ChannelEvent == .inputClosed { isInputClosed = true }
+        context.fireUserInboundEventTriggered(event)
+    }
+
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
-        guard mode == .output else { return context.close(mode: mode, promise: promise) }
+        guard mode == .output, !isInputClosed else { return context.close(mode: mode, promise: promise) }
         promise?.succeed()
     }
 }

@@ -70,6 +70,31 @@ struct HTTPConversationTimeTests {
         #expect(!client.isOpen)
     }
 
+    @Test(
+        "a client that ends its side gets the answers that it has not read yet",
+        arguments: ["/now", "/later"], ["keep-alive", "close"])
+    func halfClosedAndLate(path: String, connection: String) throws {
+        let client = try Conversation()
+        client.socket.isFull = true
+        try client.request(path, .get, [.connection: connection])
+        client.channel.pipeline.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
+        for _ in 0..<3 { client.letLingerPass() }
+        try #require(client.isOpen)
+        client.socket.isFull = false
+        client.channel.flush()
+        #expect(try client.answer().status == 200)
+        #expect(!client.isOpen)
+    }
+
+    @Test("a client has the time limit of a request to read its last answer", arguments: [0, 1])
+    func lastAnswerUnread(hours: Int64) throws {
+        let client = try Conversation(timeout: .hours(hours))
+        client.socket.isFull = true
+        try client.request("/now", .get, [.connection: "close"])
+        for _ in 0..<3 { client.letLingerPass() }
+        #expect(client.isOpen == (hours > 0))
+    }
+
     @Test("a server that stops disconnects idle clients, and others after their answer")
     func stopping() throws {
         let idle = try Conversation()

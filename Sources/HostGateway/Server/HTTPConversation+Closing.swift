@@ -15,21 +15,36 @@ extension HTTPConversation {
     /// the client might never see its answer.
     func linger(_ context: ChannelHandlerContext) {
         isDone = true
-        context.flush()
-        context.close(mode: .output, promise: nil)
+        closeOnceSent(context, .output)
         resumeReading(context)
         closeLater(context)
     }
 
-    /// Closes the connection if the client neither reads nor closes it. A client that reads slowly has the time limit
-    /// of a request.
-    func closeLater(_ context: ChannelHandlerContext) {
+    /// Closes the connection of a client that sends no more, after its last answer.
+    func closeAfterAnswers(_ context: ChannelHandlerContext) {
+        isDone = true
+        closeOnceSent(context, .all)
+        closeLater(context)
+    }
+
+    /// Waits until the kernel has all answers, because NIO drops them when the second side closes.
+    private func closeOnceSent(_ context: ChannelHandlerContext, _ mode: CloseMode) {
+        context.flush()
+        guard context.channel.unsentBytes > 0 else { return context.close(mode: mode, promise: nil) }
+        context.writeAndFlush(wrapOutboundOut(ByteBuffer())).assumeIsolated().whenComplete { _ in
+            context.close(mode: mode, promise: nil)
+        }
+    }
+
+    /// Closes the connection if the client does not. To read its answers, it has the time limit of a request: the
+    /// kernel holds megabytes, so a client that reads slowly looks like one that does not read.
+    private func closeLater(_ context: ChannelHandlerContext) {
+        guard context.channel.isActive else { return }
         timer?.cancel()
-        let unsent = context.channel.unsentBytes
+        let wasSending = context.channel.unsentBytes > 0
         timer = context.eventLoop.assumeIsolated().scheduleTask(in: Self.lingerTime) {
-            let isReading = context.channel.unsentBytes < unsent
             let isOverdue = self.lastActive + self.gateway.conventions.timeout <= .now()
-            if isReading, !isOverdue { self.closeLater(context) } else { context.close(promise: nil) }
+            if wasSending, !isOverdue { self.closeLater(context) } else { context.close(promise: nil) }
         }
     }
 
@@ -39,13 +54,8 @@ extension HTTPConversation {
         timer = context.eventLoop.assumeIsolated().scheduleTask(in: Self.farewellTime) {
             guard !self.isDone else { return }
             guard self.exchange == nil else { return self.armTimer(context) }
-            self.closeWhenTaken(context)
+            if context.channel.unsentBytes > 0 { self.linger(context) } else { self.close(context) }
         }
-    }
-
-    /// Closes the connection after the client has read its last answer.
-    func closeWhenTaken(_ context: ChannelHandlerContext) {
-        if context.channel.unsentBytes > 0 { linger(context) } else { close(context) }
     }
 
     func close(_ context: ChannelHandlerContext) {

@@ -134,7 +134,7 @@ final class HTTPConversation: ChannelDuplexHandler {
             exchange?.isComplete = true
             dispatch(context)
         case .unreadable(let refusal): finish(context, .failure(refusal), closes: true)
-        case .endOfInput: closeWhenTaken(context)
+        case .endOfInput: closeAfterAnswers(context)
         }
     }
 
@@ -198,7 +198,7 @@ final class HTTPConversation: ChannelDuplexHandler {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if let event = event as? ChannelEvent, event == .inputClosed {
             // A client can close its sending side after a complete request and still get the answer.
-            guard !isDone else { return close(context) }
+            guard !isDone else { return closeAfterAnswers(context) }
             isInputClosed = backlog.isEmpty
             return arrive(context, .endOfInput)
         }
@@ -351,11 +351,8 @@ final class HTTPConversation: ChannelDuplexHandler {
     func send(_ delivery: AnswerBatch.Delivery) {
         let (context, bytes) = (delivery.context, delivery.bytes)
         if isInputClosed {
-            isDone = true
-            context.writeAndFlush(wrapOutboundOut(bytes)).assumeIsolated().whenComplete { _ in
-                context.close(promise: nil)
-            }
-            closeLater(context)
+            context.write(wrapOutboundOut(bytes), promise: nil)
+            closeAfterAnswers(context)
         } else if delivery.isLast {
             context.write(wrapOutboundOut(bytes), promise: nil)
             linger(context)
