@@ -119,6 +119,8 @@ GOALS = (
     ("first answer of a virtual machine with Debian's kernel, s", "reported", "machine_first_answer_s_debian"),
     ("from a listening enclave to the gateway's first answer, ms", "≤ 1000", "machine_found_ms"),
 )
+# A busy host doubles p99, and no second server cancels that.
+NOT_RECORDED = {"p99_over_p50_c32"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
 
 
@@ -190,8 +192,8 @@ def main():
             figures |= more
             worse |= more_worse
     if chosen.record:
-        bench_ratios.record({field: figures[field] for _, wanted, field in GOALS
-                             if wanted != "reported" and isinstance(figures.get(field), bench_ratios.Ratio)})
+        bench_ratios.record({field: figures[field] for _, wanted, field in GOALS if field not in NOT_RECORDED
+                             and wanted != "reported" and isinstance(figures.get(field), bench_ratios.Ratio)})
     print_goals(figures, worse)
     figures["stolen_share"] = stolen_share()
     if figures["stolen_share"] > 0.01:
