@@ -126,8 +126,10 @@ def least_disturbed(count: int, tries: int, measure: Callable[[], dict[str, dict
         stolen_share = watch_host()
         runs = measure()
         rounds.append((stolen_share(), runs))
-    kept = sorted(rounds, key=lambda each: (not any(run["errors"] for run in each[1].values()), each[0]))[:count]
-    print(f"kept {count} of {len(rounds)}, with {median(stolen for stolen, _ in kept):.1%} of stolen time", flush=True)
+    rounds.sort(key=lambda each: each[0])
+    kept = rounds[:count] + [each for each in rounds[count:] if any(run["errors"] for run in each[1].values())]
+    print(f"kept {len(kept)} of {len(rounds)}, with {median(stolen for stolen, _ in kept):.1%} of stolen time",
+          flush=True)
     return [runs for _, runs in kept]
 
 
