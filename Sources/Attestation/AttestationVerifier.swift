@@ -58,16 +58,16 @@ extension AttestationVerifier {
         let validity: ClosedRange<Int64>
         /// The time of the check, in milliseconds since 1970.
         let time: Int64
-        private let chain: CertificateChain
+        private let chainPolicy: NitroChainPolicy
 
         init(_ bytes: [UInt8], at instant: Instant, roots: [RootFingerprint]) throws(AttestationError) {
             let signed = try SignedDocument(parsing: bytes)
             document = signed.document
-            chain = try CertificateChain(of: document)
+            let chain = try CertificateChain(of: document)
             guard let key = chain.documentKey else { throw .untrusted(.algorithm) }
             guard signed.isSigned(by: key) else { throw .badSignature }
             root = try Self.root(of: document, among: roots)
-            if let flaw = chain.flaw { throw .untrusted(flaw) }
+            chainPolicy = try NitroChainPolicy(listed: chain.certificates)
             time =
                 switch instant {
                 case .documentTime: Int64(clamping: document.timestamp)
@@ -88,7 +88,7 @@ extension AttestationVerifier {
         /// If the certificates are not valid at that time, they are verified for the nearest time at which they are: an
         /// expired certificate is only reported if the chain is otherwise valid.
         func flawInSignatures() async -> AttestationError.Flaw? {
-            await chain.flawInSignatures(at: min(max(time, validity.lowerBound), validity.upperBound))
+            await chainPolicy.flawInSignatures(at: min(max(time, validity.lowerBound), validity.upperBound))
         }
     }
 

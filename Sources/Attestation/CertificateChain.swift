@@ -4,12 +4,12 @@
 import Crypto
 import FoundationEssentials
 import SwiftASN1
-@_spi(FixedExpiryValidationTime) import X509
+import X509
 
 /// The certificates of a document in the document's order, the only one that is accepted.
 struct CertificateChain: Sendable {
     /// The document's own certificate first, the root last; at least two.
-    private let certificates: [Certificate]
+    let certificates: [Certificate]
 
     /// Decodes the certificates of a document.
     ///
@@ -17,9 +17,9 @@ struct CertificateChain: Sendable {
     init(of document: AttestationDocument) throws(AttestationError) {
         var certificates: [Certificate] = []
         for der in [document.certificate] + document.certificateBundle.reversed() {
-            guard let certificate = try? Certificate(derEncoded: der), CertificateTimes.areOfTheClock(der) else {
-                throw .untrusted(.certificateForm)
-            }
+            guard let parsed = try? DER.parse(der), CertificateTimes.areOfTheClock(parsed),
+                let certificate = try? Certificate(derEncoded: parsed)
+            else { throw .untrusted(.certificateForm) }
             certificates.append(certificate)
         }
         self.certificates = certificates
@@ -48,37 +48,5 @@ extension CertificateChain {
     /// The years of a certificate have four digits, so this cannot overflow.
     private static func milliseconds(_ date: Date) -> Int64 {
         Int64(date.timeIntervalSince1970 * 1000)
-    }
-}
-
-// MARK: Trust
-
-extension CertificateChain {
-    /// What `NitroChainPolicy` finds without checking signatures; `nil` if nothing is wrong.
-    var flaw: AttestationError.Flaw? {
-        NitroChainPolicy.flaw(in: certificates)
-    }
-
-    /// Verifies the signatures from the root to the document's certificate, and the rules of RFC 5280.
-    ///
-    /// Call this only if `flaw` is `nil`. Each certificate then has one possible issuer, so the search needs at most
-    /// one signature check for each, whatever a bundle contains.
-    ///
-    /// - Parameter instant: a time at which all are valid, in milliseconds since 1970.
-    func flawInSignatures(at instant: Int64) async -> AttestationError.Flaw? {
-        guard let leaf = certificates.first, let root = certificates.last,
-            root.publicKey.isValidSignature(root.signature, for: root)
-        else { return .badChain }
-        let time = Date(timeIntervalSince1970: (Double(instant) / 1000).rounded(.down))
-        var verifier = Verifier(rootCertificates: CertificateStore([root])) {
-            RFC5280Policy(fixedExpiryValidationTime: time)
-            NitroChainPolicy(listed: certificates)
-        }
-        let between = CertificateStore(certificates.dropFirst().dropLast())
-        switch await verifier.validate(leaf: leaf, intermediates: between) {
-        case .validCertificate: return nil
-        // There is no path to the root, or the path breaks a rule.
-        case .couldNotValidate(let failures): return failures.isEmpty ? .badChain : .constraints
-        }
     }
 }

@@ -9,8 +9,8 @@ enum CertificateTimes {
     ///
     /// ASN.1 allows leap seconds, and its parser accepts them, but the time conversion after it does not expect them. A
     /// certificate is parsed before its signature is verified, so this must be checked first.
-    static func areOfTheClock(_ der: [UInt8]) -> Bool {
-        guard let certificate = try? DER.parse(der), let signed = children(of: certificate)?.first,
+    static func areOfTheClock(_ certificate: ASN1Node) -> Bool {
+        guard let signed = children(of: certificate)?.first,
             let validity = children(of: signed)?.lazy.compactMap({ times(in: $0) }).first
         else { return false }
         return validity.allSatisfy(endsWithSecond)

@@ -2,8 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Crypto
+import FoundationEssentials
 import SwiftASN1
-import X509
+@_spi(FixedExpiryValidationTime) import X509
 
 /// AWS's requirements for a document's certificates that `RFC5280Policy` does not check: one algorithm throughout, the
 /// order of the bundle without unused certificates, which certificates are authorities, and the purpose of each key.
@@ -13,24 +14,20 @@ struct NitroChainPolicy: VerifierPolicy, Sendable {
     /// The certificates in the document's order, its own first, the root last.
     private let listed: [Certificate]
 
-    init(listed: [Certificate]) {
+    /// Checks everything but signatures and time.
+    ///
+    /// - Throws: `untrusted` with the first rule that the certificates break.
+    init(listed: [Certificate]) throws(AttestationError) {
+        if let flaw = Self.flaw(in: listed) { throw .untrusted(flaw) }
         self.listed = listed
     }
 
     func chainMeetsPolicyRequirements(chain: UnverifiedCertificateChain) async -> PolicyEvaluationResult {
-        guard chain.elementsEqual(listed) else {
-            return .failsToMeetPolicy(reason: "the chain is not the one that is listed")
-        }
-        guard Self.flaw(in: listed) == nil else {
-            return .failsToMeetPolicy(reason: "the chain is not as AWS prescribes")
-        }
-        return .meetsPolicy
+        chain.elementsEqual(listed)
+            ? .meetsPolicy : .failsToMeetPolicy(reason: "the chain is not the one that is listed")
     }
 
-    /// The first rule that the certificates break, apart from signatures and time; `nil` for none.
-    ///
-    /// - Parameter chain: the document's own certificate first, the root last.
-    static func flaw(in chain: [Certificate]) -> AttestationError.Flaw? {
+    private static func flaw(in chain: [Certificate]) -> AttestationError.Flaw? {
         guard let leaf = chain.first else { return .badChain }
         let authorities = chain.dropFirst()
         if !chain.allSatisfy({ $0.version == .v3 }) { return .certificateForm }
@@ -43,6 +40,33 @@ struct NitroChainPolicy: VerifierPolicy, Sendable {
         }
         guard isForDocuments(leaf), authorities.allSatisfy(isForCertificates) else { return .keyUsage }
         return nil
+    }
+}
+
+// MARK: Signatures
+
+extension NitroChainPolicy {
+    /// Verifies the signatures from the root to the document's certificate, and the rules of RFC 5280.
+    ///
+    /// Each listed certificate has one possible issuer, so the search needs at most one signature check for each,
+    /// whatever a bundle contains.
+    ///
+    /// - Parameter instant: a time at which all are valid, in milliseconds since 1970.
+    func flawInSignatures(at instant: Int64) async -> AttestationError.Flaw? {
+        guard let leaf = listed.first, let root = listed.last,
+            root.publicKey.isValidSignature(root.signature, for: root)
+        else { return .badChain }
+        let time = Date(timeIntervalSince1970: (Double(instant) / 1000).rounded(.down))
+        var verifier = Verifier(rootCertificates: CertificateStore([root])) {
+            RFC5280Policy(fixedExpiryValidationTime: time)
+            self
+        }
+        let between = CertificateStore(listed.dropFirst().dropLast())
+        switch await verifier.validate(leaf: leaf, intermediates: between) {
+        case .validCertificate: return nil
+        // There is no path to the root, or the path breaks a rule.
+        case .couldNotValidate(let failures): return failures.isEmpty ? .badChain : .constraints
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import SwiftASN1
 import Testing
 
 @testable import Attestation
@@ -27,7 +28,7 @@ struct CertificateTimesTests {
         for place in places {
             var der = document.certificate
             der.replaceSubrange(place..<place + 2, with: Array(text.utf8))
-            #expect(CertificateTimes.areOfTheClock(der))
+            #expect(CertificateTimes.areOfTheClock(try DER.parse(der)))
         }
     }
 
@@ -38,15 +39,13 @@ struct CertificateTimesTests {
         for place in places {
             var der = document.certificate
             der.replaceSubrange(place..<place + 2, with: Array(text.utf8))
-            #expect(!CertificateTimes.areOfTheClock(der))
+            #expect(!CertificateTimes.areOfTheClock(try DER.parse(der)))
         }
     }
 
-    @Test("bytes that are not a certificate are refused")
-    func none() throws {
-        let der = try Self.certificate().document.certificate
-        for bytes in [[], [0x30, 0], [0x30, 2, 0x30, 0], Array(der.dropLast()), Array(der.prefix(40))] {
-            #expect(!CertificateTimes.areOfTheClock(bytes))
-        }
+    @Test(
+        "DER that is not a certificate is refused", arguments: [[5, 0], [0x30, 0], [0x30, 2, 0x30, 0]] as [[UInt8]])
+    func none(der: [UInt8]) throws {
+        #expect(!CertificateTimes.areOfTheClock(try DER.parse(der)))
     }
 }
