@@ -164,9 +164,8 @@ struct HandlerTable: Sendable {
                 guard let lane = operation.lane else { return answer(handler, try work(enclave, input), isNew, caller) }
                 try handler.submit(to: lane, for: caller) { _ throws(EnclaveError) in
                     // Check again, because the same request may have been served while this one waited.
-                    (isNew: try enclave.admit(operation), result: try work(enclave, input))
-                } answer: {
-                    answer(handler, $0.result, $0.isNew, caller)
+                    let isNew = try enclave.admit(operation)
+                    answer(handler, try work(enclave, input), isNew, caller)
                 }
             } catch {
                 handler.refuse(error, caller)

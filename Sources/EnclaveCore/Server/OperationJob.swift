@@ -5,30 +5,31 @@ import Protocol
 import SecretMemory
 
 /// An operation on a worker: curve arithmetic for every member or certificate.
-final class OperationJob<Value: Sendable>: CostlyJob {
-    let lane: WorkerLane
-    private let work: @Sendable (inout SecretBuffer) throws(EnclaveError) -> Value
-    private let ticket: PendingRequests.Ticket
-    private let finish: @Sendable (Result<Value, EnclaveError>) -> Void
+final class OperationJob: CostlyJob {
+    /// Does the work and answers, unless it throws a refusal.
+    typealias Work = @Sendable (_ scratch: inout SecretBuffer) throws(EnclaveError) -> Void
 
-    init(
-        in lane: WorkerLane,
-        ticket: PendingRequests.Ticket,
-        work: @escaping @Sendable (inout SecretBuffer) throws(EnclaveError) -> Value,
-        finish: @escaping @Sendable (Result<Value, EnclaveError>) -> Void
-    ) {
+    let lane: WorkerLane
+    private let work: Work
+    private let ticket: PendingRequests.Ticket
+    private let handler: RequestHandler
+    private let caller: RequestHandler.Caller
+
+    init(in lane: WorkerLane, handler: RequestHandler, caller: RequestHandler.Caller, work: @escaping Work) {
         self.lane = lane
         self.work = work
-        self.ticket = ticket
-        self.finish = finish
+        self.handler = handler
+        self.caller = caller
+        ticket = caller.pending.enter(caller.head)
     }
 
     func run(scratch: inout SecretBuffer) {
-        guard ticket.isAwaited else { return finish(.failure(EnclaveError(.deadlineExceeded))) }
         do throws(EnclaveError) {
-            finish(.success(try work(&scratch)))
+            guard ticket.isAwaited else { throw EnclaveError(.deadlineExceeded) }
+            try work(&scratch)
         } catch {
-            finish(.failure(error))
+            handler.refuse(error, caller)
         }
+        handler.finish(caller)
     }
 }

@@ -56,20 +56,8 @@ final class RequestHandler: Sendable {
     /// Runs work on a worker, and answers from there.
     ///
     /// - Throws: ``EnclaveError/Reason/busy``.
-    func submit<Value: Sendable>(
-        to lane: WorkerLane,
-        for caller: Caller,
-        _ work: @escaping @Sendable (inout SecretBuffer) throws(EnclaveError) -> Value,
-        answer: @escaping @Sendable (Value) -> Void
-    ) throws(EnclaveError) {
-        let job = OperationJob(in: lane, ticket: caller.pending.enter(caller.head), work: work) { [self] result in
-            switch result {
-            case .success(let value): answer(value)
-            case .failure(let error): refuse(error, caller)
-            }
-            finish(caller)
-        }
-        try submit(job, for: caller)
+    func submit(to lane: WorkerLane, for caller: Caller, _ work: @escaping OperationJob.Work) throws(EnclaveError) {
+        try submit(OperationJob(in: lane, handler: self, caller: caller, work: work), for: caller)
     }
 
     /// - Throws: ``EnclaveError/Reason/busy``.

@@ -20,10 +20,8 @@ extension RequestHandler {
             if request.body?.count ?? .max <= Self.quickBodyBytes, let result = try work.quickResult() {
                 return answer(.success(result), watch, caller)
             }
-            try submit(to: .general, for: caller) { scratch in
-                Result { try work.result(scratch: &scratch) }
-            } answer: { [self] in
-                answer($0, watch, caller)
+            try submit(to: .general, for: caller) { [self] scratch in
+                answer(Result { try work.result(scratch: &scratch) }, watch, caller)
             }
         } catch {
             answer(.failure(error), watch, caller)
@@ -60,9 +58,8 @@ extension RequestHandler {
             if order.origin != nil || request.context?.needsCaller == true {
                 try watch.admit(to: "/generate-seed", bodyDigest: order.digest)
             }
-            try submit(to: .general, for: caller) { [enclave] scratch in
-                Result { try enclave.sealSeed(order, watch, scratch: &scratch) }
-            } answer: { [self] outcome in
+            try submit(to: .general, for: caller) { [self] scratch in
+                let outcome = Result { try enclave.sealSeed(order, watch, scratch: &scratch) }
                 answer(sealed: outcome, watch, caller)
                 guard (try? outcome.get().phrase) != nil, !order.approvals.isEmpty else { return }
                 // They are members of the manifest set, so the names are not any text from a caller.
