@@ -84,22 +84,10 @@ package final class EntropySource: Sendable {
         guard let second else { return }
         let salt = try second()
         guard salt.count >= Self.secondBytes else { throw .entropyFailed }
-        for start in stride(from: 0, to: span.count, by: HKDFSHA512.longestOutput) {
-            let part = start..<min(span.count, start + HKDFSHA512.longestOutput)
-            let mixed = try Self.mixed(span.span.extracting(part), salt: salt)
-            mixed.withBytes { span.copy($0, at: start) }
-        }
-    }
-
-    private static func mixed(
-        _ draw: borrowing Span<UInt8>, salt: [UInt8]
-    ) throws(PrimitiveError) -> SecretBytes {
-        do throws(SecretMemoryError) {
-            var mixed = try SecretBytes(guardedCount: draw.count)
-            mixed.withMutableBytes { HKDFSHA512.derive(salt: salt, secret: draw, info: mixing, into: &$0) }
-            return mixed
-        } catch {
-            throw .memory(error)
+        let count = span.count
+        for start in stride(from: 0, to: count, by: HKDFSHA512.longestOutput) {
+            var part = span._mutatingExtracting(start..<min(count, start + HKDFSHA512.longestOutput))
+            HKDFSHA512.derive(salt: salt, info: Self.mixing, replacing: &part)
         }
     }
 

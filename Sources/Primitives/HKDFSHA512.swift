@@ -43,16 +43,30 @@ package enum HKDFSHA512 {
     package static func derive(
         salt: [UInt8], secret: borrowing Span<UInt8>, info: [UInt8], into output: inout MutableSpan<UInt8>
     ) {
-        precondition(output.count <= longestOutput, "more than a key can be expanded to")
         unsafe output.withUnsafeMutableBufferPointer { output in
-            unsafe secret.withUnsafeBufferPointer { secret in
-                unsafe salt.withUnsafeBufferPointer { salt in
-                    unsafe info.withUnsafeBufferPointer { info in
-                        unsafe withBlock { prk in
-                            unsafe HMACSHA512.authenticate([secret], key: salt, into: prk)
-                            unsafe expand(prk: UnsafeBufferPointer(prk), info: info, into: output)
-                        }
-                    }
+            unsafe secret.withUnsafeBufferPointer { unsafe derive(salt: salt, secret: $0, info: info, into: output) }
+        }
+    }
+
+    /// Replaces a secret by as many bytes that are derived from it.
+    ///
+    /// - Parameter secret: at most ``longestOutput`` bytes.
+    static func derive(salt: [UInt8], info: [UInt8], replacing secret: inout MutableSpan<UInt8>) {
+        unsafe secret.withUnsafeMutableBufferPointer {
+            unsafe derive(salt: salt, secret: UnsafeBufferPointer($0), info: info, into: $0)
+        }
+    }
+
+    /// Reads all of the secret before it writes, so the output may be in the same place.
+    private static func derive(
+        salt: [UInt8], secret: UnsafeBufferPointer<UInt8>, info: [UInt8], into output: UnsafeMutableBufferPointer<UInt8>
+    ) {
+        precondition(output.count <= longestOutput, "more than a key can be expanded to")
+        unsafe salt.withUnsafeBufferPointer { salt in
+            unsafe info.withUnsafeBufferPointer { info in
+                unsafe withBlock { prk in
+                    unsafe HMACSHA512.authenticate([secret], key: salt, into: prk)
+                    unsafe expand(prk: UnsafeBufferPointer(prk), info: info, into: output)
                 }
             }
         }
