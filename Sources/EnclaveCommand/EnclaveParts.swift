@@ -36,6 +36,12 @@ extension EnclaveProcess {
             } catch {
                 throw StartFailure(error)
             }
+            do {
+                // After the self-test, whose keys would use it up.
+                try Enclave.reserveMemoryForKeys()
+            } catch {
+                throw StartFailure(error)
+            }
         }
 
         func enclave(

@@ -86,8 +86,9 @@ package struct StartFailure: Error {
             isLimit
             ? "raise the limit on locked memory, as with `ulimit -l 16384` or LimitMEMLOCK=16M"
             : "this kernel cannot keep memory out of swap, core files and child processes; use another kernel"
+        let size = max(1, bytes / 1024)
         self.init(
-            "\(bytes / 1024) KiB of memory could not be locked (\(SystemError(errno))): \(remedy)", .protectionMissing)
+            "\(size) KiB of memory could not be locked (\(SystemError(errno))): \(remedy)", .protectionMissing)
     }
 
     init(_ failure: SecretMemoryError) {

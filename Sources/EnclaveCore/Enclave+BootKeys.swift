@@ -4,9 +4,18 @@
 import Attestation
 import Protocol
 import Quorum
-import SecretMemory
+package import SecretMemory
 
 extension Enclave {
+    /// Locks the memory for the keys that one enclave usually has in its life: the quorum key of a genesis, the setup
+    /// key, the live key, and the provisioned key.
+    ///
+    /// - Throws: `SecretMemoryError.notLocked`.
+    package static func reserveMemoryForKeys() throws(SecretMemoryError) {
+        let pairs = Array(repeating: QuorumKeyPair.guardedBytes, count: 4)
+        try GuardedMemory.reserve(pairs + [SeedDerivation.guardedBytes, WalletCache.guardedBytes])
+    }
+
     /// Creates the keys for a boot instruction, not yet bound to a manifest.
     ///
     /// - Throws: a failure of the machine.

@@ -21,21 +21,12 @@ import CSodium
     /// Length in bytes.
     package private(set) var count: Int
 
-    /// Allocates zeroed memory between guard pages, for a long-lived secret.
+    /// Takes zeroed memory between guard pages, for a long-lived secret.
     ///
     /// - Throws: ``SecretMemoryError/notLocked(bytes:errno:)``, also where libsodium would continue with unlocked
     ///   memory.
     package init(guardedCount count: Int) throws(SecretMemoryError) {
-        // sodium_malloc returns memory even if it could not lock it; locking again shows whether it is locked.
-        guard sodium_init() >= 0, let memory = unsafe sodium_malloc(count) else {
-            throw .notLocked(bytes: count, errno: 0)
-        }
-        guard unsafe sodium_mlock(memory, count) == 0 else {
-            unsafe sodium_free(memory)
-            throw .notLocked(bytes: count, errno: 0)
-        }
-        unsafe sodium_memzero(memory, count)
-        unsafe base = memory.bindMemory(to: UInt8.self, capacity: count)
+        unsafe base = try GuardedMemory.take(count)
         home = .guarded
         self.count = count
     }

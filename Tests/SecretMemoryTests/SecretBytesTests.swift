@@ -52,6 +52,22 @@ struct SecretBytesTests {
         }
     }
 
+    @Test("reserved memory serves one secret of its length, even if no more can be locked")
+    func reserved() async {
+        await #expect(processExitsWith: .success) {
+            try GuardedMemory.reserve([32, 64])
+            ProcessMemory.forbidLocking()
+            #expect(throws: SecretMemoryError.notLocked(bytes: 33, errno: 0)) { _ = try SecretBytes(guardedCount: 33) }
+            for count in [64, 32] {
+                #expect(try SecretBytes(guardedCount: count).copied() == [UInt8](repeating: 0, count: count))
+                #expect(throws: SecretMemoryError.notLocked(bytes: count, errno: 0)) {
+                    _ = try SecretBytes(guardedCount: count)
+                }
+            }
+            #expect(throws: SecretMemoryError.notLocked(bytes: 32, errno: 0)) { try GuardedMemory.reserve([32]) }
+        }
+    }
+
     @Test("if memory cannot be locked, no secret is created")
     func notLocked() async {
         await #expect(processExitsWith: .success) {

@@ -21,13 +21,16 @@ final class WalletCache: Sendable {
         }
     }
 
+    /// The guarded memory that a cache takes.
+    static let guardedBytes = 32
+
     private let wallets = RecentlyUsed<Name, Wallet>(limit: 128)
     /// A random key. Without it, passphrases could be guessed from the names, which are not in locked memory.
     private let disguise: SecretBytes
 
     init() throws(QuorumError) {
         do {
-            var disguise = try SecretBytes(guardedCount: 32)
+            var disguise = try SecretBytes(guardedCount: Self.guardedBytes)
             disguise.withMutableBytes { EntropySource.kernel(&$0) }
             self.disguise = disguise
         } catch {

@@ -10,12 +10,15 @@ import SecretMemory
 /// HKDF-SHA512 (RFC 5869) over the master seed with the salt `renclave_derived_seed_v1`. The extracted key is kept, so
 /// a derivation takes only one expansion.
 package final class SeedDerivation: Sendable {
+    /// The guarded memory that a derivation takes.
+    package static let guardedBytes = HKDFSHA512.keyBytes
+
     private let extracted: SecretBytes
     private let namespaceName: String
 
     /// - Throws: ``QuorumError/memory(_:)``.
     package init(from key: QuorumKeyPair, namespaceName: String) throws(QuorumError) {
-        var extracted = try SecretSupply.guarded.secret(HMACSHA512.byteCount)
+        var extracted = try SecretSupply.guarded.secret(Self.guardedBytes)
         key.withSeed { seed in
             extracted.withMutableBytes { output in
                 HKDFSHA512.extract(salt: Array("renclave_derived_seed_v1".utf8), secret: seed, into: &output)

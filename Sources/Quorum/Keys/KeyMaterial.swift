@@ -30,6 +30,8 @@ struct KeyMaterial: ~Copyable, Sendable {
         }
     }
 
+    static let byteCount = Part.all
+
     private let bytes: SecretBytes
 
     /// Copies the seed and derives the rest.

@@ -11,6 +11,9 @@ package final class QuorumKeyPair: Sendable {
     /// The length of a master seed.
     package static let seedBytes = 32
 
+    /// The guarded memory that a pair takes.
+    package static let guardedBytes = KeyMaterial.byteCount
+
     /// How often to draw a seed before the source counts as broken; one draw fails with a probability of about 2⁻³¹.
     private static let draws = 8
 
