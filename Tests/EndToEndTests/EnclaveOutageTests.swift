@@ -41,6 +41,16 @@ extension TwoProcesses {
             }
         }
 
+        @Test("a gateway that finds no enclave says so in its log")
+        func warning() throws {
+            try Workplace.with { workplace in
+                let gateway = try workplace.startGateway().process
+                try wait(until: "the gateway warns", found: { gateway.log }) {
+                    gateway.log.contains("no enclave is listening on this socket")
+                }
+            }
+        }
+
         @Test("without an enclave, a wrong method is still a 405, but without a state")
         func wrongMethod() throws {
             try Workplace.with { workplace in

@@ -16,6 +16,8 @@ final class EnclaveClient: Service {
     /// Milliseconds between two attempts to connect. The interval grows by a twentieth each time. So after a slow
     /// start, the enclave waits for the gateway for at most a twentieth of its starting time.
     private static let retryIntervals = 2.0...200.0
+    /// Both processes usually start together, so a socket without a listener is worth a warning only after this time.
+    private static let startingTime = Duration.seconds(1)
 
     private let address: EnclaveAddress
     private let expectedUser: UInt32
@@ -141,6 +143,7 @@ final class EnclaveClient: Service {
         var lastFailure: EnclaveConnectError?
         var hasBeenUp = false
         var interval = Self.retryIntervals.lowerBound
+        let began = ContinuousClock.now
         while !Task.isCancelled {
             do throws(EnclaveConnectError) {
                 let channel = try await link.connect(to: address, as: expectedUser)
@@ -151,11 +154,12 @@ final class EnclaveClient: Service {
                 await Self.closed(channel)
                 if reports, !Task.isCancelled { isDown() }
             } catch {
-                if reports, error != lastFailure {
+                let mayBeStarting = error == .noEnclave && .now < began + Self.startingTime
+                if reports, !mayBeStarting, error != lastFailure {
                     logger.warning(
                         "no connection to the enclave", metadata: ["socket": "\(address)", "cause": "\(error)"])
+                    lastFailure = error
                 }
-                lastFailure = error
             }
             try? await Task.sleep(for: .milliseconds(interval))
             interval = min(interval * 1.05, Self.retryIntervals.upperBound)
