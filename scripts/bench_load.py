@@ -20,7 +20,7 @@ import time
 from collections.abc import Callable
 from statistics import mean, median
 
-from bench_ratios import Ratio
+from bench_ratios import Ratio, rounds_that_count
 from instances import ENVIRONMENT, ROOT, Failure, Server, wait_until
 
 RANDOM_SEED = '{"strength":256}'
@@ -119,15 +119,13 @@ def watch_host() -> Callable[[], float]:
 def least_disturbed(count: int, tries: int, measure: Callable[[], dict[str, dict]]) -> list[dict[str, dict]]:
     """Measure until enough rounds are undisturbed, or the tries are used up. Return the least disturbed rounds.
 
-    Stolen time slows a chain of processes more than a single one, so taking turns does not cancel it. A round with
-    errors is never left out."""
+    Stolen time slows a chain of processes more than a single one, so taking turns does not cancel it."""
     rounds = []
     while len(rounds) < tries and sum(stolen < DISTURBED for stolen, _ in rounds) < count:
         stolen_share = watch_host()
         runs = measure()
         rounds.append((stolen_share(), runs))
-    rounds.sort(key=lambda each: each[0])
-    kept = rounds[:count] + [each for each in rounds[count:] if any(run["errors"] for run in each[1].values())]
+    kept = rounds_that_count(rounds, count)
     print(f"kept {len(kept)} of {len(rounds)}, with {median(stolen for stolen, _ in kept):.1%} of stolen time",
           flush=True)
     return [runs for _, runs in kept]
