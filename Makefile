@@ -142,7 +142,7 @@ test-deb: deb ## Test the Debian packages in a booted container (needs root, pod
 
 bench: build ## Compare the speed with other servers, and of ceremonies with their curve operations
 	@scripts/setup.sh --check --bench || scripts/setup.sh --bench
-	@RENCLAVE_BENCH=1 scripts/build.sh bare-hummingbird curve-floor
+	@RENCLAVE_BENCH=1 scripts/build.sh bare-hummingbird empty-gateway curve-floor
 	@.build/python/bin/python scripts/bench.py $(ARGS)
 
 link-order: setup-to-build ## Update the order of functions in release builds (needs x86-64)

@@ -399,16 +399,25 @@ if Context.environment["RENCLAVE_FUZZ"] != nil {
     }
 }
 
-// MARK: The server that the benchmark compares with
+// MARK: The servers that the benchmark compares with
 
-/// It needs the whole of Hummingbird, which nothing else here does, so it is built only for the benchmark.
+/// One needs the whole of Hummingbird, which nothing else here does, so they are built only for the benchmark.
 if Context.environment["RENCLAVE_BENCH"] != nil {
-    package.targets.append(
+    package.targets += [
         .executableTarget(
             name: "bare-hummingbird",
             dependencies: [.product(name: "Hummingbird", package: "hummingbird")],
             path: "Benchmarks/bare-hummingbird"
-        ))
+        ),
+        .executableTarget(
+            name: "empty-gateway",
+            dependencies: [
+                "Protocol", .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+            ],
+            path: "Benchmarks/empty-gateway"
+        ),
+    ]
 }
 
 // MARK: Some tests alone

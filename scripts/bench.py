@@ -60,10 +60,10 @@ GOALS = (
     ("throughput over bare Hummingbird, 256 connections", "≥ 1.3", "ratio_bare_c256"),
     ("CPU per request over bare Hummingbird, 32 connections", "≤ 0.75", "cpu_ratio_bare_c32"),
     ("CPU per request over HAProxy, 32 connections", "≤ 2.5", "cpu_ratio_haproxy_c32"),
-    # A second process doubles the wake-ups for a request. Where they are slow, even two HAProxy lose against node.
+    # A second process doubles the wake-ups for a request. Where they are slow, no gateway reaches node.
     ("throughput over node, 1 connection", "reported", "ratio_node_c1"),
-    ("the same for two HAProxy in a row, with a constant answer", "reported", "relay_over_node_c1"),
-    ("throughput over the slower of these two, 1 connection", "≥ 0.9", "ratio_slower_c1"),
+    ("the same for the enclave behind a gateway that does no work", "reported", "empty_over_node_c1"),
+    ("throughput over that empty gateway, 1 connection", "≥ 0.8", "ratio_empty_c1"),
     ("throughput over node, 32 connections", "> 1", "ratio_node_c32"),
     ("throughput over node, 256 connections", "> 1", "ratio_node_c256"),
     ("p99 over p50, 32 connections", "≤ 2", "p99_over_p50_c32"),

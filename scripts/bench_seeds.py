@@ -57,12 +57,18 @@ def other_server(name: str, folder: pathlib.Path, command: list) -> Server:
     return Server(name, folder, {name: command}, {"LOG_LEVEL": "error", "ANSWER": "1" * 300})
 
 
-def relay(folder: pathlib.Path) -> Server:
-    """Two processes with a socket between them, like renclave, but with a constant answer."""
-    server = other_server("relay", folder, ["haproxy", "-db", "-f", ROOT / "Benchmarks/relay.cfg"])
-    server.commands["constant"] = CONSTANT
-    server.settings["RELAY_SOCKET"] = str(folder / "relay.sock")
-    return server
+class EmptyGateway(Instance):
+    """The real enclave behind a gateway that does no work. It serves only one connection."""
+
+    def __init__(self, folder: pathlib.Path, bin_dir: pathlib.Path) -> None:
+        super().__init__("empty", folder, bin_dir)
+        self.commands["gateway"] = [bin_dir / "empty-gateway", self.settings["ENCLAVE_SOCKET"], str(self.port)]
+
+    def start(self, *_: str) -> None:
+        super().start("enclave")
+        with socket.socket(socket.AF_UNIX) as probe:
+            self.wait(lambda: probe.connect_ex(self.settings["ENCLAVE_SOCKET"]) == 0)
+        super().start("gateway")
 
 
 def servers_to_compare(chosen, folder):
@@ -70,9 +76,9 @@ def servers_to_compare(chosen, folder):
     yield Instance("pair", folder, chosen.bin_dir)
     others = (other_server("bare", folder, [chosen.bin_dir / "bare-hummingbird"]),
               other_server("node", folder, ["node", ROOT / "Benchmarks/node-seed.mjs"]),
-              other_server("haproxy", folder, CONSTANT), relay(folder))
+              other_server("haproxy", folder, CONSTANT), EmptyGateway(folder, chosen.bin_dir))
     for server in others if chosen.only != "pair" else ():
-        program = server.commands[server.name][0]
+        program, *_ = [*server.commands.values()][-1]
         if shutil.which(program, path=ENVIRONMENT["PATH"]):
             yield server
         else:
@@ -88,8 +94,9 @@ def measure(chosen, folder):
     with contextlib.ExitStack() as stack:
         servers = [stack.enter_context(server.running()) for server in servers_to_compare(chosen, folder)]
         for count in CONNECTIONS:
-            loads = {f"{server.name}, {count}": Load([server], connections=count) for server in servers}
-            for server, each in zip(servers, compare(loads, chosen.rounds, chosen.seconds).values()):
+            able = [server for server in servers if count == 1 or not isinstance(server, EmptyGateway)]
+            loads = {f"{server.name}, {count}": Load([server], connections=count) for server in able}
+            for server, each in zip(able, compare(loads, chosen.rounds, chosen.seconds).values()):
                 runs[server.name][count] = each
         print(f"{4 * chosen.rounds} seconds without a pause, for p99")
         unpaused = [each["pair"] for each in least_disturbed(4 * chosen.rounds, 20 * chosen.rounds,
@@ -112,10 +119,9 @@ def measure(chosen, folder):
         "startup_ms_each": starts,
     }
     for name, others in runs.items():
-        for count in CONNECTIONS:
+        for count in others:
             figures[f"ratio_{name}_c{count}"] = ratio(pair[count], others[count])
             figures[f"cpu_ratio_{name}_c{count}"] = ratio(pair[count], others[count], "cpu_us_total")
-    if {"node", "relay"} <= runs.keys():
-        figures["relay_over_node_c1"] = ratio(runs["relay"][1], runs["node"][1])
-        figures["ratio_slower_c1"] = max(figures["ratio_node_c1"], figures["ratio_relay_c1"])
+    if {"node", "empty"} <= runs.keys():
+        figures["empty_over_node_c1"] = ratio(runs["empty"][1], runs["node"][1])
     return figures
