@@ -12,12 +12,20 @@ import Protocol
 /// The arguments are the enclave's socket, and the port on 127.0.0.1.
 @main
 struct EmptyGateway {
-    static func main() throws {
+    static func main() {
         let arguments = CommandLine.arguments
-        guard arguments.count == 3, let port = Int(arguments[2]) else { fatalError("expected a socket and a port") }
+        guard arguments.count == 3, let port = UInt16(arguments[2]) else { fail("expected a socket and a port") }
+        do {
+            try serve(socket: arguments[1], port: Int(port))
+        } catch {
+            fail("\(error)")
+        }
+    }
+
+    private static func serve(socket: String, port: Int) throws {
         let seed = GenerateSeedRequest(strength: .bits256, language: .english, passphrase: nil)
         let head = RequestHead(identifier: 1, deadlineMilliseconds: 10_000, requestIdentifier: "benchmark")
-        let request = try frame(.request(head, Payload(.generateSeed, request: seed)))
+        let request = try ByteBuffer(bytes: Message.request(head, Payload(.generateSeed, request: seed)).frame())
         let answer = ByteBuffer(
             string: "HTTP/1.1 200 OK\r\nContent-Length: 300\r\n\r\n" + String(repeating: "1", count: 300))
 
@@ -30,12 +38,12 @@ struct EmptyGateway {
                 OnRead.add(to: channel) { reply in
                     guard let client = client.value else { return welcome.succeed() }
                     // A refusal is shorter than 24 words with their entropy.
-                    guard reply.readableBytes > 150 else { exit(1) }
+                    guard reply.readableBytes > 150 else { fail("the enclave refused a request") }
                     client.writeAndFlush(answer, promise: nil)
                 }
             }
-            .connect(unixDomainSocketPath: arguments[1]).wait()
-        try enclave.writeAndFlush(frame(.hello(Hello(spoken: Version.spoken)))).wait()
+            .connect(unixDomainSocketPath: socket).wait()
+        try enclave.writeAndFlush(ByteBuffer(bytes: Message.hello(Hello(spoken: Version.spoken)).frame())).wait()
         try welcome.futureResult.wait()
         try ServerBootstrap(group: loop)
             .childChannelOption(.maxMessagesPerRead, value: 1)
@@ -48,9 +56,9 @@ struct EmptyGateway {
             .bind(host: "127.0.0.1", port: port).wait().closeFuture.wait()
     }
 
-    private static func frame(_ message: Message) throws -> ByteBuffer {
-        let plain = try message.encoded()
-        return ByteBuffer(bytes: FrameHeader(plainCount: plain.count, secretCount: 0).bytes + plain)
+    private static func fail(_ reason: String) -> Never {
+        print("empty-gateway: \(reason)")
+        exit(1)
     }
 }
 
