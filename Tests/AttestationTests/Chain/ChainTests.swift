@@ -60,7 +60,7 @@ struct ChainTests {
     func form(place: Int) async throws {
         let chain = try ChainPlan().issue()
         let good = chain.certificates[place]
-        for bytes in [[0x30], Array(good.dropLast()), good + [0], [0x30, 0x00], [1]] {
+        for bytes in [[0x30], Array(good.dropLast()), Array(good.prefix(40)), good + [0], [0x30, 0x00], [1]] {
             var bad = chain
             bad.certificates[place] = bytes
             await expect(.certificateForm, bad)
