@@ -40,8 +40,7 @@ import CSodium
     deinit {
         switch home {
         case .guarded:
-            // Zeroes, unlocks and unmaps.
-            unsafe sodium_free(base)
+            unsafe GuardedMemory.release(base, count: count)
         case .slot(let arena, let kind, let slot):
             unsafe sodium_memzero(base, count)
             arena.takeBack(kind: kind, slot: slot)

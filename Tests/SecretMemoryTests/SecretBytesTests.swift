@@ -52,6 +52,40 @@ struct SecretBytesTests {
         }
     }
 
+    @Test("during work that delays unmapping, released memory is zeroed at once")
+    func zeroedAtOnce() async {
+        await #expect(processExitsWith: .success) {
+            var secret: SecretBytes? = try SecretBytes(guardedCount: 32)
+            secret?.fill(7)
+            let address = secret?.address() ?? 0
+            #expect(bytes(at: address, count: 32) == [UInt8](repeating: 7, count: 32))
+            GuardedMemory.unmapping {
+                secret = nil
+                #expect(bytes(at: address, count: 32) == [UInt8](repeating: 0, count: 32))
+            }
+        }
+    }
+
+    @Test("after that work, reading the memory ends the process")
+    func unmappedAfterwards() async {
+        await #expect(processExitsWith: .signal(SIGSEGV)) {
+            var secret: SecretBytes? = try SecretBytes(guardedCount: 32)
+            let address = secret?.address() ?? 0
+            GuardedMemory.unmapping { secret = nil }
+            _ = touch(address)
+        }
+    }
+
+    @Test("only four secrets wait for the end of that work")
+    func fifthAtOnce() async {
+        await #expect(processExitsWith: .signal(SIGSEGV)) {
+            GuardedMemory.unmapping {
+                let addresses = (0..<5).compactMap { _ in try? SecretBytes(guardedCount: 32).address() }
+                _ = touch(addresses[4])
+            }
+        }
+    }
+
     @Test("reserved memory serves one secret of its length, even if no more can be locked")
     func reserved() async {
         await #expect(processExitsWith: .success) {

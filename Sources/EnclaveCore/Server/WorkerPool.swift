@@ -110,10 +110,12 @@ final class WorkerPool: Sendable {
     }
 
     private func work(_ scratch: LockedBuffer) {
+        // Each thread has its own heap. Without this, the first ceremony would wait for every page of it.
+        extendLifetime([UInt8](repeating: 1, count: 96 * 1024))
         while true {
             available.wait()
             guard let job = queue.withLock({ $0.take() }) else { continue }
-            job.run(scratch: &scratch.buffer)
+            GuardedMemory.unmapping { job.run(scratch: &scratch.buffer) }
             if queue.withLock({ $0.finish(job) }) { available.signal() }
         }
     }
