@@ -10,7 +10,7 @@ package final class BinaryDecoder {
     private(set) var position: Int
     private let secretCount: Int
     private var secretPosition = 0
-    fileprivate let layout: StructLayout
+    let layout: StructLayout
     private let passesOver: Bool
     /// Where the current struct ends.
     private var end: Int

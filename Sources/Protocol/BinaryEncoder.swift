@@ -212,13 +212,8 @@ private struct Fields<Key: CodingKey>: KeyedEncodingContainerProtocol {
     }
 
     private func present<T>(_ value: T?, _ key: Key, _ write: (T) throws -> Void) throws {
-        guard !encoder.layout.lacks(key) else {
-            // An enclave that does not see the field would not do what was requested.
-            // The rules are the exception: production signs nothing without them.
-            if value != nil, key.stringValue != "rules" { throw unsupported(key) }
-            return
-        }
-        try encoder.append(optional: value, write)
+        guard encoder.layout.lacks(key) else { return try encoder.append(optional: value, write) }
+        try encoder.append(later: value, mayBeLost: key.stringValue == "rules", write)
     }
 
     func nestedContainer<Nested: CodingKey>(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// A message on the way of every request, which codes its fields without keyed containers. Those look up generic types
+/// A frequent or large message, which codes its fields without keyed containers. Those look up generic types
 /// at run time, for each field. The bytes are the same as with them.
 package protocol FlatMessage: Codable, Sendable {
     /// Reads the fields in order.
@@ -141,17 +141,17 @@ extension Receipt: FlatMessage {
 }
 
 extension BinaryDecoder {
-    fileprivate func readOptionalBytes() throws(FrameError) -> [UInt8]? {
+    func readOptionalBytes() throws(FrameError) -> [UInt8]? {
         try readPresence() ? Array(readBytes()) : nil
     }
 
-    fileprivate func readOptionalFlat<Value: FlatMessage>() throws(FrameError) -> Value? {
+    func readOptionalFlat<Value: FlatMessage>() throws(FrameError) -> Value? {
         try readPresence() ? readFlat() : nil
     }
 
-    fileprivate func readOptionalText() throws(FrameError) -> String? { try readPresence() ? readString() : nil }
+    func readOptionalText() throws(FrameError) -> String? { try readPresence() ? readString() : nil }
 
-    fileprivate func readOptional<Value: Decodable>() throws(FrameError) -> Value? {
+    func readOptional<Value: Decodable>() throws(FrameError) -> Value? {
         try readPresence() ? decode(Value.self) : nil
     }
 
@@ -165,7 +165,7 @@ extension BinaryDecoder {
         return word
     }
 
-    fileprivate func readOptionalSecret() throws(FrameError) -> SecretField? {
+    func readOptionalSecret() throws(FrameError) -> SecretField? {
         try readPresence() ? readSecretField() : nil
     }
 }

@@ -6,12 +6,31 @@ import TextFormats
 // The differences of protocol version 1. Remove this file together with that version.
 
 extension StructLayout {
-    /// Optional fields that version 1 does not have.
-    private static let later: Set<String> = ["expectedManifest", "isForQuorumOS", "succession", "rules"]
+    /// Optional fields that version 1 does not have, in messages that are not flat.
+    private static let later: Set<String> = ["expectedManifest", "rules"]
 
     /// Whether version 1 lacks this optional field.
     func lacks(_ key: some CodingKey) -> Bool {
         self == .fixed && Self.later.contains(key.stringValue)
+    }
+}
+
+extension BinaryEncoder {
+    /// Writes an optional field that version 1 does not have. An enclave that does not see its value would not do what
+    /// was requested, so that is refused.
+    ///
+    /// - Parameter mayBeLost: true for the rules, because production signs nothing without them.
+    func append<Value>(later value: Value?, mayBeLost: Bool = false, _ write: (Value) throws -> Void) throws {
+        guard layout == .fixed else { return try append(optional: value, write) }
+        guard value == nil || mayBeLost else { throw FrameError.malformed }
+    }
+}
+
+extension BinaryDecoder {
+    /// Reads an optional field that version 1 does not have.
+    func readLater<Value>(_ read: () throws(FrameError) -> Value) throws(FrameError) -> Value? {
+        guard layout == .open, try readPresence() else { return nil }
+        return try read()
     }
 }
 
