@@ -3,6 +3,7 @@
 
 import Testing
 import TextFormats
+import VectorKit
 
 @Suite("quick texts and lists of bytes")
 struct QuickTextTests {
@@ -46,6 +47,31 @@ struct QuickTextTests {
         #expect(throws: JSONFault.self) {
             var scanner = JSONScanner()
             try scanner.scan(bytes.span)
+        }
+    }
+
+    @Test("a long list with changed characters is accepted and read exactly if its elements are valid")
+    func changed() {
+        var random = SeededGenerator(seed: 16)
+        let characters = Array("0019,, \t/:+".utf8) + [0x1F, 0xAC, 0xB1]
+        for _ in 0..<3000 {
+            let numbers = (0..<Int.random(in: 4...20, using: &random)).map { _ in
+                String(Int.random(in: 0...255, using: &random) >> Int.random(in: 0...8, using: &random))
+            }
+            var inside = Array(numbers.joined(separator: Bool.random(using: &random) ? "," : ", ").utf8)
+            for _ in 0..<Int.random(in: 0...2, using: &random) {
+                inside[Int.random(in: inside.indices, using: &random)] = characters.randomElement(using: &random) ?? 0
+            }
+            let elements = inside.split(separator: 0x2C, omittingEmptySubsequences: false).map {
+                String(decoding: $0, as: UTF8.self).wholeMatch(of: /[ \t]*(0|[1-9][0-9]*)[ \t]*/)?.1
+            }
+            let text = [0x5B] + inside + [0x5D]
+            var scanner = JSONScanner()
+            let isAccepted = (try? scanner.scan(text.span)) != nil
+            #expect(isAccepted == !elements.contains(nil), "\(String(decoding: text, as: UTF8.self))")
+            guard isAccepted else { continue }
+            let (bytes, read) = (elements.compactMap { UInt8($0 ?? "") }, ByteList.plain(text.span, atMost: 22))
+            #expect(read == (bytes.count == elements.count ? bytes : nil))
         }
     }
 }

@@ -123,7 +123,9 @@ extension JSONScanner {
         var index = 0
         while true {
             skipWhiteSpace(bytes)
-            index += skipPlainIntegers(bytes)
+            let skipped = ByteList.skipElements(of: bytes, from: position)
+            (position, index) = (skipped.end, index + skipped.count)
+            skipWhiteSpace(bytes)
             if index > 0, next(bytes) == UInt8(ascii: "]") { throw unexpected(.commaBefore("]"), bytes) }
             _ = try value(bytes, depth: depth + 1, step: .element(index))
             index += 1
@@ -132,24 +134,6 @@ extension JSONScanner {
             try expect("]", or: .noComma(or: "]"), bytes)
             return
         }
-    }
-
-    /// Passes over elements of plain digits that a comma follows, as in a list of bytes, and counts them.
-    private mutating func skipPlainIntegers(_ bytes: Span<UInt8>) -> Int {
-        var (start, count) = (position, 0)
-        while true {
-            var end = start
-            while end < bytes.count, bytes[end] &- 0x30 < 10 { end += 1 }
-            guard end > start, end < bytes.count, bytes[end] == UInt8(ascii: ","),
-                end == start + 1 || bytes[start] != UInt8(ascii: "0")
-            else { break }
-            start = end + 1
-            if start < bytes.count, bytes[start] == 0x20 { start += 1 }
-            count += 1
-        }
-        position = start
-        skipWhiteSpace(bytes)
-        return count
     }
 
     private mutating func object(_ bytes: Span<UInt8>, depth: Int) throws(JSONFault) {
