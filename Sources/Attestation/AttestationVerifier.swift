@@ -67,7 +67,7 @@ extension AttestationVerifier {
             guard let key = chain.documentKey else { throw .untrusted(.algorithm) }
             guard signed.isSigned(by: key) else { throw .badSignature }
             root = try Self.root(of: document, among: roots)
-            chainPolicy = try NitroChainPolicy(listed: chain.certificates)
+            chainPolicy = try NitroChainPolicy(chain)
             time =
                 switch instant {
                 case .documentTime: Int64(clamping: document.timestamp)

@@ -10,19 +10,24 @@ import X509
 struct CertificateChain: Sendable {
     /// The document's own certificate first, the root last; at least two.
     let certificates: [Certificate]
+    /// The DER of the algorithm that each certificate names in its signed part. `Certificate` only tells the other one.
+    let signedAlgorithms: [ArraySlice<UInt8>?]
 
     /// Decodes the certificates of a document.
     ///
     /// - Throws: `untrusted(.certificateForm)` if one is not a certificate.
     init(of document: AttestationDocument) throws(AttestationError) {
         var certificates: [Certificate] = []
+        var algorithms: [ArraySlice<UInt8>?] = []
         for der in [document.certificate] + document.certificateBundle.reversed() {
             guard let parsed = try? DER.parse(der), CertificateTimes.areOfTheClock(parsed),
                 let certificate = try? Certificate(derEncoded: parsed)
             else { throw .untrusted(.certificateForm) }
             certificates.append(certificate)
+            // In version 3, the only one that is accepted, it follows the version and the serial number.
+            algorithms.append(parsed.children?.first?.children?.dropFirst(2).first?.encodedBytes)
         }
-        self.certificates = certificates
+        (self.certificates, signedAlgorithms) = (certificates, algorithms)
     }
 
     /// The key of the document's own certificate; `nil` if it is not on P-384.

@@ -17,9 +17,9 @@ struct NitroChainPolicy: VerifierPolicy, Sendable {
     /// Checks everything but signatures and time.
     ///
     /// - Throws: `untrusted` with the first rule that the certificates break.
-    init(listed: [Certificate]) throws(AttestationError) {
-        if let flaw = Self.flaw(in: listed) { throw .untrusted(flaw) }
-        self.listed = listed
+    init(_ chain: CertificateChain) throws(AttestationError) {
+        if let flaw = Self.flaw(in: chain.certificates, naming: chain.signedAlgorithms) { throw .untrusted(flaw) }
+        listed = chain.certificates
     }
 
     func chainMeetsPolicyRequirements(chain: UnverifiedCertificateChain) async -> PolicyEvaluationResult {
@@ -27,11 +27,12 @@ struct NitroChainPolicy: VerifierPolicy, Sendable {
             ? .meetsPolicy : .failsToMeetPolicy(reason: "the chain is not the one that is listed")
     }
 
-    private static func flaw(in chain: [Certificate]) -> AttestationError.Flaw? {
+    private static func flaw(in chain: [Certificate], naming algorithms: [ArraySlice<UInt8>?]) -> AttestationError.Flaw?
+    {
         guard let leaf = chain.first else { return .badChain }
         let authorities = chain.dropFirst()
         if !chain.allSatisfy({ $0.version == .v3 }) { return .certificateForm }
-        if !chain.allSatisfy(hasPrescribedAlgorithm) { return .algorithm }
+        if !zip(chain, algorithms).allSatisfy(hasPrescribedAlgorithm) { return .algorithm }
         if !isInOrder(chain) { return .badChain }
         if !chain.allSatisfy(isUnderstood) || !isNoAuthority(leaf) { return .constraints }
         // An authority's place is the number of authorities between it and the document's certificate.
@@ -79,12 +80,9 @@ extension NitroChainPolicy {
     ]
 
     /// Whether the key is on P-384 and the signature is ECDSA with SHA-384, in both places that name the algorithm.
-    private static func hasPrescribedAlgorithm(_ certificate: Certificate) -> Bool {
-        guard P384.Signing.PublicKey(certificate.publicKey) != nil, certificate.signatureAlgorithm == .ecdsaWithSHA384,
-            let body = try? DER.parse(certificate.tbsCertificateBytes), case .constructed(let parts) = body.content
-        else { return false }
-        // The algorithm follows the version, which is always present here, and the serial number.
-        return parts.dropFirst(2).first { _ in true }?.encodedBytes.elementsEqual(algorithm) ?? false
+    private static func hasPrescribedAlgorithm(_ certificate: Certificate, signed: ArraySlice<UInt8>?) -> Bool {
+        P384.Signing.PublicKey(certificate.publicKey) != nil && certificate.signatureAlgorithm == .ecdsaWithSHA384
+            && signed == algorithm[...]
     }
 }
 

@@ -25,10 +25,12 @@ extension Enclave {
             let (keys, setupKey) = try makeBootKeys()
             // QuorumOS's client refuses a genesis document that has a nonce.
             let nonce = request.isForQuorumOS == true ? nil : request.nonce
-            let document = try genesisDocument(genesis.output.encoded(), nonce: nonce)
+            let output = genesis.output.encoded()
+            let document = try genesisDocument(output, nonce: nonce)
             let adopted = AdoptedManifest(genesis.manifest, approvals: [], commitments: genesis.commitments)
             let answer = GenesisAnswer(
-                genesis, ephemeralKey: setupKey.publicKey, manifest: adopted.message, document: document)
+                genesis, output: output, ephemeralKey: setupKey.publicKey, manifest: adopted.message, document: document
+            )
             let holdings = Holdings(
                 manifest: adopted, bootKeys: keys, genesis: AnsweredGenesis(request: request, answer: answer))
             return Change(
@@ -145,7 +147,8 @@ extension NitroConfig {
 
 extension GenesisAnswer {
     /// The answer to a genesis.
-    init(_ genesis: Genesis, ephemeralKey: QuorumPublicKey, manifest: HeldManifest, document: [UInt8]) {
+    init(_ genesis: Genesis, output: [UInt8], ephemeralKey: QuorumPublicKey, manifest: HeldManifest, document: [UInt8])
+    {
         self.init(
             quorumPublicKey: genesis.manifest.quorumKey.bytes,
             ephemeralKey: ephemeralKey.bytes,
@@ -154,7 +157,7 @@ extension GenesisAnswer {
             threshold: genesis.manifest.shareSet.set.threshold,
             encryptedShares: genesis.output.memberOutputs.map { EncryptedShare($0) },
             commitments: CommitmentsText(genesis.commitments),
-            genesisOutput: genesis.output.encoded(),
+            genesisOutput: output,
             recoveryWrappedKey: genesis.output.wrappedQuorumKey,
             attestationDocument: document
         )

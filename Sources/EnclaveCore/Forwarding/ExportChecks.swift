@@ -37,7 +37,7 @@ struct ExportChecks {
         let challenge = try checkFreshness(attested)
         let setup = try SetupDocument(attested.document)
         let envelope = try ManifestAdmission.read(request.manifestEnvelope)
-        let hash = envelope.manifest.hash()
+        let hash = envelope.manifest == manifest.checked.manifest ? manifest.checked.hash : envelope.manifest.hash()
         guard setup.manifestHash == hash else {
             throw EnclaveError(.manifestMismatch, field: "manifest_envelope")
         }
