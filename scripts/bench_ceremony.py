@@ -13,9 +13,9 @@ import socket
 from statistics import median
 from time import perf_counter
 
-from bench_load import DERIVED_SEED, Load, compare, print_runs, ratio
+from bench_load import DERIVED_SEED, Load, compare, least_disturbed, print_runs, ratio
 from bench_ratios import Ratio
-from instances import PATIENCE, Failure, Instance, Quorum, wait_until
+from instances import PATIENCE, Failure, Instance, Quorum, ask, wait_until
 
 # Members, threshold and runs. After the last ceremony, the instance has a key for the derived seeds.
 CEREMONIES = ((255, 100, 3), (7, 7, 15), (3, 2, 30))
@@ -79,6 +79,12 @@ def floor_now(quorum, operations=None):
     return {name: microseconds / 1000 for name, microseconds in json.loads(said).items()}
 
 
+def quiet_runs(count, run):
+    """The results of the runs that the host disturbed least, of up to three times as many."""
+    kept = least_disturbed(count, 3 * count, lambda: {"run": {"errors": 0, "result": run()}})
+    return [each["run"]["result"] for each in kept]
+
+
 def describe(name, pairs, operations):
     """The figures of one step. Each pair has the milliseconds of one run, and the floor right after it."""
     taken = [each for each, _ in pairs]
@@ -95,11 +101,13 @@ def hold_ceremonies(instance, quorum, threshold, runs, operations):
     """Hold ceremonies with these members. Return the milliseconds and the floor of each run of each step."""
     request = json.loads(quorum.request.read_text("utf-8"))
     namespace = {name: request["parameters"][name] for name in ("namespace_name", "namespace_nonce")}
-    taken = {"genesis": [], "inject_sealed": [], "inject": []}
-    for _ in range(runs):
+
+    def hold_genesis():
         restart_enclave(instance)
-        milliseconds, genesis = call(instance, "genesis-boot", request)
-        taken["genesis"].append((milliseconds, floor_now(quorum, operations["genesis"])))
+        return call(instance, "genesis-boot", request)[0], floor_now(quorum, operations["genesis"])
+
+    taken = {"genesis": quiet_runs(runs, hold_genesis)}
+    genesis = json.loads(ask(instance.port, "GET", "/enclave/genesis")[2])
     file, answer_file = quorum.folder / "genesis.json", quorum.folder / "boot.json"
     file.write_text(json.dumps(genesis), "utf-8")
     manifest = {name: genesis[name] for name in ("manifest_envelope", "share_commitments")}
@@ -112,17 +120,19 @@ def hold_ceremonies(instance, quorum, threshold, runs, operations):
 
     plain = [{"member_alias": f"member{number}", "decrypted_share": share}
              for number, share in enumerate(shares("decrypt"), 1)]
-    for step in ("inject_sealed", "inject"):
-        for _ in range(runs):
-            restart_enclave(instance)
-            answer_file.write_text(json.dumps(call(instance, "boot-standard", manifest)[1]), "utf-8")
-            brought = plain if step == "inject" else shares("seal", "--manifest", file, "--answer", answer_file,
-                                                            "--insecure-development")
-            milliseconds, answer = call(instance, "inject-shares", {**namespace, "shares": brought})
-            if not answer["success"]:
-                raise Failure(f"the shares of {quorum.folder.name} did not restore the key")
-            taken[step].append((milliseconds, floor_now(quorum)))
-    return taken
+
+    def inject(is_sealed):
+        restart_enclave(instance)
+        answer_file.write_text(json.dumps(call(instance, "boot-standard", manifest)[1]), "utf-8")
+        sealing = ("seal", "--manifest", file, "--answer", answer_file, "--insecure-development")
+        brought = shares(*sealing) if is_sealed else plain
+        milliseconds, answer = call(instance, "inject-shares", {**namespace, "shares": brought})
+        if not answer["success"]:
+            raise Failure(f"the shares of {quorum.folder.name} did not restore the key")
+        return milliseconds, floor_now(quorum)
+
+    return taken | {"inject_sealed": quiet_runs(runs, lambda: inject(True)),
+                    "inject": quiet_runs(runs, lambda: inject(False))}
 
 
 def measure(chosen, folder):

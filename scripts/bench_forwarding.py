@@ -8,7 +8,7 @@ Every run uses a new target enclave. The source and both gateways stay the same.
 import json
 from statistics import median
 
-from bench_ceremony import call, describe, floor_now, restart_enclave
+from bench_ceremony import call, describe, floor_now, quiet_runs, restart_enclave
 from bench_ratios import Ratio
 from bench_seeds import start_ms
 from instances import Instance, Quorum, ask
@@ -47,7 +47,7 @@ def measure(chosen, folder):
         settings = {"EXPECTED_QUORUM_KEY": quorum.create_key(source.url), "READY_STATE": "ApplicationReady",
                     "PEERS": f"{source.url},{target.url}"}
         manifest = json.loads(ask(source.port, "GET", "/enclave/manifest")[2])
-        runs = [(*forward(source, target, manifest), floor_now(quorum, BOTH)) for _ in range(RUNS)]
+        runs = quiet_runs(RUNS, lambda: (*forward(source, target, manifest), floor_now(quorum, BOTH)))
         joins = [start_ms(Instance("joiner", folder, chosen.bin_dir, settings)) for _ in range(JOINS)]
     steps = [describe("export", [(export, floor) for export, _, floor in runs], EXPORT),
              describe("injection", [(injection, floor) for _, injection, floor in runs], INJECTION),
