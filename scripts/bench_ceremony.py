@@ -106,7 +106,8 @@ def hold_ceremonies(instance, quorum, threshold, runs, operations):
         restart_enclave(instance)
         return call(instance, "genesis-boot", request)[0], floor_now(quorum, operations["genesis"])
 
-    taken = {"genesis": quiet_runs(runs, hold_genesis)}
+    # Single runs differ by a quarter, and this ratio must show a change of a tenth.
+    taken = {"genesis": quiet_runs(4 * runs, hold_genesis)}
     genesis = json.loads(ask(instance.port, "GET", "/enclave/genesis")[2])
     file, answer_file = quorum.folder / "genesis.json", quorum.folder / "boot.json"
     file.write_text(json.dumps(genesis), "utf-8")

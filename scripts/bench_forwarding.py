@@ -13,7 +13,7 @@ from bench_ratios import Ratio
 from bench_seeds import start_ms
 from instances import Instance, Quorum, ask
 
-RUNS = 40
+RUNS = 120
 JOINS = 11
 
 # The curve operations of each call. Export: the signatures in the attestation document (its own, those of four
