@@ -249,7 +249,7 @@ test_network() {
     inside sh -c "systemctl stop renclave-network; rm -r $drop_in; systemctl daemon-reload"
     equal "stopping removes it" false \
         "$(inside curl -s http://localhost:3000/network/status | jq '.interface.exists')"
-    equal "… and its rules" 0 "$(inside nft list tables inet | grep -c renclave)"
+    equal "… and its rules, but not Debian's" 'table inet filter' "$(inside nft list tables inet)"
 }
 
 test_upgrade() {
