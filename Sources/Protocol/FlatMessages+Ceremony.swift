@@ -64,6 +64,7 @@ extension GenesisAnswer: FlatMessage {
         for bytes in [quorumPublicKey, ephemeralKey, manifestEnvelope, manifestHash] { fields.append(bytes) }
         fields.append(threshold)
         try fields.append(list: encryptedShares, fields.write(flat:))
+        // Not `write(flat:)`, because commitments have another form in version 1.
         try fields.write(commitments)
         fields.append(genesisOutput)
         for bytes in [recoveryWrappedKey, attestationDocument] { fields.append(optional: bytes) { fields.append($0) } }

@@ -145,13 +145,13 @@ extension BinaryDecoder {
         try readPresence() ? Array(readBytes()) : nil
     }
 
-    func readOptionalFlat<Value: FlatMessage>() throws(FrameError) -> Value? {
+    fileprivate func readOptionalFlat<Value: FlatMessage>() throws(FrameError) -> Value? {
         try readPresence() ? readFlat() : nil
     }
 
-    func readOptionalText() throws(FrameError) -> String? { try readPresence() ? readString() : nil }
+    fileprivate func readOptionalText() throws(FrameError) -> String? { try readPresence() ? readString() : nil }
 
-    func readOptional<Value: Decodable>() throws(FrameError) -> Value? {
+    fileprivate func readOptional<Value: Decodable>() throws(FrameError) -> Value? {
         try readPresence() ? decode(Value.self) : nil
     }
 
@@ -165,7 +165,7 @@ extension BinaryDecoder {
         return word
     }
 
-    func readOptionalSecret() throws(FrameError) -> SecretField? {
+    fileprivate func readOptionalSecret() throws(FrameError) -> SecretField? {
         try readPresence() ? readSecretField() : nil
     }
 }
