@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import NIOCore
+import Synchronization
 package import TextFormats
 
 /// One call of the REST API: its request, its answer, and the reasons for which it can be refused.
@@ -47,6 +48,24 @@ package struct Call: Sendable {
         case queue
     }
 
+    /// An answer that is declared at its first use. Listing the fields of all answers would delay the start.
+    private final class LateAnswer: Sendable {
+        private let declare: @Sendable () -> Answer
+        private let declared = Mutex<Answer?>(nil)
+
+        init(_ declare: @escaping @Sendable () -> Answer) {
+            self.declare = declare
+        }
+
+        var value: Answer {
+            declared.withLock { declared in
+                let answer = declared ?? declare()
+                declared = answer
+                return answer
+            }
+        }
+    }
+
     package let method: Method
     package let path: String
     /// What it does, in one sentence.
@@ -54,7 +73,8 @@ package struct Call: Sendable {
     package let body: Body
     /// All fields that a body may have.
     package let request: Fields
-    package let answer: Answer
+    package var answer: Answer { lateAnswer.value }
+    private let lateAnswer: LateAnswer
     /// What the call needs from the enclave.
     package let access: Access
     /// The reasons that only this call has, in addition to those of all calls, all bodies and all enclave calls.
@@ -71,7 +91,7 @@ package struct Call: Sendable {
         body: Body = .ignored,
         sample: String? = nil,
         option: (name: String, summary: String)? = nil,
-        answer: Answer,
+        answer: @autoclosure @escaping @Sendable () -> Answer,
         access: Access = .queue,
         reasons: [Reason] = []
     ) {
@@ -87,7 +107,7 @@ package struct Call: Sendable {
             }
         self.sample = sample
         self.option = option
-        self.answer = answer
+        lateAnswer = LateAnswer(answer)
         self.access = access
         ownReasons = reasons
     }

@@ -29,6 +29,7 @@ extension EnclaveProcess {
             } catch {
                 throw StartFailure(error)
             }
+            EnclaveServer.prepare()
             vouched = try VouchedEnclave(policy, rootFile: rootFile, executable: executable, vouching)
             entropy = try vouched.entropySource()
             do {

@@ -53,9 +53,11 @@ enum RenclaveHost {
         let threads = min(max(1, System.coreCount - 1), Gateway.mostEventLoops)
         let eventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: threads)
         do {
+            let services = try Gateway.services(
+                settings, account: account, eventLoopGroup: eventLoopGroup, logger: logger)
             var configuration = ServiceGroupConfiguration(
-                services: try Gateway.services(
-                    settings, account: account, eventLoopGroup: eventLoopGroup, logger: logger),
+                // The default name describes everything that a service holds, which is slow.
+                services: services.map { .init(service: $0, serviceName: "\(type(of: $0))") },
                 gracefulShutdownSignals: [.sigterm, .sigint],
                 logger: logger
             )

@@ -38,6 +38,11 @@ package final class EnclaveServer: Sendable {
     private let connections = Mutex<[ObjectIdentifier: Connection]>([:])
     private let warnings = Mutex<[String: ContinuousClock.Instant]>([:])
 
+    /// Does the part of the start that needs no enclave, for a caller that would otherwise wait.
+    package static func prepare() {
+        _ = HandlerTable.all
+    }
+
     /// Locks all memory and starts the workers.
     ///
     /// - Parameter frameLimit: bytes that may follow a frame's length.

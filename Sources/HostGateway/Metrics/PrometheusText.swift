@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import TextFormats
+
 /// The lexical rules of Prometheus' text format, version 0.0.4.
 enum PrometheusText {
     /// A name of `[a-zA-Z_:][a-zA-Z0-9_:]*`.
@@ -15,15 +17,14 @@ enum PrometheusText {
     }
 
     private static func name(_ label: String, allowing isAllowed: (Unicode.Scalar) -> Bool) -> String {
-        var name = String.UnicodeScalarView()
-        for scalar in label.unicodeScalars {
+        let name = label.unicodeScalars.map { scalar -> UInt8 in
             switch scalar {
-            case "0"..."9" where name.isEmpty: name.append(contentsOf: ["_", scalar])
-            case "a"..."z", "A"..."Z", "0"..."9", "_": name.append(scalar)
-            default: name.append(isAllowed(scalar) ? scalar : "_")
+            case "a"..."z", "A"..."Z", "0"..."9": UInt8(ascii: scalar)
+            default: UInt8(ascii: isAllowed(scalar) ? scalar : "_")
             }
         }
-        return name.isEmpty ? "_" : String(name)
+        let needsPrefix = name.first.map { (0x30...0x39).contains($0) } ?? true
+        return (needsPrefix ? "_" : "") + String(decoding: name, as: UTF8.self)
     }
 
     static func escapedHelp(_ help: String) -> String {
@@ -36,6 +37,7 @@ enum PrometheusText {
 
     // By scalar: a quote with a combining mark is a single `Character`, and would not be escaped.
     private static func escaped(_ text: String, quote: Bool) -> String {
+        guard !JSONString.isPlain(text) else { return text }
         var escaped = String.UnicodeScalarView()
         for scalar in text.unicodeScalars {
             switch scalar {
