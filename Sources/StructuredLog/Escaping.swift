@@ -43,7 +43,7 @@ extension [UInt8] {
         case "\\": append(contentsOf: "\\\\".utf8)
         case "\"" where quotes: append(contentsOf: "\\\"".utf8)
         default:
-            if Self.needsNumber(scalar) {
+            if !scalar.isVisible {
                 scalar.utf16.forEach { appendNumber($0) }
             } else {
                 append(contentsOf: scalar.utf8)
@@ -57,14 +57,6 @@ extension [UInt8] {
         append(contentsOf: "\\u".utf8)
         for shift in [12, 8, 4, 0] {
             append(digits[Int(unit >> UInt16(shift) & 0xF)])
-        }
-    }
-
-    private static func needsNumber(_ scalar: Unicode.Scalar) -> Bool {
-        if scalar.isASCII { return scalar.value < 0x20 || scalar.value == 0x7F }
-        switch scalar.properties.generalCategory {
-        case .control, .format, .lineSeparator, .paragraphSeparator: return true
-        default: return false
         }
     }
 

@@ -120,7 +120,9 @@ package struct Text: Form {
     package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> String {
         let place = try body.require(place, name, .string, "a string")
         let text = JSONText(string: place.range).string(in: body.bytes.readableBytesUInt8Span)
-        guard range?.contains(text.utf8.count) ?? true, !isVisible || text.isVisible else {
+        guard range?.contains(text.utf8.count) ?? true,
+            !isVisible || text.unicodeScalars.allSatisfy(\.isVisible)
+        else {
             throw .outOfRange(body.path(place), expected: rule)
         }
         return text
@@ -128,17 +130,6 @@ package struct Text: Form {
 
     package func write(_ value: String, to buffer: inout ByteBuffer) {
         buffer.writeJSON(value)
-    }
-}
-
-extension String {
-    fileprivate var isVisible: Bool {
-        unicodeScalars.allSatisfy { scalar in
-            switch scalar.properties.generalCategory {
-            case .control, .format, .lineSeparator, .paragraphSeparator: false
-            default: true
-            }
-        }
     }
 }
 

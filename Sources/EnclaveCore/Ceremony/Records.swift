@@ -13,13 +13,7 @@ extension QuorumMember {
 
     /// Whether the alias can be shown on one line, without characters that hide, move or reorder others.
     var hasAlias: Bool {
-        Limits.aliasBytes.contains(alias.utf8.count)
-            && alias.unicodeScalars.allSatisfy { scalar in
-                switch scalar.properties.generalCategory {
-                case .control, .format, .lineSeparator, .paragraphSeparator: false
-                default: true
-                }
-            }
+        Limits.aliasBytes.contains(alias.utf8.count) && alias.unicodeScalars.allSatisfy(\.isVisible)
     }
 }
 
