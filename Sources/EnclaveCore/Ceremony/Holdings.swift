@@ -31,9 +31,7 @@ struct AdoptedManifest: Sendable {
     /// The manifest as it is answered.
     var message: HeldManifest {
         HeldManifest(
-            manifestEnvelope: ManifestEnvelope(
-                manifest: checked.manifest, manifestSetApprovals: approvals, shareSetApprovals: []
-            ).encoded(),
+            manifestEnvelope: checked.envelope(with: approvals),
             manifestHash: checked.hash,
             commitments: commitments.map { CommitmentsText($0) }
         )

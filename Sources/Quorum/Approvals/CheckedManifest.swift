@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Primitives
+
 /// A valid manifest with its hash and keys. Only the check creates one.
 package struct CheckedManifest: Equatable, Sendable {
     package let manifest: Manifest
@@ -9,6 +11,7 @@ package struct CheckedManifest: Equatable, Sendable {
     package let quorumKey: QuorumPublicKey
     package let manifestSet: CheckedMembers
     package let shareSet: CheckedMembers
+    private let hashedBytes: [UInt8]
 
     /// Checks both sets and the quorum key.
     ///
@@ -42,7 +45,14 @@ package struct CheckedManifest: Equatable, Sendable {
         self.manifest = manifest
         self.manifestSet = manifestSet
         self.shareSet = shareSet
-        hash = manifest.hash()
+        hashedBytes = manifest.hashedBytes()
+        hash = SHA256.digest(hashedBytes)
+    }
+
+    /// The encoded envelope of this manifest with approvals of the manifest set.
+    package func envelope(with approvals: [Approval]) -> [UInt8] {
+        let envelope = ManifestEnvelope(manifest: manifest, manifestSetApprovals: approvals)
+        return manifest.version == .v2 ? envelope.canonical(around: hashedBytes) : envelope.encoded()
     }
 
     /// The valid ones of some approvals, one for each member.

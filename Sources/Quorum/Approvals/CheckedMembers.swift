@@ -43,10 +43,11 @@ package struct CheckedMembers: Equatable, Sendable {
             set.threshold <= set.members.count
         else { throw ManifestFlaw(.badThreshold, at: .threshold(role)) }
         var keys: [QuorumPublicKey] = []
-        var aliases: Set<[UInt8]> = []
-        var names: Set<String> = []
-        var encryptionPoints: Set<[UInt8]> = []
-        var signingPoints: Set<[UInt8]> = []
+        let count = set.members.count
+        var aliases = Set<[UInt8]>(minimumCapacity: count)
+        var names = Set<String>(minimumCapacity: count)
+        var encryptionPoints = Set<[UInt8]>(minimumCapacity: count)
+        var signingPoints = Set<[UInt8]>(minimumCapacity: count)
         for (index, member) in set.members.enumerated() {
             let key: QuorumPublicKey
             do {

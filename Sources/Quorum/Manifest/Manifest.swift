@@ -55,10 +55,11 @@ extension Manifest {
     /// The manifest's hash, 32 bytes, which approvals sign and attestation documents name. It is the SHA-256 of the
     /// Borsh in versions 0 and 1, and of the canonical JSON in version 2.
     package func hash() -> [UInt8] {
-        switch version {
-        case .v0, .v1: SHA256.digest(borsh())
-        case .v2: SHA256.digest(json.canonical())
-        }
+        SHA256.digest(hashedBytes())
+    }
+
+    func hashedBytes() -> [UInt8] {
+        version == .v2 ? json.canonical() : borsh()
     }
 
     /// Reads a manifest in JSON or Borsh.

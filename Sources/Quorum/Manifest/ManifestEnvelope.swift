@@ -29,7 +29,12 @@ package struct ManifestEnvelope: Equatable, Sendable {
     /// The form in which QuorumOS stores an envelope: canonical JSON for version 2, compact JSON with numbers for the
     /// others.
     package func encoded() -> [UInt8] {
-        manifest.version == .v2 ? json.canonical() : json.compact()
+        manifest.version == .v2 ? canonical(around: manifest.hashedBytes()) : json.compact()
+    }
+
+    /// The canonical JSON, from that of the manifest, whose name sorts first.
+    func canonical(around manifest: [UInt8]) -> [UInt8] {
+        Array(#"{"manifest":"#.utf8) + manifest + ",".utf8 + JSONValue.object(approvalMembers).canonical().dropFirst()
     }
 }
 
@@ -56,12 +61,15 @@ extension ManifestEnvelope: ManifestDocument {
 
     /// The envelope with its members in QuorumOS's order.
     package var json: JSONValue {
+        .object([JSONMember(name: "manifest", value: manifest.json)] + approvalMembers)
+    }
+
+    private var approvalMembers: [JSONMember] {
         let names = ApprovalNames(manifest.version)
-        return .object([
-            JSONMember(name: "manifest", value: manifest.json),
+        return [
             JSONMember(name: names.manifestSet, value: .array(manifestSetApprovals.map(\.json))),
             JSONMember(name: names.shareSet, value: .array(shareSetApprovals.map(\.json))),
-        ])
+        ]
     }
 }
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Testing
+import TextFormats
 
 @testable import Quorum
 
@@ -87,6 +88,14 @@ struct CheckedManifestTests {
         #expect(checked.quorumKey == (try KeySamples.pair().publicKey))
         #expect(checked.manifestSet.set == checked.manifest.manifestSet)
         #expect(checked.shareSet.set == checked.manifest.shareSet)
+    }
+
+    @Test("its envelope is the JSON that QuorumOS stores", arguments: [ManifestVersion.v0, .v1, .v2], [[], [1, 2]])
+    func envelope(version: ManifestVersion, members: [Int]) throws {
+        let checked = try CheckedManifest(ManifestVectors.version(version).manifest)
+        let approvals = try approvals(of: checked, members)
+        let json = ManifestEnvelope(manifest: checked.manifest, manifestSetApprovals: approvals).json
+        #expect(checked.envelope(with: approvals) == (version == .v2 ? json.canonical() : json.compact()))
     }
 
     @Test("an invalid quorum key is refused")
