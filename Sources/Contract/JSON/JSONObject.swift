@@ -62,9 +62,9 @@ package struct JSONObject {
     ) {
         key(field.name)
         buffer.writeInteger(UInt8(ascii: "["))
-        for (index, element) in elements.enumerated() {
+        for index in 0..<elements.count {
             if index > 0 { buffer.writeInteger(UInt8(ascii: ",")) }
-            nested { members(&$0, element) }
+            nested { members(&$0, elements[index]) }
         }
         buffer.writeInteger(UInt8(ascii: "]"))
     }

@@ -10,6 +10,11 @@ struct JobQueue {
     /// How many empty places may collect before the rest moves up.
     private static let kept = 64
 
+    init() {
+        // Otherwise the first job waits until the runtime has built the type of this list.
+        waiting.reserveCapacity(Self.kept)
+    }
+
     var isEmpty: Bool { head == waiting.count }
 
     /// Adds a job; false if the queue is full.

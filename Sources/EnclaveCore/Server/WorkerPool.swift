@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Glibc
 import Protocol
 import SecretMemory
 import SeedWords
@@ -109,9 +110,19 @@ final class WorkerPool: Sendable {
         queue.withLock { $0.isEmpty && $0.running == 0 }
     }
 
-    private func work(_ scratch: LockedBuffer) {
-        // Each thread has its own heap. Without this, the first ceremony would wait for every page of it.
+    /// Each thread has its own heap and stack. Without this, the first ceremony would wait for every page of them.
+    @inline(never) private static func touchMemory() {
         extendLifetime([UInt8](repeating: 1, count: 96 * 1024))
+        var stack = InlineArray<32_768, UInt8>(repeating: 0)
+        var span = stack.mutableSpan
+        // The span is valid during the call, which the compiler may not leave out.
+        unsafe span.withUnsafeMutableBytes { bytes in
+            if let base = bytes.baseAddress { unsafe explicit_bzero(base, bytes.count) }
+        }
+    }
+
+    private func work(_ scratch: LockedBuffer) {
+        Self.touchMemory()
         while true {
             available.wait()
             guard let job = queue.withLock({ $0.take() }) else { continue }

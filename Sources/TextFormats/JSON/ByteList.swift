@@ -23,11 +23,17 @@ package enum ByteList {
     /// Appends a list.
     package static func append(_ bytes: [UInt8], to output: inout OutputRawSpan) {
         output.append(literal: "[")
-        for byte in bytes {
-            // Without a branch on the number of digits, which no processor can predict.
-            let text = texts[Int(byte)]
-            output.append(integer: text)
-            output.removeLast(text.leadingZeroBitCount / 8)
+        precondition(output.freeCapacity >= 4 * bytes.count, "a list that does not fit")
+        // No byte takes more than the four places that were checked for it.
+        unsafe output.withUnsafeMutableBytes { room, count in
+            var end = count
+            for byte in bytes {
+                // Without a branch on the number of digits, which no processor can predict.
+                let text = texts[Int(byte)]
+                unsafe room.storeBytes(of: text.littleEndian, toByteOffset: end, as: UInt32.self)
+                end &+= 4 &- text.leadingZeroBitCount / 8
+            }
+            count = end
         }
         if !bytes.isEmpty { output.removeLast(1) }
         output.append(literal: "]")

@@ -3,13 +3,14 @@
 
 extension JSONValue {
     /// A number.
-    package static func number(_ value: some BinaryInteger) -> JSONValue {
+    @specialized(where Number == UInt32)
+    package static func number<Number: BinaryInteger>(_ value: Number) -> JSONValue {
         .integer(value < 0 ? JSONInteger(Int64(clamping: value)) : JSONInteger(UInt64(clamping: value)))
     }
 
     /// Bytes in the form of answers: a list of integers from 0 to 255.
     package static func list(of bytes: [UInt8]) -> JSONValue {
-        .array(bytes.map { .number($0) })
+        .array(bytes.map { .integer(JSONInteger(UInt64($0))) })
     }
 
     /// Public bytes in any form that requests allow: a list of integers, or what ``ByteText`` reads.
@@ -22,10 +23,14 @@ extension JSONValue {
         case .string(let text):
             bytes = ByteText.decode(Array(text.utf8).span, count: count.map { $0...$0 } ?? 0...Int(Int32.max))
         case .array(let elements):
-            let values = elements.compactMap { element -> UInt8? in
-                if case .integer(let integer) = element { integer.uint64.flatMap(UInt8.init(exactly:)) } else { nil }
+            var values = [UInt8](repeating: 0, count: elements.count)
+            var output = values.mutableSpan
+            for index in elements.indices {
+                guard case .integer(let integer) = elements[index], !integer.isNegative, integer.magnitude <= 255
+                else { return nil }
+                output[index] = UInt8(integer.magnitude)
             }
-            bytes = values.count == elements.count ? values : nil
+            bytes = values
         default: bytes = nil
         }
         return count == nil || bytes?.count == count ? bytes : nil

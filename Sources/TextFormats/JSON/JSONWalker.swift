@@ -164,7 +164,11 @@ package struct JSONWalker {
             case UInt8(ascii: "\""):
                 skipString(bytes)
                 continue
-            case UInt8(ascii: "{"), UInt8(ascii: "["): depth += 1
+            case UInt8(ascii: "["):
+                depth += 1
+                position = ByteList.skipElements(of: bytes, from: position + 1).end
+                continue
+            case UInt8(ascii: "{"): depth += 1
             case UInt8(ascii: "}"), UInt8(ascii: "]"): depth -= 1
             default: break
             }
