@@ -57,6 +57,14 @@ extension TwoProcesses {
             #expect(try connection.receiveUntilClosed().isEmpty)
         }
 
+        @Test("the answer to HEAD has no body, even if that would be long")
+        func longHead() throws {
+            let connection = try gateway.connect()
+            try connection.send("HEAD /openapi.json HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+            let answer = String(decoding: try connection.receiveUntilClosed(), as: UTF8.self)
+            #expect(answer.hasPrefix("HTTP/1.1 200") && answer.hasSuffix("\r\n\r\n"))
+        }
+
         @Test("a request is answered even if garbage follows it")
         func garbageBehind() throws {
             let connection = try gateway.connect()

@@ -14,7 +14,7 @@ final class AnswerBatch {
     struct Delivery {
         let conversation: HTTPConversation
         let context: ChannelHandlerContext
-        let bytes: ByteBuffer
+        let bytes: (first: ByteBuffer, rest: ByteBuffer?)
         /// Whether the connection ends with it.
         let isLast: Bool
     }

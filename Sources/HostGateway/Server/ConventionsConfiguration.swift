@@ -11,6 +11,8 @@ struct ConventionsConfiguration: Sendable {
     static let headerBytes = 16 * 1024
     /// The maximum number of header fields of a request.
     static let headerFields = 100
+    /// The longest body that is copied behind its head.
+    private static let copiedBytes = 8 * 1024
 
     /// For a whole request, from its head to the end of its answer.
     let timeout: TimeAmount
@@ -26,7 +28,7 @@ struct ConventionsConfiguration: Sendable {
     }
 
     /// The bytes of an answer, with the headers that every answer has. Head and body are in one buffer, because each
-    /// part that is written by itself costs more than its bytes.
+    /// part that is written by itself costs more than its bytes. Only a long body follows as `rest`.
     ///
     /// - Parameters:
     ///   - fields: more headers.
@@ -38,14 +40,15 @@ struct ConventionsConfiguration: Sendable {
         fields: [(name: String, value: String)],
         connection: String?,
         hasBody: Bool
-    ) -> ByteBuffer {
+    ) -> (first: ByteBuffer, rest: ByteBuffer?) {
         let (body, date) = (answer.body, date.value())
         let status = answer.status.code == 200 ? "200 OK" : "\(answer.status.code) \(answer.status.reasonPhrase)"
         var more = connection.map { "\r\nConnection: \($0)" } ?? ""
         for (name, value) in fields { more += "\r\n\(name): \(value)" }
         // The literals, the date and the length take less than 160 bytes.
         let texts = status.utf8.count + answer.contentType.utf8.count + requestIdentifier.utf8.count + more.utf8.count
-        let room = 160 + texts + (hasBody ? body.readableBytes : 0)
+        let isCopied = hasBody && body.readableBytes <= Self.copiedBytes
+        let room = 160 + texts + (isCopied ? body.readableBytes : 0)
         var bytes = ByteBufferAllocator().buffer(capacity: room)
         bytes.writeWithOutputRawSpan(minimumWritableBytes: room) { output in
             output.append(literal: "HTTP/1.1 ")
@@ -60,8 +63,8 @@ struct ConventionsConfiguration: Sendable {
             output.append(text: date)
             output.append(text: more)
             output.append(literal: "\r\n\r\n")
-            if hasBody { output.append(bytes: body.readableBytesUInt8Span) }
+            if isCopied { output.append(bytes: body.readableBytesUInt8Span) }
         }
-        return bytes
+        return (bytes, hasBody && !isCopied ? body : nil)
     }
 }

@@ -349,7 +349,8 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     /// Writes an answer, and goes on with the next request.
     func send(_ delivery: AnswerBatch.Delivery) {
-        let (context, bytes) = (delivery.context, delivery.bytes)
+        let (context, bytes) = (delivery.context, delivery.bytes.rest ?? delivery.bytes.first)
+        if delivery.bytes.rest != nil { context.write(wrapOutboundOut(delivery.bytes.first), promise: nil) }
         if isInputClosed {
             context.write(wrapOutboundOut(bytes), promise: nil)
             closeAfterAnswers(context)
