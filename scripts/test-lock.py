@@ -5,12 +5,13 @@
 import json
 import pathlib
 import re
+import socket
 import ssl
 import sys
 import tempfile
 
 sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
-from instances import ROOT, ask, free_port, make_certificate, wait_until
+from instances import PATIENCE, ROOT, ask, free_port, make_certificate, wait_until
 from rules_trial import SMALL, Members, payment
 from wallet_trial import Trial, check
 
@@ -119,6 +120,22 @@ def test_tls(trial, members, instance):
     wait_until("the new certificate is served", lambda: answers(instance, "two"), 0.05)
 
 
+def test_half_closed(trial, _members, _instance):
+    """with TLS, a client that stops sending gets the answers to its complete requests, and a clean end"""
+    instance = trial.instance("half")
+    instance.use_tls()
+    context = ssl.create_default_context(cafile=instance.settings["TLS_CERT_FILE"])
+    post = b"POST /generate-seed HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: "
+    long = b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n"
+    with instance.running():
+        for requests, count in (post + b"2\r\n\r\n{}", 1), (post + b"3\r\n\r\n{}", 0), (long * 60, 60):
+            with context.wrap_socket(socket.create_connection(("127.0.0.1", instance.port), PATIENCE),
+                                     server_hostname="localhost", suppress_ragged_eofs=False) as connection:
+                connection.sendall(requests)
+                socket.socket.shutdown(connection, socket.SHUT_WR)  # ssl's own would stop decrypting
+                assert connection.makefile("rb").read().count(b"HTTP/1.1 200 OK") == count
+
+
 def test_unprotected(trial, _members, _instance):
     """a gateway beyond loopback without a lock works, and says so in its status and its metrics"""
     with trial.instance("open", HOST_ADDRESS="0.0.0.0").running() as instance:
@@ -154,7 +171,8 @@ def main():
         for role in ROLES:
             trial.run("", f"renclave token create {role} --role {role} --file tokens >{role}.token")
         restart(instance, API_TOKENS_FILE=trial.folder / "tokens")
-        for test in test_roles, test_callers, test_changes, test_tls, test_unprotected, test_installations:
+        for test in (test_roles, test_callers, test_changes, test_tls, test_half_closed, test_unprotected,
+                     test_installations):
             check(test, trial, members, instance)
 
 

@@ -211,6 +211,8 @@ final class HTTPConversation: ChannelDuplexHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        // The client stopped sending without TLS's last message. `inputClosed` follows, as without TLS.
+        guard error as? NIOSSLError != .uncleanShutdown else { return }
         guard !(error is ChannelError), !(error is IOError), !(error is NIOSSLError), !(error is BoringSSLError) else {
             return close(context)
         }
