@@ -80,7 +80,8 @@ exec 3> >(prefix enclave 35)
 enclave_prefix=$!
 exec 4> >(prefix gateway 36)
 gateway_prefix=$!
-"${enclave_command[@]}" </dev/null >&3 2>&1 3>&- 4>&- &
+# The terminal's signals must not reach the enclave, which is stopped after the gateway, or when this script ends.
+setsid setpriv --pdeathsig TERM "${enclave_command[@]}" </dev/null >&3 2>&1 3>&- 4>&- &
 enclave=$!
 "$bin_dir/renclave-host" </dev/null >&4 2>&1 3>&- 4>&- &
 gateway=$!

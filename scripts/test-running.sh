@@ -10,9 +10,15 @@ set -uo pipefail
 prepare
 forget_settings
 use 1
-"$root/scripts/run.sh" "$bin_dir" >"$place/gateway.log" 2>&1 &
+# Like a terminal's job: a process group of its own, which does not ignore Ctrl-C.
+setsid env --default-signal=INT "$root/scripts/run.sh" "$bin_dir" >"$place/gateway.log" 2>&1 &
 running[1 gateway]=$!
 BASE_URL=$base "$root/docker/scripts/test-api.sh" || failed=1
 ENCLAVE_SOCKET=$folder/other.sock "$root/scripts/run.sh" "$bin_dir" >"$folder/output" 2>&1
 equal "with a busy port, both processes end with the gateway's exit code" 69 $?
+kill -INT -- "-${running[1 gateway]}"
+wait "${running[1 gateway]}"
+equal "Ctrl-C ends it with exit code 0" 0 $?
+unset 'running[1 gateway]'
+equal "Ctrl-C stops the gateway before the enclave" 0 "$(grep -c 'was lost' "$place/gateway.log")"
 finish
