@@ -60,8 +60,7 @@ GOALS = (
     ("throughput over bare Hummingbird, 256 connections", "≥ 1.3", "ratio_bare_c256"),
     ("CPU per request over bare Hummingbird, 32 connections", "≤ 0.75", "cpu_ratio_bare_c32"),
     ("CPU per request over HAProxy, 32 connections", "≤ 2.5", "cpu_ratio_haproxy_c32"),
-    # A second process doubles the wake-ups for a request. Where they are slow, no gateway reaches node.
-    ("throughput over node, 1 connection", "reported", "ratio_node_c1"),
+    ("throughput over node, 1 connection", "≥ 0.9", "ratio_node_c1"),
     ("the same for the enclave behind a gateway that does no work", "reported", "empty_over_node_c1"),
     ("throughput over that empty gateway, 1 connection", "≥ 0.8", "ratio_empty_c1"),
     ("throughput over node, 32 connections", "> 1", "ratio_node_c32"),
@@ -85,8 +84,7 @@ GOALS = (
     ("throughput with TLS over without", "≥ 0.75", "tls_ratio"),
     ("throughput with a token over without", "≥ 0.95", "token_ratio"),
     ("errors with rules, tokens and TLS", "= 0", "rules_errors"),
-    ("genesis 2 of 3 over its curve operations, timed in a loop", "reported", "genesis_2of3_ratio"),
-    ("the same, timed once after a pause", "≤ 2", "genesis_2of3_once_ratio"),
+    ("genesis 2 of 3 over its curve operations", "≤ 2", "genesis_2of3_ratio"),
     # Shares need so few operations that the call over two sockets takes longer. What is left to gain is the rest.
     ("sealed shares 2 of 3 over their curve operations", "reported", "inject_sealed_2of3_ratio"),
     ("sealed shares 2 of 3 without their curve operations, ms", "≤ 2", "inject_sealed_2of3_rest_ms"),
@@ -96,9 +94,8 @@ GOALS = (
     # Each derived seed has a line in the log, and two more fields each way.
     ("derived over random seeds, 32 connections", "≥ 0.8", "derived_over_random_c32"),
     ("errors of derived and random seeds", "= 0", "derived_errors"),
-    ("export and injection over their curve operations, timed in a loop", "reported", "forwarding_both_ratio"),
-    ("the same, timed once after a pause", "≤ 1.5", "forwarding_once_ratio"),
-    ("a document verified, over its six verifications", "≤ 1.15", "document_ratio"),
+    ("export and injection over their curve operations", "≤ 1.5", "forwarding_both_ratio"),
+    ("a document verified, over its six verifications", "≤ 1.12", "document_ratio"),
     ("export, p50, ms", "reported", "forwarding_export_p50_ms"),
     ("injection, p50, ms", "reported", "forwarding_injection_p50_ms"),
     ("attestation documents verified per second, one thread", "reported", "documents_per_second"),
@@ -106,7 +103,7 @@ GOALS = (
     ("derived seeds through HAProxy, 1 instance, requests/s", "reported", "fleet_per_second_1"),
     ("throughput of 2 instances over 1, on this machine's cores", "reported", "fleet_ratio_2"),
     ("throughput of 3 instances over 1, on this machine's cores", "reported", "fleet_ratio_3"),
-    ("CPU per request of 3 instances over 1, with HAProxy", "reported", "fleet_cpu_ratio_3"),
+    ("CPU per request of 3 instances over 1, with HAProxy", "≤ 1.1", "fleet_cpu_ratio_3"),
     ("the same for servers with a constant answer", "reported", "fleet_constant_ratio_3"),
     ("the first of these over the second", "≤ 1.1", "fleet_over_constant"),
     ("without a ready instance in a rolling restart, ms", "= 0", "fleet_without_ready_ms"),
@@ -119,6 +116,10 @@ GOALS = (
     ("first answer of a virtual machine with Debian's kernel, s", "reported", "machine_first_answer_s_debian"),
     ("from a listening enclave to the gateway's first answer, ms", "≤ 1000", "machine_found_ms"),
 )
+# Some machines miss these goals even with servers that do no work. For each: the figure of those servers, and the goal
+# that then applies instead.
+SUBSTITUTES = {"ratio_node_c1": ("empty_over_node_c1", "ratio_empty_c1"),
+               "fleet_cpu_ratio_3": ("fleet_constant_ratio_3", "fleet_over_constant")}
 # A busy host doubles p99, and no second server cancels that.
 NOT_RECORDED = {"p99_over_p50_c32"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
@@ -135,6 +136,27 @@ def options():
     parser.add_argument("--record", action="store_true", help="record the ratios, for later runs to compare with")
     parser.add_argument("--bin-dir", type=pathlib.Path, default=ROOT / ".build/release")
     return parser.parse_args()
+
+
+def is_met(wanted: str, value: float) -> bool:
+    relation, _, limit = wanted.partition(" ")
+    return RELATIONS[relation](value, float(limit))
+
+
+def goals_for(figures: dict) -> list[tuple[str, str, str]]:
+    """The goals of these figures. Of a goal and its substitute, one is only reported.
+
+    >>> fleet = {"fleet_cpu_ratio_3": 1.3, "fleet_over_constant": 1}
+    >>> [[wanted for _, wanted, _ in goals_for(fleet | {"fleet_constant_ratio_3": idle})] for idle in (1.1, 1.2)]
+    [['≤ 1.1', 'reported', 'reported'], ['reported', 'reported', '≤ 1.1']]
+    """
+    unused = set()
+    for _, wanted, field in GOALS:
+        if field in SUBSTITUTES:
+            idle, substitute = SUBSTITUTES[field]
+            unused.add(field if idle in figures and not is_met(wanted, figures[idle]) else substitute)
+    return [(name, "reported" if field in unused else wanted, field) for name, wanted, field in GOALS
+            if field in figures]
 
 
 def fallen(figures: dict) -> set[str]:
@@ -167,9 +189,9 @@ def measure_part(part: str, chosen: argparse.Namespace) -> tuple[dict, set[str]]
 def print_goals(figures: dict, worse: set[str]) -> None:
     recorded = bench_ratios.recorded()
     print(f"\n{'goal':66} {'wanted':>8} {'measured':>9} {'middle half':>12} {'recorded':>8}")
-    for name, wanted, field in (goal for goal in GOALS if goal[2] in figures):
-        value, (relation, _, limit) = figures[field], wanted.partition(" ")
-        verdict = "" if not limit else "met" if RELATIONS[relation](value, float(limit)) else "NOT MET"
+    for name, wanted, field in goals_for(figures):
+        value, limit = figures[field], wanted.partition(" ")[2]
+        verdict = "" if not limit else "met" if is_met(wanted, value) else "NOT MET"
         spread = "{:.2f} to {:.2f}".format(*value.spread) if isinstance(value, bench_ratios.Ratio) else ""
         if verdict == "NOT MET" and spread and value.spread[0] <= float(limit) <= value.spread[1]:
             verdict = "missed within the noise"

@@ -6,7 +6,6 @@ Every run uses a new enclave, the same gateway, and a connection that is already
 operations alone, at the same time. The members' work is not measured.
 """
 
-import collections
 import json
 import re
 import socket
@@ -48,12 +47,12 @@ def exchange(connection, method, path, body=None):
     connection.sendall(request)
     while not head or len(answer) < head.end() + int(head[2]):
         part = connection.recv(1 << 16)
+        ended = perf_counter()
         if not part:
             raise Failure(f"the gateway closed the connection during {path}")
         answer += part
         head = head or HEAD.match(answer)
-    taken = (perf_counter() - began) * 1000
-    return taken, int(head[1]), answer[head.end():]
+    return (ended - began) * 1000, int(head[1]), answer[head.end():]
 
 
 def call(instance, name, body):
@@ -73,9 +72,9 @@ def restart_enclave(instance):
     instance.start("enclave")
 
 
-def floor_now(quorum, operations=None):
-    """The milliseconds of each curve operation at this moment, and as "once" those of these numbers of them."""
-    said = quorum.run("curve-floor", *collections.Counter(operations).elements())
+def floor_now(quorum):
+    """The milliseconds of each curve operation at this moment."""
+    said = quorum.run("curve-floor")
     return {name: microseconds / 1000 for name, microseconds in json.loads(said).items()}
 
 
@@ -97,14 +96,14 @@ def describe(name, pairs, operations):
     return step
 
 
-def hold_ceremonies(instance, quorum, threshold, runs, operations):
+def hold_ceremonies(instance, quorum, threshold, runs):
     """Hold ceremonies with these members. Return the milliseconds and the floor of each run of each step."""
     request = json.loads(quorum.request.read_text("utf-8"))
     namespace = {name: request["parameters"][name] for name in ("namespace_name", "namespace_nonce")}
 
     def hold_genesis():
         restart_enclave(instance)
-        return call(instance, "genesis-boot", request)[0], floor_now(quorum, operations["genesis"])
+        return call(instance, "genesis-boot", request)[0], floor_now(quorum)
 
     # Single runs differ by a quarter, and this ratio must show a change of a tenth.
     taken = {"genesis": quiet_runs(4 * runs, hold_genesis)}
@@ -144,9 +143,7 @@ def measure(chosen, folder):
             ceremony = f"{threshold}of{members}"
             quorum = Quorum(ceremony, folder, chosen.bin_dir, threshold, members)
             operations = ceremony_operations(members, threshold)
-            for name, taken in hold_ceremonies(instance, quorum, threshold, runs, operations).items():
-                if name == "genesis":
-                    figures[f"genesis_{ceremony}_once_ratio"] = Ratio(each / floor["once"] for each, floor in taken)
+            for name, taken in hold_ceremonies(instance, quorum, threshold, runs).items():
                 step = describe(f"{name}_{ceremony}", taken, operations[name])
                 figures["ceremony_steps"].append(step)
                 figures |= {f"{name}_{ceremony}_ms": step["p50_ms"], f"{name}_{ceremony}_p99_ms": step["p99_ms"],

@@ -47,15 +47,13 @@ def measure(chosen, folder):
         settings = {"EXPECTED_QUORUM_KEY": quorum.create_key(source.url), "READY_STATE": "ApplicationReady",
                     "PEERS": f"{source.url},{target.url}"}
         manifest = json.loads(ask(source.port, "GET", "/enclave/manifest")[2])
-        runs = quiet_runs(RUNS, lambda: (*forward(source, target, manifest), floor_now(quorum, BOTH)))
+        runs = quiet_runs(RUNS, lambda: (*forward(source, target, manifest), floor_now(quorum)))
         joins = [start_ms(Instance("joiner", folder, chosen.bin_dir, settings)) for _ in range(JOINS)]
     steps = [describe("export", [(export, floor) for export, _, floor in runs], EXPORT),
              describe("injection", [(injection, floor) for _, injection, floor in runs], INJECTION),
              describe("both", [(export + injection, floor) for export, injection, floor in runs], BOTH)]
     documents = [(floor["document_verification"], floor["p384_verification"]) for _, _, floor in runs]
     figures = {"forwarding_steps": steps, "join_ms": median(joins), "join_ms_each": joins,
-               "forwarding_once_ratio": Ratio((export + injection) / floor["once"]
-                                              for export, injection, floor in runs),
                "documents_per_second": 1000 / median(whole for whole, _ in documents),
                "document_ratio": Ratio(whole / (6 * one) for whole, one in documents)}
     for step in steps:

@@ -18,7 +18,7 @@ ceremonies=(
     'scripts/check-format.sh'
     'scripts/check-docs.sh'
     'scripts/check-promises.py'
-    'python3 -B -m doctest scripts/bench_ratios.py'
+    '.build/python/bin/python -B -m doctest scripts/bench_ratios.py scripts/bench.py'
     'scripts/test-running.sh'
     'scripts/test-openapi.sh'
     'scripts/test-ceremony.py'

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Glibc
-
 /// Measures the lower limit for the steps of a ceremony and of key forwarding: each curve operation, and the
 /// verification of an attestation document, alone on one thread.
 ///
-/// Prints one JSON object with the microseconds of each operation in a loop. `once` is the time of all operations that
-/// the arguments name, after a pause of 10 ms: a ceremony also finds the processor idle, and does not repeat its work.
+/// Prints one JSON object with the microseconds of each operation in a loop.
 @main
 struct CurveFloor {
     static func main() throws {
@@ -21,13 +18,7 @@ struct CurveFloor {
             "signature": inputs.sign, "verification": inputs.verify, "p384_signature": documents.sign,
             "p384_verification": documents.verifySignature, "document_verification": documents.verifyDocument,
         ]
-        var figures = try operations.mapValues(repeatedly)
-        let named = try CommandLine.arguments.dropFirst().map { name in
-            guard let operation = operations[name] else { throw Failure.unknownOperation(name) }
-            return operation
-        }
-        usleep(10_000)
-        figures["once"] = try microseconds(named.count) { try named[$0]($0) }
+        let figures = try operations.mapValues(repeatedly)
         print("{\(figures.map { #""\#($0)":\#($1)"# }.sorted().joined(separator: ","))}")
     }
 
@@ -46,7 +37,6 @@ struct CurveFloor {
     }
 
     private enum Failure: Error {
-        case unknownOperation(String)
         case wrongResult
     }
 }
