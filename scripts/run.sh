@@ -35,7 +35,7 @@ url=http://$name:$port
 # prefix <name> <colour>: puts the name before each line. It must survive Ctrl-C, which the terminal sends to all
 # processes, or the last log lines would be lost.
 prefix() {
-    trap '' INT TERM
+    trap '' INT TERM HUP
     [[ ! -t 1 || -n ${NO_COLOR:-} ]] || exec sed -u $'s/^/\e['"$2m$1 | "$'\e[0m/'
     exec sed -u "s/^/$1 | /"
 }
@@ -80,13 +80,13 @@ exec 3> >(prefix enclave 35)
 enclave_prefix=$!
 exec 4> >(prefix gateway 36)
 gateway_prefix=$!
-# The terminal's signals must not reach the enclave, which is stopped after the gateway, or when this script ends.
+# The terminal's signals must not reach the enclave, which is stopped after the gateway, or if this script dies.
 setsid setpriv --pdeathsig TERM "${enclave_command[@]}" </dev/null >&3 2>&1 3>&- 4>&- &
 enclave=$!
 "$bin_dir/renclave-host" </dev/null >&4 2>&1 3>&- 4>&- &
 gateway=$!
 stopping=false
-trap 'stopping=true' INT TERM
+trap 'stopping=true' INT TERM HUP
 
 runs() { kill -0 "$1" 2>/dev/null; }
 
@@ -120,8 +120,8 @@ result=0 sentence=''
 case $reason in
     signal)
         for code in "$gateway_code" "$enclave_code"; do
-            # 130 and 143: ended by the stop signal itself.
-            [[ $code =~ ^(0|130|143)$ ]] || result=$code
+            # 129, 130 and 143: ended by the stop signal itself.
+            [[ $code =~ ^(0|129|130|143)$ ]] || result=$code
         done
         ((result == 0)) || sentence="A process ended with exit code $result after the stop signal."
         ;;
