@@ -162,7 +162,7 @@ def goals_for(figures: dict) -> list[tuple[str, str, str]]:
 def fallen(figures: dict) -> set[str]:
     """The ratios of paired runs that are worse than the recorded ones."""
     recorded = bench_ratios.recorded()
-    return {field for _, wanted, field in GOALS if field in figures and field in recorded
+    return {field for _, wanted, field in goals_for(figures) if wanted != "reported" and field in recorded
             and bench_ratios.has_fallen(figures[field], recorded[field], wanted[0] in "≥>")}
 
 
@@ -214,8 +214,8 @@ def main():
             figures |= more
             worse |= more_worse
     if chosen.record:
-        bench_ratios.record({field: figures[field] for _, wanted, field in GOALS if field not in NOT_RECORDED
-                             and wanted != "reported" and isinstance(figures.get(field), bench_ratios.Ratio)})
+        bench_ratios.record({field: figures[field] for _, wanted, field in goals_for(figures) if wanted != "reported"
+                             and field not in NOT_RECORDED and isinstance(figures[field], bench_ratios.Ratio)})
     print_goals(figures, worse)
     figures["stolen_share"] = stolen_share()
     if figures["stolen_share"] > 0.01:
