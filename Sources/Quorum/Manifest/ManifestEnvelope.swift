@@ -29,7 +29,7 @@ package struct ManifestEnvelope: Equatable, Sendable {
     /// The form in which QuorumOS stores an envelope: canonical JSON for version 2, compact JSON with numbers for the
     /// others.
     package func encoded() -> [UInt8] {
-        manifest.version == .v2 ? canonical(around: manifest.hashedBytes()) : json.compact()
+        manifest.version == .v2 ? json.canonical() : json.compact()
     }
 
     /// The canonical JSON, from that of the manifest, whose name sorts first.
