@@ -22,6 +22,7 @@ ceremonies=(
     'scripts/test-running.sh'
     'scripts/test-openapi.sh'
     'scripts/test-ceremony.py'
+    '.build/python/bin/python -B -m pytest -q -p no:cacheprovider Tests/System'
     '.build/python/bin/python scripts/test-wallets.py'
     'scripts/test_complete_tee_flow.sh'
     'scripts/test_threshold_configurations.sh'

@@ -51,6 +51,9 @@ class Trial:
         blocks = re.findall(r"<!-- run -->\n```sh\n(.*?)```", (ROOT / page).read_text(), re.DOTALL)
         return self.run(url, "".join(blocks).replace("http://localhost:3000", url).replace("/tmp/", "")).stdout
 
+    def public_key(self, member):
+        return (self.folder / f"{member}.pub").read_text().strip()
+
     def write(self, name, content):
         (self.folder / name).write_text(content if isinstance(content, str) else json.dumps(content))
 

@@ -28,10 +28,10 @@ package enum Contract {
         EnclaveInformation.call, Service.metrics, Service.openAPI,
         GenerateSeed.call, ValidateSeed.call,
         WalletCalls.create, WalletCalls.export, WalletCalls.address, WalletCalls.account, WalletCalls.sign,
-        RulesCalls.load, RulesCalls.held, RulesCalls.head,
+        RulesCalls.load, RulesCalls.held, RulesCalls.offer, RulesCalls.offered, RulesCalls.head,
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,
-        ChangeMembers.call,
+        ChangeMembers.call, PresentMembers.call, PresentMembers.tell,
         Network.status, Network.test, Network.lastTest,
     ]
 }

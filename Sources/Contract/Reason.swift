@@ -202,7 +202,8 @@ package enum Reason: String, CaseIterable, Sendable {
         case .badTypedData: (400, "The types of EIP-712 are invalid.")
         case .rulesRequired:
             (403, "The enclave holds no rules, and is in production or knows that the key has had some.")
-        case .badWallet: (422, "The sealed wallet was changed or cut, or belongs to another quorum key.")
+        case .badWallet:
+            (422, "The sealed wallet was changed or cut, belongs to another quorum key, or has another `wallet_id`.")
         case .badPhrase: (422, "The phrase is invalid, or not encrypted to this enclave.")
         case .missingUTXO: (422, "An input of the PSBT lacks its previous transaction.")
         case .wrongUTXO: (422, "An input of the PSBT describes another coin than it spends.")

@@ -19,10 +19,12 @@ extension Call {
             (_, "/derive-account"), (_, "/sign"):
             [.seed]
         case (_, "/enclave/generate-attestation"): [.seed, .member, .peer]
+        case (.post, "/enclave/members"): [.member, .peer]
+        case (.get, "/enclave/members"): [.monitor, .seed, .member, .peer]
         case (.get, "/rules"): [.monitor, .member, .peer]
         case (_, "/audit/head"): [.monitor, .member]
         case (.post, "/rules"), (_, "/enclave/genesis"), (_, "/enclave/boot-standard"), (_, "/enclave/inject-shares"),
-            (_, "/enclave/change-members"):
+            (_, "/enclave/change-members"), (_, "/rules/offers"):
             [.member]
         case (_, "/enclave/share-manifest"), (_, "/enclave/export-challenge"), (_, "/enclave/export-key"),
             (_, "/enclave/inject-key"):

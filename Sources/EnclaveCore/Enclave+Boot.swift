@@ -20,7 +20,7 @@ extension Enclave {
         }
         let brought = try ManifestAdmission(identity: identity)
             .admit(request.manifestEnvelope, commitments: request.commitments)
-        try Self.expect(request.expectedManifest, brought)
+        try Self.expect(request.expectedManifest, of: brought.checked)
         return try change(for: .bootStandard) { state throws(EnclaveError) in
             try Self.expectNoShares(state)
             return try taking(brought, awaiting: .waitingForQuorumShards, in: state) { BootStandardResult($0, $1) }
@@ -40,14 +40,15 @@ extension Enclave {
         guard request.expectedKey.map({ $0 == brought.checked.quorumKey.fingerprint }) ?? true else {
             throw EnclaveError(.otherQuorumKey, field: "manifest_envelope.manifest.namespace.quorumKey")
         }
-        try Self.expect(request.expectedManifest, brought)
+        try Self.expect(request.expectedManifest, of: brought.checked)
         return try change(for: .shareManifest) { state throws(EnclaveError) in
             try taking(brought, awaiting: .waitingForForwardedKey, in: state) { ShareManifestResult($0, $1) }
         }
     }
 
-    private static func expect(_ hash: [UInt8]?, _ brought: AdoptedManifest) throws(EnclaveError) {
-        guard hash.map({ $0 == brought.checked.hash }) ?? true else {
+    /// Refuses a manifest with another hash than the client expects.
+    static func expect(_ hash: [UInt8]?, of manifest: CheckedManifest) throws(EnclaveError) {
+        guard hash.map({ $0 == manifest.hash }) ?? true else {
             throw EnclaveError(.manifestMismatch, field: "manifest_hash")
         }
     }

@@ -29,16 +29,14 @@ extension Enclave {
     /// - Throws: what ``ExportChecks`` throws, in its order, or a failure of the machine. The challenge then stays
     ///   open.
     func exportKey(_ request: ExportKeyRequest) throws(EnclaveError) -> ExportedKey {
-        let (manifest, key, succession) = try read { state throws(EnclaveError) in
+        let (manifest, key) = try read { state throws(EnclaveError) in
             try state.machine.admit(.exportKey)
-            guard let manifest = state.holdings.manifest, let key = state.holdings.key else {
+            guard let manifest = state.holdings.members, let key = state.holdings.key else {
                 throw EnclaveError(.internalFailure)
             }
-            return (manifest, key, state.holdings.memberChange?.succession)
+            return (manifest, key)
         }
-        let checks = ExportChecks(
-            identity: identity, module: module, challenges: challenges, manifest: manifest,
-            succession: succession)
+        let checks = ExportChecks(identity: identity, module: module, challenges: challenges, manifest: manifest)
         let receiver = try checks.receiver(of: request)
         let exported = try export(key.pair, with: read { $0.holdings }, to: receiver.key)
         // Close the challenge only now: a refusal does not use it up, and of two requests with the same challenge one
@@ -88,7 +86,7 @@ extension Enclave {
             guard pair.publicKey == manifest.checked.quorumKey else {
                 throw EnclaveError(.keyMismatch, field: "encrypted_quorum_key")
             }
-            let (floor, rules) = try receivedRules(request.rules, from: pair.publicKey, to: setupKey.publicKey)
+            let received = try receivedRules(request.rules, from: pair.publicKey, to: setupKey.publicKey)
             let key: ProvisionedKey
             do throws(QuorumError) {
                 key = try ProvisionedKey(pair, namespaceName: manifest.checked.manifest.namespace.name)
@@ -99,8 +97,8 @@ extension Enclave {
                 try state.machine.enter(.quorumKeyProvisioned, at: now)
                 try state.machine.enter(.applicationReady, at: now)
                 state.holdings = Holdings(
-                    manifest: manifest, bootKeys: keys.provisioned, key: key, forwarded: request, floor: floor,
-                    rules: rules)
+                    manifest: manifest, bootKeys: keys.provisioned, key: key, forwarded: request, floor: received.floor,
+                    rules: received.rules, rulesProblem: received.problem)
             }
         }
     }

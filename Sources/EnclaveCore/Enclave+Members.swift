@@ -6,21 +6,24 @@ import Quorum
 import SecretMemory
 
 extension Enclave {
-    /// Splits the quorum key among the members of another manifest. The key and this enclave's manifest stay the same.
-    /// A second request for the same members returns the same shares, also with other approvals: two members may bring
-    /// the last approval at the same time.
+    /// Splits the quorum key among the members of another manifest, who are the only ones that count from then on. The
+    /// key and this enclave's own manifest stay the same. A second request for the same members returns the same
+    /// shares, also with other approvals: two members may bring the last approval at the same time.
     ///
     /// - Throws: what ``MemberChangeChecks`` throws; ``EnclaveError/Reason/badCommitments`` if neither the enclave nor
     ///   the request has the commitments to the present shares; or a failure of the machine. Nothing has changed then.
     func changeMembers(_ request: ChangeMembersRequest) throws(EnclaveError) -> ChangeMembersResult {
-        try change(
+        let envelope = try ManifestAdmission.read(request.manifestEnvelope)
+        let hash = envelope.manifest.hash()
+        return try change(
             for: .changeMembers,
-            again: { state throws(EnclaveError) in try state.holdings.memberChange?.answer(to: request) }
+            again: { $0.holdings.memberChange?.manifestHash == hash ? $0.holdings.memberChange : nil }
         ) { state throws(EnclaveError) in
-            guard let held = state.holdings.manifest, let key = state.holdings.key else {
+            guard let held = state.holdings.members, let key = state.holdings.key else {
                 throw EnclaveError(.internalFailure)
             }
-            let next = try MemberChangeChecks(held: held.checked, now: try trustedMilliseconds()).check(request)
+            let checks = MemberChangeChecks(held: held.checked, now: try trustedMilliseconds())
+            let next = try checks.check(request, envelope)
             let present = try commitments(of: held, request)
             do throws(QuorumError) {
                 let step = try Succession(
@@ -29,13 +32,48 @@ extension Enclave {
                 let commitments = try ShareCommitments(
                     to: split.shares.map(\.shareHash), of: next, key: key.pair, after: present.successions + [step])
                 let result = ChangeMembersResult(next, split, commitments)
+                let successor = AdoptedManifest(
+                    next, approvals: next.valid(envelope.manifestSetApprovals), commitments: commitments)
                 note("split the quorum key among other members")
                 return Change(value: result) { state, _ in
-                    state.holdings.memberChange = AnsweredMemberChange(result: result, succession: step)
+                    state.holdings.memberChange = result
+                    state.holdings.successor = successor
                 }
             } catch {
                 throw EnclaveError(lower: error)
             }
+        }
+    }
+
+    /// The manifest of the members whose approvals count.
+    func presentMembers() throws(EnclaveError) -> HeldManifest {
+        guard let members = try read({ $0.holdings.members }) else { throw EnclaveError(.noManifest) }
+        return members.message
+    }
+
+    /// Takes note of a change of members that another enclave has made. The quorum key's signatures prove it, so anyone
+    /// may bring it. The present members again change nothing.
+    ///
+    /// - Throws: ``EnclaveError/Reason/badManifest``, ``EnclaveError/Reason/manifestMismatch``,
+    ///   ``EnclaveError/Reason/otherQuorumKey``, ``EnclaveError/Reason/otherNamespace``,
+    ///   ``EnclaveError/Reason/lowerNonce``, ``EnclaveError/Reason/badCommitments``.
+    func learnMembers(_ request: BootStandardRequest) throws(EnclaveError) -> HeldManifest {
+        let envelope = try ManifestAdmission.read(request.manifestEnvelope)
+        let next = try ManifestAdmission.check(envelope.manifest)
+        try Self.expect(request.expectedManifest, of: next)
+        return try change(
+            for: .learnMembers,
+            again: { $0.holdings.successor?.checked.hash == next.hash ? $0.holdings.successor?.message : nil }
+        ) { state throws(EnclaveError) in
+            guard let held = state.holdings.members else { throw EnclaveError(.internalFailure) }
+            try next.demandKey(of: held.checked)
+            if next.hash != held.checked.hash { try next.demandHigherNonce(than: held.checked) }
+            guard let commitments = try request.commitments?.decoded(), commitments.proveChange(to: next),
+                commitments.successions.continues(held.commitments?.successions ?? [])
+            else { throw EnclaveError(.badCommitments, field: "share_commitments") }
+            let successor = AdoptedManifest(
+                next, approvals: next.valid(envelope.manifestSetApprovals), commitments: commitments)
+            return Change(value: successor.message) { state, _ in state.holdings.successor = successor }
         }
     }
 
@@ -48,19 +86,6 @@ extension Enclave {
             throw EnclaveError(.badCommitments, field: "share_commitments")
         }
         return given
-    }
-}
-
-/// A change of members and its answer. The enclave keeps its own manifest for life, and accepts this one as its
-/// successor.
-struct AnsweredMemberChange: Sendable {
-    let result: ChangeMembersResult
-    let succession: Succession
-
-    /// The answer, if the request is for the same manifest. It has no secret.
-    func answer(to request: ChangeMembersRequest) throws(EnclaveError) -> ChangeMembersResult? {
-        let manifest = try ManifestAdmission.read(request.manifestEnvelope).manifest
-        return manifest.hash() == result.manifestHash ? result : nil
     }
 }
 

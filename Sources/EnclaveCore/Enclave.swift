@@ -24,6 +24,7 @@ package final class Enclave: Sendable {
             let facts = [
                 ("manifest", [Hex.encode(manifest.checked.hash)]),
                 ("approved by", manifest.approvals.map(\.member.alias)),
+                ("members of the manifest", holdings.successor.map { [Hex.encode($0.checked.hash)] } ?? []),
                 ("shares of", manifest.checked.shareSet.aliases(at: holdings.shares.keys)),
             ]
             return facts.filter { !$1.isEmpty }.reduce(machine.phase.rawValue) {
@@ -52,6 +53,8 @@ package final class Enclave: Sendable {
     let entropy: EntropySource
     let library: WordlistLibrary
     let account = Account()
+    /// What each caller has used of its `calls_per_minute`. New rules do not reset it.
+    let callRates = Mutex<[String: RateLimit]>([:])
     let challenges: ExportChallenges
     private let now: @Sendable () -> Int64
     private let state: Mutex<State>
@@ -139,9 +142,9 @@ package final class Enclave: Sendable {
         try change.withLock { _ in
             guard let held = try work(read { $0.holdings }) else { return }
             state.withLock {
-                ($0.holdings.rules, $0.holdings.floor) = (
-                    held, RulesFloor(version: held.rules.version, hash: held.rules.hash)
-                )
+                $0.holdings.rules = held
+                $0.holdings.rulesProblem = nil
+                $0.holdings.floor = RulesFloor(version: held.rules.version, hash: held.rules.hash)
             }
         }
     }
@@ -164,7 +167,8 @@ package final class Enclave: Sendable {
             applicationHash: identity.applicationHash,
             quorum: holdings.status,
             sandbox: identity.sandbox,
-            rules: holdings.key.map { _ in rulesStatus(of: holdings) }
+            rules: holdings.key.map { _ in rulesStatus(of: holdings) },
+            memberChanges: holdings.members?.commitments.flatMap { $0.epoch > 0 ? $0.epoch : nil }
         )
     }
 }

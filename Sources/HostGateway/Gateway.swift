@@ -38,18 +38,13 @@ package enum Gateway {
         let joining = settings.peers.isEmpty ? nil : JoinStatus()
         let network = NetworkThreads()
         let drain = Drain(time: settings.drainTime, logger: logger)
-        let table = routes(
-            settings,
-            networkRoutes(settings, network, eventLoopGroup.next(), registry, logger),
-            registry,
-            enclaveMetrics,
-            joining,
-            drain,
-            lastWords: { reports.lastWords }
-        )
         let own = OwnEnclave(client: enclave, timeout: .milliseconds(settings.enclaveTimeout))
         let lock = try GatewayLock(settings.lock, logger: logger)
         let account = file.map { AccountWriter($0, enclave: own, registry: registry, logger: logger) }
+        let peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
+        let table = routes(
+            settings, networkRoutes(settings, network, eventLoopGroup.next(), registry, logger), registry,
+            enclaveMetrics, joining, peers, drain, readiness(settings, account, reports))
         registry.gauge(
             "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without a lock: 1 or 0."
         ) {
@@ -60,8 +55,21 @@ package enum Gateway {
             server(settings, port: port, gateway, eventLoopGroup)
         }
         let services: [any Service] = [network, reports, lock, enclave] + (account.map { [$0] } ?? []) + servers
-        guard let joining else { return services + [drain] }
-        return services + fleetServices(settings, own, eventLoopGroup, registry, joining, logger) + [drain]
+        guard let joining, let peers else { return services + [drain] }
+        return services + fleetServices(settings, own, peers, registry, joining) + [drain]
+    }
+
+    private static func readiness(
+        _ settings: GatewaySettings, _ account: AccountWriter?, _ reports: EnclaveReports
+    ) -> Readiness {
+        var readiness = Readiness(
+            states: settings.readyStates, expectedKey: settings.expectedKey, lastWords: { reports.lastWords })
+        guard settings.isReadyOnlyToSign else { return readiness }
+        readiness.auditProblem = {
+            guard let account else { return "AUDIT_FILE is not set" }
+            return account.obstacle
+        }
+        return readiness
     }
 
     private static func networkRoutes(
@@ -88,22 +96,16 @@ package enum Gateway {
     private static func fleetServices(
         _ settings: GatewaySettings,
         _ enclave: OwnEnclave,
-        _ eventLoopGroup: MultiThreadedEventLoopGroup,
+        _ peers: Peers,
         _ registry: PrometheusRegistry,
-        _ status: JoinStatus,
-        _ logger: Logger
+        _ status: JoinStatus
     ) -> [any Service] {
-        let directory = PeerDirectory(peers: settings.peers, resolver: SystemResolver())
-        let patience = PeerClient.Patience(credentials: { try PeerCredentials(settings.lock) })
-        return [
+        [
             JoiningService(
-                directory: directory, expectedKey: settings.expectedKey, enclave: enclave,
-                eventLoopGroup: eventLoopGroup,
-                manner: .init(patience: patience), status: status, metrics: JoinMetrics(registry: registry),
-                logger: logger),
-            RulesFollower(
-                directory: directory, enclave: enclave, patience: patience, eventLoopGroup: eventLoopGroup,
-                logger: logger),
+                directory: peers.directory, expectedKey: settings.expectedKey, enclave: enclave,
+                eventLoopGroup: peers.eventLoopGroup, manner: .init(patience: peers.patience), status: status,
+                metrics: JoinMetrics(registry: registry), logger: peers.logger),
+            FleetFollower(peers: peers, enclave: enclave),
         ]
     }
 
@@ -113,14 +115,14 @@ package enum Gateway {
         _ registry: PrometheusRegistry,
         _ enclaveMetrics: EnclaveMetrics,
         _ joining: JoinStatus?,
+        _ peers: Peers?,
         _ drain: Drain,
-        lastWords: @escaping @Sendable () -> String?
+        _ readiness: Readiness
     ) -> RouteTable {
         let timeout = TimeAmount.milliseconds(settings.enclaveTimeout)
         let service = ServiceCalls(
             timeout: timeout,
-            readiness: Readiness(
-                states: settings.readyStates, expectedKey: settings.expectedKey, lastWords: lastWords),
+            readiness: readiness,
             registry: registry,
             enclaveMetrics: enclaveMetrics,
             startedAt: .now,
@@ -129,9 +131,11 @@ package enum Gateway {
             drain: drain,
             lastNetworkTest: { network.test.last }
         )
+        var members = MemberCalls(timeout: timeout)
+        if let peers { members.announce = { await peers.announce($0) } }
         return RouteTable(
             service.routes + SeedCalls(timeout: timeout).routes + WalletRoutes(timeout: timeout).routes
-                + GenesisCalls(timeout: timeout).routes
+                + RulesOffers().routes + GenesisCalls(timeout: timeout).routes + members.routes
                 + [SharesCall(timeout: timeout).route] + ForwardingCalls(timeout: timeout).routes + network.routes
         )
     }

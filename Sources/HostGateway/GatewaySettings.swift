@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Glibc
-package import Protocol
+import Protocol
 package import Settings
 import TAPNetwork
 
@@ -14,6 +14,8 @@ package struct GatewaySettings: Sendable {
     let socket: EnclaveAddress
     let enclaveUser: UInt32
     let readyStates: Set<Phase>
+    /// Whether `/readyz` also demands rules and a working audit log.
+    let isReadyOnlyToSign: Bool
     let expectedKey: [UInt8]?
     let peers: [PeerAddress]
     let bodyBytes: Int
@@ -39,7 +41,9 @@ package struct GatewaySettings: Sendable {
         allowedNames = try reader.value(Self.allowedNames, default: [])
         socket = try reader.value(EnclaveAddress.ofGateway, default: .standard)
         enclaveUser = try reader.value(Self.enclaveUser, default: geteuid())
-        readyStates = Set(try reader.value(Self.readyState, default: Self.usualReadyStates))
+        let ready = try reader.value(Self.readyState, default: Self.usualReadyStates.map(\.rawValue))
+        isReadyOnlyToSign = ready == [Self.readyToSign]
+        readyStates = isReadyOnlyToSign ? [.applicationReady] : Set(ready.compactMap(Phase.init))
         expectedKey = try reader.optionalValue(Self.expectedKey)
         peers = try reader.value(Self.peers, default: [])
         bodyBytes = try reader.value(SharedSettings.maximumBodyBytes, default: Limits.defaultBodyBytes)
@@ -55,6 +59,7 @@ package struct GatewaySettings: Sendable {
         logFormat = try reader.value(LogFormat.setting, default: .text)
     }
 
+    private static let readyToSign = "ReadyToSign"
     private static let usualReadyStates = Phase.allCases.filter { $0 != .unrecoverableError }
 }
 
@@ -97,12 +102,14 @@ extension GatewaySettings {
     )
 
     /// `READY_STATE`.
-    package static let readyState = Setting<[Phase]>(
+    package static let readyState = Setting<[String]>(
         name: "READY_STATE",
         summary: "The states of the enclave in which /readyz answers 200; by default any but UnrecoverableError",
-        allowed: "comma-separated states: \(Phase.allCases.map(\.rawValue).joined(separator: ", "))",
+        allowed: "comma-separated states: \(Phase.allCases.map(\.rawValue).joined(separator: ", ")); or \(readyToSign) "
+            + "alone, which also demands rules and a working audit log",
         parse: { text in
-            SettingText.names(text, among: Set(Phase.allCases.map(\.rawValue)))?.compactMap { Phase(rawValue: $0) }
+            SettingText.names(text, among: Set(Phase.allCases.map(\.rawValue)))
+                ?? SettingText.names(text, among: [readyToSign]).map { _ in [readyToSign] }
         }
     )
 

@@ -50,7 +50,10 @@ struct WalletCommand: ParsableCommand {
 struct RulesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rules", abstract: "Decide who may sign what.",
-        subcommands: [RulesCheckCommand.self, RulesApproveCommand.self, RulesLoadCommand.self, RulesShowCommand.self])
+        subcommands: [
+            RulesCheckCommand.self, RulesApproveCommand.self, RulesLoadCommand.self, RulesShowCommand.self,
+            RulesForgetCommand.self,
+        ])
 }
 
 /// `renclave caller …`

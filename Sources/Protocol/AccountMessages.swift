@@ -46,6 +46,9 @@ package struct Receipt: Codable, Equatable, Sendable {
 }
 
 /// Fetches the entries that the gateway's file lacks. The enclave keeps each entry until this says that it is written.
+///
+/// The request's identifier names the gateway. The enclave refuses a second one with ``EnclaveError/Reason/busy``, and
+/// a file that its entries do not follow with ``EnclaveError/Reason/outOfRange``.
 package struct EntriesRequest: Codable, Equatable, Sendable {
     /// The last entry on the disk.
     package let written: Receipt?

@@ -213,7 +213,7 @@ private struct Fields<Key: CodingKey>: KeyedEncodingContainerProtocol {
 
     private func present<T>(_ value: T?, _ key: Key, _ write: (T) throws -> Void) throws {
         guard encoder.layout.lacks(key) else { return try encoder.append(optional: value, write) }
-        try encoder.append(later: value, mayBeLost: key.stringValue == "rules", write)
+        try encoder.append(later: value, mayBeLost: StructLayout.dispensable.contains(key.stringValue), write)
     }
 
     func nestedContainer<Nested: CodingKey>(

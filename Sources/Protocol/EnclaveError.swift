@@ -103,6 +103,8 @@ package struct EnclaveError: Error, Codable, Equatable, Sendable {
     package let state: Phase?
     /// The states that permit the operation, for ``Reason/wrongState``.
     package let allowedStates: [Phase]
+    /// Set if the audit log has an entry for this refusal, which must reach the disk before the answer leaves.
+    package var entered: Decision?
 
     package init(_ reason: Reason, field: StaticString? = nil) {
         self.reason = reason

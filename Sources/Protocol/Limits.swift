@@ -6,6 +6,9 @@ package enum Limits {
     /// Bytes of a request body, unless `MAX_BODY_BYTES` is set.
     package static let defaultBodyBytes = 1_048_576
 
+    /// The highest value of `MAX_BODY_BYTES`.
+    package static let largestBodyBytes = 16_777_216
+
     /// Bytes that a frame may need beyond the body: head, field lengths, request identifier.
     package static let frameOverheadBytes = 65_536
 

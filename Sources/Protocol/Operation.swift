@@ -167,6 +167,16 @@ extension EnclaveOperation {
     package static var head: EnclaveOperation<HeadRequest, WalletResult> {
         .init("head", 21, resultTag: 17, in: [.applicationReady])
     }
+
+    /// The manifest of the members whose approvals count.
+    package static var members: EnclaveOperation<NoFields, HeldManifest> {
+        .init("members", 22, resultTag: 9, in: [.applicationReady])
+    }
+
+    /// Take note of a change of members that another enclave has made.
+    package static var learnMembers: EnclaveOperation<BootStandardRequest, HeldManifest> {
+        .init("learnMembers", 23, resultTag: 9, in: [.applicationReady], on: .ceremony)
+    }
 }
 
 /// The list of all operations.
@@ -178,6 +188,6 @@ package enum Operations {
         Named.info, Named.generateSeed, Named.deriveSeed, Named.validateSeed, Named.genesisBoot, Named.genesisAnswer,
         Named.injectShares, Named.bootStandard, Named.manifest, Named.shareManifest, Named.generateAttestation,
         Named.exportChallenge, Named.exportKey, Named.injectKey, Named.sealSeed, Named.changeMembers, Named.wallet,
-        Named.loadRules, Named.rules, Named.entries, Named.head,
+        Named.loadRules, Named.rules, Named.entries, Named.head, Named.members, Named.learnMembers,
     ]
 }

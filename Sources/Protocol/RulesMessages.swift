@@ -73,8 +73,13 @@ package struct RulesStatus: Codable, Equatable, Sendable {
     package let version: UInt64?
     /// Milliseconds since 1970, UTC.
     package let validUntil: Int64?
+    /// Why this build cannot use the rules that came with the key.
+    package let problem: String?
 
-    package init(signs: Signing, lowestVersion: UInt64?, version: UInt64?, validUntil: Int64?) {
+    package init(
+        signs: Signing, lowestVersion: UInt64?, version: UInt64?, validUntil: Int64?, problem: String? = nil
+    ) {
+        self.problem = problem
         self.signs = signs
         self.lowestVersion = lowestVersion
         self.version = version
@@ -105,26 +110,5 @@ extension FixedWidthInteger {
     /// All bytes, the lowest first.
     @inlinable package var littleEndianBytes: [UInt8] {
         (0..<bitWidth / 8).map { UInt8(truncatingIfNeeded: self >> (8 * $0)) }
-    }
-}
-
-/// Allows a number of calls in a minute: all at once, and then one after each share of the minute.
-package struct RateLimit: Sendable {
-    private static let minute: Int64 = 60_000_000_000
-
-    /// When all calls so far are paid for, in nanoseconds.
-    private var paidAt = Int64.min
-
-    package init() {}
-
-    /// Whether the past calls have no effect any more.
-    package func isIdle(at nanoseconds: Int64) -> Bool { paidAt <= nanoseconds }
-
-    /// Counts a call, if it is within the limit.
-    package mutating func admits(perMinute limit: Int, at nanoseconds: Int64) -> Bool {
-        let next = max(paidAt, nanoseconds) + Self.minute / Int64(limit)
-        guard next - nanoseconds <= Self.minute else { return false }
-        paidAt = next
-        return true
     }
 }

@@ -19,6 +19,8 @@ package struct SealSeedResult: Codable, Equatable, Sendable {
     package let wanted: WantedApprovals?
     package private(set) var refusal: WalletRefusal?
     package var decision: Decision?
+    /// Whether the phrase is derived from the quorum key. An earlier enclave does not say.
+    package var usesKey: Bool?
 
     package init(_ refusal: WalletRefusal) {
         (phrase, wanted) = (nil, nil)

@@ -101,6 +101,8 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
     package let sandbox: SandboxStatus
     /// Absent without the quorum key.
     package let rules: RulesStatus?
+    /// How often the members have changed, as far as the enclave knows; absent for never.
+    package let memberChanges: UInt32?
 
     package init(
         version: String,
@@ -114,7 +116,8 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
         applicationHash: [UInt8],
         quorum: QuorumStatus?,
         sandbox: SandboxStatus,
-        rules: RulesStatus? = nil
+        rules: RulesStatus? = nil,
+        memberChanges: UInt32? = nil
     ) {
         self.version = version
         self.enclaveIdentifier = enclaveIdentifier
@@ -128,5 +131,6 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
         self.quorum = quorum
         self.sandbox = sandbox
         self.rules = rules
+        self.memberChanges = memberChanges
     }
 }

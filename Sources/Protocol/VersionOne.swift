@@ -7,7 +7,9 @@ import TextFormats
 
 extension StructLayout {
     /// Optional fields that version 1 does not have, in messages that are not flat.
-    private static let later: Set<String> = ["expectedManifest", "rules"]
+    private static let later = dispensable.union(["expectedManifest"])
+    /// Those that may be left out without a word. Production signs nothing without the rules; the others only inform.
+    static let dispensable: Set<String> = ["rules", "memberChanges", "entered"]
 
     /// Whether version 1 lacks this optional field.
     func lacks(_ key: some CodingKey) -> Bool {
@@ -19,7 +21,7 @@ extension BinaryEncoder {
     /// Writes an optional field that version 1 does not have. An enclave that does not see its value would not do what
     /// was requested, so that is refused.
     ///
-    /// - Parameter mayBeLost: true for the rules, because production signs nothing without them.
+    /// - Parameter mayBeLost: true for ``StructLayout/dispensable`` fields.
     func append<Value>(later value: Value?, mayBeLost: Bool = false, _ write: (Value) throws -> Void) throws {
         guard layout == .fixed else { return try append(optional: value, write) }
         guard value == nil || mayBeLost else { throw FrameError.malformed }

@@ -20,6 +20,8 @@ package struct AccountCheck {
     private var before: [UInt8]?
     /// After a crash, a new file can begin with the last entries of the old one.
     private var mayRepeat = false
+    /// Whether the line before was no entry, so that a gap of one entry is the same flaw.
+    private var isAfterFlaw = false
     /// Receipts and heads whose entries have not come yet.
     package private(set) var missing: [Receipt]
     package private(set) var count = 0
@@ -32,6 +34,22 @@ package struct AccountCheck {
 
     /// The next entry is the first of a file.
     package mutating func beginFile() { (before, mayRepeat) = (nil, true) }
+
+    /// Goes on after a flaw, at an entry that an attested run has signed.
+    ///
+    /// - Returns: false if no such run has signed it. The next entry then need not follow the line before.
+    package mutating func resume(at entry: AccountEntry?, attested: QuorumPublicKey?) -> Bool {
+        guard let receipt = entry?.receipt, let key = runs[receipt.run]?.key ?? attested, receipt.isSigned(by: key)
+        else {
+            (before, isAfterFlaw) = (nil, true)
+            return false
+        }
+        if receipt.number >= runs[receipt.run]?.last.number ?? 0 {
+            runs[receipt.run] = (key, receipt)
+            before = receipt.hash
+        }
+        return true
+    }
 
     /// Takes the next entry.
     ///
@@ -47,7 +65,8 @@ package struct AccountCheck {
                 before = receipt.hash
                 return false
             }
-            guard receipt.number - 1 == run.last.number, entry.previous == run.last.hash else { throw .gap }
+            let follows = receipt.number - 1 == run.last.number && entry.previous == run.last.hash
+            guard follows || isAfterFlaw && receipt.number - run.last.number == 2 else { throw .gap }
         } else {
             let follows = entry.previous == Receipt.noEntry || runs.values.contains { $0.last.hash == entry.previous }
             guard receipt.number == 0, follows else { throw .gap }
@@ -55,7 +74,7 @@ package struct AccountCheck {
         guard before ?? entry.previous == entry.previous else { throw .gap }
         (runs[receipt.run], before, count) = ((key, receipt), receipt.hash, count + 1)
         missing.removeAll { $0.number == receipt.number && $0.hash == receipt.hash && $0.isSigned(by: key) }
-        mayRepeat = false
+        (mayRepeat, isAfterFlaw) = (false, false)
         return true
     }
 }

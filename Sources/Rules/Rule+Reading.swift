@@ -18,8 +18,8 @@ extension Rule {
         let object = try node.object(Self.general + Self.special)
         let written = try object.required("name")
         self.init(name: try written.string())
-        guard (1...64).contains(name.utf8.count), name.allBytes({ (0x20...0x7E).contains($0) }) else {
-            throw written.refusal(.badRules, "must have 1 to 64 printable ASCII characters")
+        guard (1...64).contains(name.unicodeScalars.count), name.unicodeScalars.allSatisfy(\.isVisible) else {
+            throw written.refusal(.badRules, "must have 1 to 64 visible characters")
         }
         callers = try object.required("callers").set { caller in
             guard known.contains(try caller.string()) else {
@@ -108,18 +108,16 @@ extension Rule {
         let pays = allows.contains(.transaction)
         var rows: [(String, String?)] = [
             ("callers", list(callers)), ("wallets", hasWallets ? list(derived + wallets.map(Hex.encode)) : "none"),
-            (
-                "allows",
-                list(
-                    allows.map {
-                        $0 == .digest ? "digest (ANY payment)" : $0 == .export ? "export of the PHRASE" : $0.rawValue
-                    })
-            ),
+            ("allows", list(allows.map(\.shown))),
             ("recipients", try recipients.map { list(try $0.map { Hex.encode(try QuorumPublicKey($0).fingerprint) }) }),
-            ("chain", chain?.rawValue),
+            ("chain", chain?.shown),
             ("chain ids", chainIDs.map { list($0.map(\.description)) } ?? (pays && chain == .ethereum ? "ANY" : nil)),
             ("contract", try object["contract"]?.string() ?? (pays && movesTokens ? "ANY token" : nil)),
-            ("method", method?.rawValue), ("typed data", primaryType.map { "\($0.shown), with ANY content" }),
+            ("method", method?.rawValue),
+            (
+                "typed data",
+                primaryType.map { hasLimits ? "none, because of the limits" : "\($0.shown), with ANY content" }
+            ),
         ]
         if pays {
             rows.append(("to", try object["to"].map { list(try $0.set { try $0.string() }) } ?? "ANYONE"))
@@ -129,6 +127,16 @@ extension Rule {
         }
         rows.append(("approvals", approvals == 0 ? "none" : "\(approvals) for each operation"))
         return rows.compactMap { label, text in text.map { ("  \(label)", $0) } }
+    }
+}
+
+extension Rule.Kind {
+    fileprivate var shown: String {
+        switch self {
+        case .digest: "digest (ANY payment)"
+        case .export: "export of the PHRASE (the same for every passphrase)"
+        case .transaction, .message, .typedData: rawValue
+        }
     }
 }
 

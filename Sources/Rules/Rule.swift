@@ -11,6 +11,7 @@ package enum Condition: String, CaseIterable, Sendable {
     case allows, recipients, chain
     case chainIDs = "chain_ids"
     case primaryType = "primary_type"
+    case limits = "its limits cannot be applied to typed data"
     case readable = "it cannot read the call data, an instruction or a lookup table"
     case method, contract, to
     case maxValue = "max_value"
@@ -49,6 +50,8 @@ package struct Rule: Sendable {
     var words: [Statement] = []
 
     private var isForTokens: Bool { method != nil || chain == .solana && (contract != nil || maxAmount != nil) }
+    /// Whether it limits who is paid, or how much.
+    var hasLimits: Bool { to != nil || maxValue != nil || maxAmount != nil || maxFee != nil }
     /// A rule for tokens moves no coins, unless it says so.
     var valueLimit: Amount? { maxValue ?? (isForTokens ? .zero : nil) }
     /// On Solana, a rule that limits only coins moves no tokens.
@@ -65,7 +68,10 @@ package struct Rule: Sendable {
         guard chainIDs.admits(effect.chainID) else { return .chainIDs }
         let isContract = effect.contracts.allSatisfy { $0 == contract ?? $0 }
         guard effect.kind == .transaction else {
-            return primaryType != effect.primaryType ? .primaryType : isContract ? nil : .contract
+            guard primaryType == effect.primaryType else { return .primaryType }
+            guard isContract else { return .contract }
+            // A permit can give away everything, and the enclave does not see to whom or how much.
+            return hasLimits ? .limits : nil
         }
         guard effect.isReadable else { return .readable }
         guard method == effect.method else { return .method }
@@ -96,7 +102,7 @@ extension Rule {
         return other.allows.allSatisfy { kind in
             guard kind != .export else { return recipients.covers(other.recipients) }
             guard hasSameSubject(as: other, kind) else { return false }
-            guard kind == .transaction else { return kind != .typedData || chainIDs.covers(other.chainIDs) }
+            guard kind == .transaction else { return kind != .typedData || coversTypedData(of: other) }
             let tokens =
                 !other.movesTokens
                 || movesTokens && maxAmount.admits(other.maxAmount) && contract ?? other.contract == other.contract
@@ -114,11 +120,39 @@ extension Rule {
         return allows.intersection(other.allows).contains { kind in
             guard kind != .export else { return recipients.meets(other.recipients) }
             guard hasSameSubject(as: other, kind) else { return false }
-            guard kind == .transaction else { return kind != .typedData || chainIDs.meets(other.chainIDs) }
+            guard kind == .transaction else { return kind != .typedData || overlapsTypedData(of: other) }
             let tokens = movesTokens && other.movesTokens && contract ?? other.contract == other.contract ?? contract
             return chainIDs.meets(other.chainIDs) && to.meets(other.to)
                 && (tokens || valueLimit != .zero && other.valueLimit != .zero)
         }
+    }
+
+    private func coversTypedData(of other: Rule) -> Bool {
+        other.hasLimits || !hasLimits && chainIDs.covers(other.chainIDs)
+    }
+
+    private func overlapsTypedData(of other: Rule) -> Bool {
+        !hasLimits && !other.hasLimits && chainIDs.meets(other.chainIDs)
+    }
+
+    /// What its author may not expect; each completes "The rule …".
+    package var warnings: [String] {
+        var warnings: [String] = []
+        if allows.contains(.typedData), hasLimits {
+            warnings.append(
+                "has limits, so it matches no typed_data. Give typed_data a rule of its own, with approvals")
+        }
+        guard approvals == 0 else { return warnings }
+        if allows.contains(.typedData), !hasLimits {
+            warnings.append("allows typed_data without approvals. A permit can give away all tokens")
+        }
+        if allows.contains(.digest) {
+            warnings.append("allows a digest without approvals. A digest can stand for any payment")
+        }
+        if allows.contains(.message) {
+            warnings.append("allows a message without approvals. A message can move a smart account's money")
+        }
+        return warnings
     }
 
     private func hasSameSubject(as other: Rule, _ kind: Kind) -> Bool {

@@ -61,8 +61,9 @@ package struct SigningRules: Sendable {
         // Every JSON library reads numbers of this size exactly.
         version = UInt64(try object.required("version").number(in: 1...(1 << 53)))
         let end = try object.required("valid_until").string()
-        guard end.contains("T"), let moment = Moment(end) else {
-            throw WalletRefusal(.badRules, "valid_until", "must be a time such as 2027-06-30T00:00:00Z")
+        guard let moment = Moment(end.contains("T") ? end : "\(end)T00:00:00Z") else {
+            throw WalletRefusal(
+                .badRules, "valid_until", "must be a day such as 2027-06-30, or a time such as 2027-06-30T12:00:00Z")
         }
         validUntil = moment.milliseconds
         callers = try object.required("callers").elements(atMost: 256).map(KnownCaller.init)
@@ -78,7 +79,10 @@ package struct SigningRules: Sendable {
     }
 
     /// What a member signs to approve the rules.
-    package var approvalMessage: [UInt8] { Array("renclave/rules/v1\0".utf8) + hash }
+    package var approvalMessage: [UInt8] { Self.approvalMessage(forHash: hash) }
+
+    /// What a member signs to approve the document with this SHA-256.
+    package static func approvalMessage(forHash hash: [UInt8]) -> [UInt8] { Array("renclave/rules/v1\0".utf8) + hash }
 
     /// Refuses rules of another quorum.
     package func demand(quorumKey: [UInt8], namespace: String) throws(WalletRefusal) {

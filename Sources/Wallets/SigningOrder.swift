@@ -68,7 +68,7 @@ package struct SigningOrder: Sendable {
 
     /// What a person must know before they sign. The texts can contain any characters.
     package var words: [Statement] {
-        let head: [Statement] = [("Chain", chain.rawValue), ("Path", "\(path)")]
+        let head: [Statement] = [("Chain", chain.shown), ("Path", "\(path)")]
         return switch content {
         case .ethereum(let transaction): head + transaction.words
         case .bitcoin(let spending): [head[0]] + spending.words
@@ -142,6 +142,9 @@ package struct Signed {
 }
 
 extension Chain {
+    /// The name for a person who decides about signatures.
+    package var shown: String { rawValue + (relatives.map { "; the same key signs for \($0)" } ?? "") }
+
     /// What can be signed. A digest could hide anything, so it is refused where the enclave reads transactions.
     package var signs: [SigningOrder.Kind] {
         switch self {

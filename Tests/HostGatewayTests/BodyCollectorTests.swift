@@ -10,7 +10,9 @@ import Testing
 
 @Suite("collection of request bodies")
 struct BodyCollectorTests {
-    private static let tooLarge = RequestError(.bodyTooLarge, message: "The body is larger than 100 bytes.")
+    private static let tooLarge = RequestError(
+        .bodyTooLarge, message: "The body is larger than 100 bytes.",
+        hint: "MAX_BODY_BYTES sets this limit; give gateway and enclave the same value")
     private static let free = BodyBudget.freeBytes
 
     private func part(_ count: Int) -> ByteBuffer {

@@ -13,7 +13,9 @@ private typealias Samples = QuorumSamples
 
 @Suite("routes for genesis, manifest and shares")
 struct QuorumRoutesTests {
-    private let table = RouteTable(GenesisCalls(timeout: .seconds(3)).routes + [SharesCall(timeout: .seconds(3)).route])
+    private let table = RouteTable(
+        GenesisCalls(timeout: .seconds(3)).routes + MemberCalls(timeout: .seconds(3)).routes
+            + [SharesCall(timeout: .seconds(3)).route])
 
     private func call(_ method: HTTPRequest.Method, _ path: String, _ body: String = "") throws -> EnclaveCall {
         guard case .route(let index) = table.match(method, path),
@@ -62,6 +64,14 @@ struct QuorumRoutesTests {
         ),
         (
             .get, "/enclave/manifest", "", Payload(.manifest, request: NoFields()), Payload(.manifest, result: held)
+        ),
+        (.get, "/enclave/members", "", Payload(.members, request: NoFields()), Payload(.members, result: held)),
+        (
+            .post, "/enclave/members", #"{"manifest_envelope":{"a":1}}"#,
+            Payload(
+                .learnMembers,
+                request: BootStandardRequest(manifestEnvelope: Array(#"{"a":1}"#.utf8), commitments: nil)),
+            Payload(.learnMembers, result: held)
         ),
         (
             .post, "/enclave/change-members",

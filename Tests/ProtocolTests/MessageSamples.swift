@@ -43,6 +43,8 @@ struct MessageSamples {
             { .request($0.head(), Payload(.genesisAnswer, request: NoFields())) },
             { .request($0.head(), Payload(.injectShares, request: $0.injectShares())) },
             { .request($0.head(), Payload(.bootStandard, request: $0.bootStandard())) },
+            { .request($0.head(), Payload(.learnMembers, request: $0.bootStandard())) },
+            { .request($0.head(), Payload(.members, request: NoFields())) },
             { .request($0.head(), Payload(.manifest, request: NoFields())) },
             { .request($0.head(), Payload(.shareManifest, request: $0.shareManifest())) },
             { .request($0.head(), Payload(.generateAttestation, request: $0.attestationRequest())) },

@@ -83,11 +83,23 @@ struct RulesTests {
         #expect(throws: WalletRefusal.self) { try rules.demand(quorumKey: rules.quorumKey, namespace: "Test") }
     }
 
-    @Test("a rate limit admits a minute's calls at once, and then one in each part of a minute")
+    @Test("a rate limit admits its calls at once, and the next ones a minute later")
     func rate() {
         var limit = RateLimit()
-        let seconds: [Int64] = [0, 0, 0, 0, 19, 20, 20, 600, 600, 600, 600]
+        let seconds: [Int64] = [0, 0, 30, 30, 59, 61, 61, 61, 91, 600, 600, 600, 600]
         let admitted = seconds.filter { limit.admits(perMinute: 3, at: $0 * 1_000_000_000) }
-        #expect(admitted == [0, 0, 0, 20, 600, 600, 600])
+        #expect(admitted == [0, 0, 30, 61, 61, 91, 600, 600, 600])
+    }
+
+    @Test("no minute has more calls than the limit, and a caller who keeps asking gets nearly all of them")
+    func rateInAnyMinute() {
+        var (random, limit) = (SeededGenerator(seed: 14), RateLimit())
+        var (now, admitted): (Int64, [Int64]) = (0, [])
+        while now < 600_000_000_000 {
+            now += Int64.random(in: 0...200_000_000, using: &random)
+            if limit.admits(perMinute: 120, at: now) { admitted.append(now) }
+        }
+        #expect(zip(admitted, admitted.dropFirst(120)).allSatisfy { $1 - $0 >= 60_000_000_000 })
+        #expect(admitted.count >= 1190)
     }
 }

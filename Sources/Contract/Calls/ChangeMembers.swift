@@ -60,6 +60,24 @@ package enum ChangeMembers {
     }
 }
 
+/// The manifest of the members whose approvals count. After a change of members, it is not the enclave's own.
+package enum PresentMembers {
+    /// `GET /enclave/members`.
+    package static let call = Call(
+        .get, "/enclave/members", "Returns the manifest of the members whose approvals count.",
+        answer: .object(Fields(ManifestKeys.answer)), reasons: [.wrongState])
+
+    /// `POST /enclave/members`.
+    package static let tell = Call(
+        .post, "/enclave/members", "Tells the enclave of a change of members that another enclave has made.",
+        body: .required(Fields(ManifestKeys.request)), sample: "@members.json",
+        answer: .object(Fields(ManifestKeys.answer)),
+        reasons: [
+            .wrongState, .badManifest, .manifestMismatch, .otherQuorumKey, .otherNamespace, .lowerNonce,
+            .badCommitments,
+        ])
+}
+
 extension ChangeMembersRequest: BodyOfCall {
     /// Reads a body. The enclave checks the approvals.
     ///

@@ -47,6 +47,8 @@ package struct EnclaveInformation: FieldSet {
         "sandbox", Object(Sandbox.keys), "Which kernel protections are active.")
     package let rules = Field(
         "rules", Object(RulesCalls.Status.keys).optional, "With the quorum key: what the enclave signs.")
+    package let memberChanges = Field(
+        "member_changes", Whole<UInt32>().optional, "How often the members have changed, if the enclave knows of any.")
 
     /// A state, and when it began.
     package struct Entry: FieldSet {

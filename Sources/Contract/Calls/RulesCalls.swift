@@ -35,6 +35,32 @@ package enum RulesCalls {
         .get, "/rules", "Gives the rules that the enclave holds, in the form in which they are loaded.",
         answer: .object(Fields([document.optional, approvals.optional])))
 
+    /// Rules with the approvals that are known so far.
+    package struct Offer: FieldSet {
+        /// The fields.
+        package static let keys = Offer()
+
+        package let document = RulesCalls.document
+        package let approvals = RulesCalls.approvals
+    }
+
+    /// What members have left with the gateway.
+    package static let offers = Field("offers", List(Object(Offer.keys)), "The last offers, unchecked.")
+
+    /// The answer to an offer.
+    package static let offerCount = Field("count", Whole<Int>(), "How many offers the gateway keeps, at most 16.")
+
+    /// `POST /rules/offers`.
+    package static let offer = Call(
+        .post, "/rules/offers", "Leaves rules with the gateway, for the member whose share completes the key.",
+        body: .required(Fields(Offer.keys)), sample: "@approved-rules.json",
+        answer: .object(Fields([offerCount])), access: .gateway)
+
+    /// `GET /rules/offers`.
+    package static let offered = Call(
+        .get, "/rules/offers", "Gives the rules that members have left with the gateway.",
+        answer: .object(Fields([offers])), access: .gateway)
+
     /// `GET /audit/head`.
     package static let head = Call(
         .get, "/audit/head", "Gives the enclave's signed word about the last entry of its account.",
@@ -60,6 +86,8 @@ package enum RulesCalls {
             "valid_until_ms", Whole<Int64>().optional, "When they end, in milliseconds since 1970.")
         package let lowestVersion = Field(
             "lowest_version", Whole<Int64>().optional, "No older rules are accepted. If it is absent, no rules are.")
+        package let problem = Field(
+            "problem", Text().optional, "Why this build cannot use the rules that came with the key.")
     }
 }
 

@@ -22,6 +22,9 @@ package enum WalletCalls {
         package let passphrase = Field(
             "passphrase", Secret(0...Limits.passphraseBytes).optional,
             "The BIP39 passphrase. Each one gives another wallet.")
+        package let expected = Field(
+            "wallet_id", Bytes("a wallet's id", 32).optional,
+            "Refuses any other wallet, such as that of a wrong passphrase.")
     }
 
     /// The other fields of the requests.

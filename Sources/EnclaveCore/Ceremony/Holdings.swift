@@ -135,13 +135,20 @@ struct Holdings: Sendable {
     var key: ProvisionedKey?
     /// Set if shares completed the key.
     var completion: Completion?
-    /// The last change of members.
-    var memberChange: AnsweredMemberChange?
+    /// The answer to the last change of members that this enclave made.
+    var memberChange: ChangeMembersResult?
+    /// The manifest of the last change of members, if that came after the enclave's own manifest.
+    var successor: AdoptedManifest?
     /// The request that delivered the key, if another enclave forwarded it.
     var forwarded: InjectKeyRequest?
     /// nil if the key came without one, in production. No rules are accepted then.
     var floor: RulesFloor? = RulesFloor()
     var rules: HeldRules?
+    /// Why this build cannot use the rules that came with the key.
+    var rulesProblem: String?
+
+    /// The manifest of the present members. Only their approvals count, and only their manifests get the key.
+    var members: AdoptedManifest? { successor ?? manifest }
 
     /// Whether members may have approved rules for this key. An unknown floor could hide some.
     var hasHadRules: Bool { floor?.version != 0 }

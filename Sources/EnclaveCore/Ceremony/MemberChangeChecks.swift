@@ -6,21 +6,23 @@ import Quorum
 
 /// Decides whether an enclave may split its quorum key among the members of another manifest.
 struct MemberChangeChecks {
-    /// The manifest of this enclave.
+    /// The manifest of the present members.
     let held: CheckedManifest
     /// Milliseconds since 1970, UTC.
     let now: Int64
 
     /// Checks a request.
     ///
+    /// - Parameter envelope: from the request.
     /// - Returns: the new manifest.
     /// - Throws: ``EnclaveError/Reason/badManifest``, ``EnclaveError/Reason/otherQuorumKey``,
     ///   ``EnclaveError/Reason/otherNamespace``, ``EnclaveError/Reason/lowerNonce``,
     ///   ``EnclaveError/Reason/measurementMismatch`` for a manifest that also changes the program,
     ///   ``EnclaveError/Reason/badApprovalTime``, ``EnclaveError/Reason/unknownApprover``,
     ///   ``EnclaveError/Reason/badApproval``, ``EnclaveError/Reason/notEnoughApprovals``.
-    func check(_ request: ChangeMembersRequest) throws(EnclaveError) -> CheckedManifest {
-        let envelope = try ManifestAdmission.read(request.manifestEnvelope)
+    func check(
+        _ request: ChangeMembersRequest, _ envelope: ManifestEnvelope
+    ) throws(EnclaveError) -> CheckedManifest {
         let next = try ManifestAdmission.check(envelope.manifest)
         try compare(next)
         guard request.validUntil > now, request.validUntil - now <= Limits.longestApprovalMilliseconds else {

@@ -18,10 +18,8 @@ struct ExportChecks {
     let identity: EnclaveIdentity
     let module: any SecurityModule
     let challenges: ExportChallenges
-    /// The manifest of this enclave.
+    /// The manifest of the present members.
     let manifest: AdoptedManifest
-    /// The last change of members in this enclave.
-    var succession: Succession?
 
     private var rules: TrustRules { identity.policy.rules }
 
@@ -46,7 +44,7 @@ struct ExportChecks {
         let isOwn = hash == manifest.checked.hash
         let candidate = isOwn ? manifest.checked : try ManifestAdmission.check(envelope.manifest)
         let told = try request.succession?.decoded().successions ?? []
-        try SuccessorChecks(held: manifest, rules: rules, successions: told + [succession].compactMap(\.self))
+        try SuccessorChecks(held: manifest, rules: rules, successions: told)
             .check(candidate, approvals: envelope.manifestSetApprovals)
         try checkHardware(attested.document)
         return Receiver(key: key, challenge: challenge)

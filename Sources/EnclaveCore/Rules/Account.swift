@@ -30,6 +30,13 @@ final class Account: Sendable {
         var (refusals, dropped) = (0, 0)
         var countedAt: Int64 = 0
 
+        /// Whether the next entries can follow this one in a file. Any entry can begin a file, and the first entry of
+        /// a run follows any.
+        func continues(_ written: Receipt?) -> Bool {
+            guard let written, let last else { return true }
+            return written.hash == last.hash || unwritten.contains { $0.previous == written.hash }
+        }
+
         /// Adds all or, if it throws, none.
         mutating func append(_ events: [AccountEvent], after first: [UInt8], _ key: QuorumKeyPair) throws {
             var (newest, entries) = (last, [AccountEntry]())
@@ -93,8 +100,11 @@ final class Account: Sendable {
     }
 
     /// Forgets the entries that are written, and returns the next ones.
+    ///
+    /// - Throws: ``EnclaveError/Reason/outOfRange`` if the file would get a gap.
     func entries(after written: Receipt?, at now: Int64, _ begin: Beginning) throws -> EntriesResult {
         try state.withLock { state in
+            guard state.continues(written) else { throw EnclaveError(.outOfRange, field: "written") }
             if let written, let place = state.unwritten.firstIndex(where: { $0.receipt.hash == written.hash }) {
                 state.unwritten.removeFirst(place + 1)
             }

@@ -5,6 +5,7 @@ import Protocol
 import Quorum
 import Rules
 import Synchronization
+import TextFormats
 import Wallets
 
 /// Stands between one call and the wallets: it knows the caller, applies the rules, and enters what happened.
@@ -26,9 +27,11 @@ final class CallGuard: Sendable {
     /// nil if nothing was decided.
     var decision: Decision? { state.withLock { $0.decision == Decision() ? nil : $0.decision } }
 
-    private static var noRules: WalletRefusal {
-        WalletRefusal(
-            .rulesRequired, message: "The enclave holds no rules, so it signs and exports nothing.",
+    private func noRules() throws -> WalletRefusal {
+        let problem = try enclave.read { $0.holdings.rulesProblem }
+        return WalletRefusal(
+            .rulesRequired,
+            message: "The enclave holds no rules, so it signs and exports nothing." + (problem.map { " \($0)" } ?? ""),
             hint: "members run renclave rules approve; renclave rules load then sends the rules")
     }
 
@@ -45,8 +48,10 @@ final class CallGuard: Sendable {
         state.withLock { ($0.caller, $0.decision.caller) = (caller, caller.name) }
         if let limit = caller.callsPerMinute {
             let time = WallClock.uptimeMilliseconds() * 1_000_000
-            guard held.limits.withLock({ $0[caller.name, default: RateLimit()].admits(perMinute: limit, at: time) })
-            else {
+            let isWithin = enclave.callRates.withLock {
+                $0[caller.name, default: RateLimit()].admits(perMinute: limit, at: time)
+            }
+            guard isWithin else {
                 throw WalletRefusal(.rateLimited, message: "The rules allow this caller \(limit) calls a minute.")
             }
         }
@@ -60,15 +65,15 @@ final class CallGuard: Sendable {
         _ operation: WalletOperation, approvals: [SealedSeedOrder.Approval], validUntil: Int64?
     ) throws -> [String] {
         guard try !enclave.read({ enclave.signsEverything($0.holdings) }) else { return [] }
-        let (held, manifest) = try enclave.read { ($0.holdings.rules, $0.holdings.manifest?.checked) }
-        guard let rules = held?.rules, let manifest else { throw Self.noRules }
+        let (held, manifest) = try enclave.read { ($0.holdings.rules, $0.holdings.members?.checked) }
+        guard let rules = held?.rules, let manifest else { throw try noRules() }
         guard let caller = state.withLock({ $0.caller }), rules.callers.contains(caller) else {
             throw EnclaveError(.busy)
         }
         try rules.demandValid(at: enclave.wallMilliseconds)
         state.withLock { $0.decision.operation = operation.hash(quorumKey: rules.quorumKey) }
         guard let rule = rules.rule(for: operation, by: caller.name) else {
-            throw refusal(rules.obstacles(to: operation, by: caller.name))
+            throw refusal(of: operation, rules.obstacles(to: operation, by: caller.name))
         }
         state.withLock { $0.decision.rule = rule.name }
         guard rule.approvals > 0 || !approvals.isEmpty else { return [] }
@@ -87,11 +92,17 @@ final class CallGuard: Sendable {
         throw refusal
     }
 
-    private func refusal(_ obstacles: [(rule: Rule, condition: Condition?)]) -> WalletRefusal {
+    private func refusal(
+        of operation: WalletOperation, _ obstacles: [(rule: Rule, condition: Condition?)]
+    ) -> WalletRefusal {
         let furthest = Condition.allCases.last { condition in obstacles.contains { $0.condition == condition } }
         state.withLock { $0.decision.rule = obstacles.first { $0.condition == furthest }?.rule.name }
         let reasons = obstacles.map { " \"\($0.rule.name)\" fails: \($0.condition?.rawValue ?? "")." }
-        return WalletRefusal(.notPermitted, message: "No rule permits this.\(reasons.joined())")
+        var hint: String?
+        if operation.recipient != nil, let wallet = operation.walletID {
+            hint = "a rule for an export names the wallet by its id without a passphrase, \(Hex.encode(wallet))"
+        }
+        return WalletRefusal(.notPermitted, message: "No rule permits this.\(reasons.joined())", hint: hint)
     }
 
     /// Enters a signature or an export. If this throws, the result must not leave.
@@ -126,11 +137,25 @@ final class CallGuard: Sendable {
     func refused(_ error: any Error) {
         guard let last = context?.lastEntry else { return }
         let (reason, decision) = ((error as? WalletRefusal)?.reason, state.withLock { $0.decision })
-        let text = "was refused: \(reason?.rawValue ?? "\(EnclaveError(any: error).reason)")"
+        let text = "was refused: \(reason?.rawValue ?? EnclaveError(any: error).reason.word)"
         guard decision.caller != nil, reason != .rateLimited,
             let receipt = try? enclave.enter(
                 [AccountEvent(.refusal, at: enclave.wallMilliseconds, text, decision)], after: last)
         else { return enclave.account.countRefusal() }
         state.withLock { $0.decision.receipt = receipt }
+    }
+}
+
+extension EnclaveError.Reason {
+    /// The reason that the caller gets, for the entry of a refusal.
+    fileprivate var word: String {
+        switch self {
+        case .unknownApprover: return "unknown_member"
+        case .badApprovalTime: return "bad_approval"
+        case .tooLarge: return "body_too_large"
+        case .deadlineExceeded: return "enclave_timeout"
+        case .internalFailure: return "internal"
+        default: return "\(self)".map { $0.isUppercase ? "_\($0.lowercased())" : "\($0)" }.joined()
+        }
     }
 }

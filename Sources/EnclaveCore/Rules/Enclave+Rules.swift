@@ -9,11 +9,10 @@ import Synchronization
 import TextFormats
 import Wallets
 
-/// Approved rules, and what their callers have used of their limits.
+/// Rules and their approvals.
 final class HeldRules: Sendable {
     let rules: SigningRules
     let approvals: [SealedSeedOrder.Approval]
-    let limits = Mutex<[String: RateLimit]>([:])
 
     /// Reads `document` and `approvals`. The approvals are not verified.
     init(_ body: ClientBody, in text: Span<UInt8>) throws {
@@ -68,6 +67,8 @@ extension Enclave {
             }
             return held
         }
+        let callers = Set(rules.callers.map(\.name))
+        callRates.withLock { $0 = $0.filter { callers.contains($0.key) } }
         let answer = JSONValue.fields([
             "version": .number(rules.version), "hash": .hex(rules.hash), "receipt": decision.receipt?.json,
         ])
@@ -76,7 +77,7 @@ extension Enclave {
 
     /// - Returns: who has approved.
     private func judge(_ held: HeldRules, _ holdings: Holdings) throws -> [String] {
-        guard let manifest = holdings.manifest?.checked else { throw EnclaveError(.internalFailure) }
+        guard let manifest = holdings.members?.checked else { throw EnclaveError(.internalFailure) }
         let (rules, members) = (held.rules, manifest.manifestSet)
         try rules.demand(quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
         guard let floor = holdings.floor else {
@@ -111,8 +112,9 @@ extension Enclave {
             rules.map { wallMilliseconds < $0.validUntil ? .byRules : .nothing }
             ?? (signsEverything(holdings) ? .everything : .nothing)
         return RulesStatus(
-            signs: signs, lowestVersion: holdings.floor?.version, version: rules?.version, validUntil: rules?.validUntil
-        )
+            signs: signs, lowestVersion: holdings.floor?.version, version: rules?.version,
+            validUntil: rules?.validUntil,
+            problem: holdings.rulesProblem)
     }
 
     /// Only in development, and only for a key that has never had rules.
@@ -133,25 +135,50 @@ extension Enclave {
     }
 
     /// Reads what ``forwardedRules(of:to:)`` wrote. The quorum key vouches for the rules, so they outlast the members
-    /// who approved them.
+    /// who approved them. Rules that this build cannot read do not stop the key: their version stays as the floor.
     func receivedRules(
         _ json: [UInt8]?, from quorumKey: QuorumPublicKey, to setupKey: QuorumPublicKey
-    ) throws(EnclaveError) -> (RulesFloor?, HeldRules?) {
-        guard let json else { return (identity.policy.rules.requiresSigningRules ? nil : RulesFloor(), nil) }
-        let (text, refusal) = (json, EnclaveError(.badSignature, field: "rules"))
+    ) throws(EnclaveError) -> ReceivedRules {
+        guard let json else {
+            return ReceivedRules(floor: identity.policy.rules.requiresSigningRules ? nil : RulesFloor())
+        }
+        let fields = ["version", "hash", "signature", "document", "approvals"]
+        guard let body = try? ClientBody(json.span, fields: fields, passesOver: true),
+            let floor = try? RulesFloor(body, in: json.span, from: quorumKey, to: setupKey)
+        else { throw EnclaveError(.badSignature, field: "rules") }
+        guard body.has("document") else { return ReceivedRules(floor: floor) }
         do {
-            let body = try ClientBody(text.span, fields: ["version", "hash", "signature", "document", "approvals"])
-            guard let version = try body.node("version", in: text.span)?.amount(bits: 64),
-                let hash = try body.bytes("hash", SHA256.byteCount, in: text.span)
-            else { throw refusal }
-            let floor = RulesFloor(version: version.low, hash: hash)
-            try quorumKey.verify(
-                body.bytes("signature", P256.signatureBytes, in: text.span) ?? [], of: floor.message(for: setupKey))
-            let held = body.has("document") ? try HeldRules(body, in: text.span) : nil
-            guard held?.rules.hash ?? hash == hash else { throw refusal }
-            return (floor, held)
+            return ReceivedRules(floor: floor, rules: try HeldRules(body, in: json.span))
+        } catch let refusal as WalletRefusal {
+            let problem = "This build cannot read version \(floor.version) of the rules. \(refusal.message)"
+            return ReceivedRules(floor: floor, problem: problem)
         } catch {
-            throw refusal
+            throw EnclaveError(.badSignature, field: "rules")
+        }
+    }
+}
+
+/// What came with a forwarded key.
+struct ReceivedRules {
+    let floor: RulesFloor?
+    var rules: HeldRules?
+    /// Why this build cannot use the rules.
+    var problem: String?
+}
+
+extension RulesFloor {
+    /// Reads a floor that the quorum key has signed for this receiver. A document beside it must have its hash.
+    fileprivate init(
+        _ body: ClientBody, in text: Span<UInt8>, from quorumKey: QuorumPublicKey, to setupKey: QuorumPublicKey
+    ) throws {
+        guard let version = try body.node("version", in: text)?.amount(bits: 64),
+            let hash = try body.bytes("hash", SHA256.byteCount, in: text),
+            let signature = try body.bytes("signature", P256.signatureBytes, in: text)
+        else { throw EnclaveError(.badSignature) }
+        self.init(version: version.low, hash: hash)
+        try quorumKey.verify(signature, of: message(for: setupKey))
+        if let document = try body.node("document", in: text)?.utf8(), SHA256.digest(document) != hash {
+            throw EnclaveError(.badSignature)
         }
     }
 }

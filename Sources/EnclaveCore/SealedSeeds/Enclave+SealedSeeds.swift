@@ -41,7 +41,7 @@ extension Enclave {
         guard holdings.bootKeys != nil || !rules.sealsSeeds else { throw EnclaveError(.noManifest) }
         let source: SeedOrder.Source
         if let origin = order.origin {
-            guard let manifest = holdings.manifest, let key = holdings.key else { throw EnclaveError(.internalFailure) }
+            guard let manifest = holdings.members, let key = holdings.key else { throw EnclaveError(.internalFailure) }
             let approvals = MemberApprovals(manifest: manifest.checked, now: try trustedMilliseconds())
             if !isPermitted,
                 let wanted = try approvals.missing(in: order, from: origin, areRequired: rules.requiresExportApprovals)
@@ -52,7 +52,9 @@ extension Enclave {
         } else {
             source = .fresh
         }
-        return SealSeedResult(try seal(source, for: order, by: holdings.bootKeys?.live, scratch: &scratch))
+        var result = SealSeedResult(try seal(source, for: order, by: holdings.bootKeys?.live, scratch: &scratch))
+        result.usesKey = order.origin != nil
+        return result
     }
 
     private func seed(

@@ -60,7 +60,11 @@ struct HandlerTable: Sendable {
                 handler.useWallet(try payload.request(of: .wallet), secrets, for: caller)
             })
         add(.rules, Enclave.heldRules)
-        add(.entries, Enclave.entries)
+        add(
+            .entries,
+            answering: { handler, payload, _, caller throws(FrameError) in
+                handler.giveEntries(try payload.request(of: .entries), to: caller)
+            })
         add(.loadRules, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
             try WalletResult { try enclave.loadRules(request) }
         }
@@ -92,6 +96,8 @@ struct HandlerTable: Sendable {
             try enclave.attest(request)
         }
         add(.changeMembers, Enclave.changeMembers) { _, _ in "the quorum key was split among other members" }
+        add(.members, Enclave.presentMembers)
+        add(.learnMembers, Enclave.learnMembers)
         add(.exportChallenge, Enclave.exportChallenge)
         add(.exportKey, Enclave.exportKey) { _, _ in "the quorum key was encrypted to an attested enclave" }
         add(.injectKey, Enclave.injectKey) { result, facts in

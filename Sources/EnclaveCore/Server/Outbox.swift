@@ -77,6 +77,9 @@ final class Outbox: Sendable {
         state = Mutex(State(descriptor: descriptor, memory: memory))
     }
 
+    /// Whether the connection has not ended.
+    var isOpen: Bool { state.withLock { !$0.isBroken } }
+
     /// Sets the version that both processes speak.
     func speak(_ version: UInt16) {
         self.version.store(version, ordering: .relaxed)

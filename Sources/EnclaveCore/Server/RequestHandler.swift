@@ -9,6 +9,7 @@ import SecretMemory
 /// Finds the handler of a request's operation, and answers, refuses and logs for all operations.
 final class RequestHandler: Sendable {
     let enclave: Enclave
+    let auditWriter = AuditWriterLease()
     private let workers: WorkerPool
     private let logger: Logger
     private let handlers = HandlerTable.all

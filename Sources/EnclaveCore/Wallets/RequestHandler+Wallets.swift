@@ -37,7 +37,8 @@ extension RequestHandler {
             return try WalletOrder(request.call, text, digest: digest, arena: arena)
         }
         if let body = request.body { return try read(secrets.extracting(body.range), enclave.arena) }
-        guard let body = request.largeBody, body.count <= Limits.defaultBodyBytes else { throw EnclaveError(.tooLarge) }
+        // `MAX_BODY_BYTES` has limited the frame.
+        guard let body = request.largeBody else { throw EnclaveError(.malformedMessage) }
         return try read(body.span, nil)
     }
 
@@ -91,7 +92,11 @@ extension RequestHandler {
             log(.debug, "answered", caller)
         } catch {
             watch.refused(error)
-            guard let refusal = error as? WalletRefusal else { return refuse(EnclaveError(any: error), caller) }
+            guard let refusal = error as? WalletRefusal else {
+                var failure = EnclaveError(any: error)
+                failure.entered = watch.decision
+                return refuse(failure, caller)
+            }
             caller.send(payload(result(refusal)))
             log(.info, "refused", caller, ["reason": "\(refusal.reason.rawValue)"])
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Primitives
 import Protocol
 import Quorum
 import SecretMemory
@@ -33,6 +34,8 @@ struct WalletOrder: Sendable {
     let strength: SeedStrength
     let language: SeedLanguage?
     let passphrase: LentSecret?
+    /// The `wallet_id` that the source and the passphrase must give.
+    let expectedWallet: [UInt8]?
     let task: Task
     let approvals: [SealedSeedOrder.Approval]
     /// Milliseconds since 1970, UTC; present with approvals.
@@ -59,6 +62,7 @@ struct WalletOrder: Sendable {
             of: body, in: text, phrase: secret("seed_phrase", Limits.walletPhraseBytes, text), call)
         strength = try body.strength(in: text)
         language = try body.language(in: text)
+        expectedWallet = try body.bytes("wallet_id", SHA256.byteCount, in: text)
         task = try Self.task(call, of: body, in: text)
         approvals = try SealedSeedOrder.approvals(of: body, in: text)
         validUntil = try body.number("valid_until_ms", in: text)
@@ -70,7 +74,7 @@ struct WalletOrder: Sendable {
 
     private static let fields: [WalletRequest.Call: [String]] = {
         let shared = ["strength", "language", "seed_phrase", "passphrase"]
-        let source = ["wallet", "seed_type", "seed_data", "encrypted_seed_phrase"] + shared
+        let source = ["wallet", "seed_type", "seed_data", "encrypted_seed_phrase", "wallet_id"] + shared
         let approved = source + ["approvals", "valid_until_ms"]
         return [
             .create: ["label", "nonce", "sealed_phrase"] + shared, .export: ["recipient"] + approved,

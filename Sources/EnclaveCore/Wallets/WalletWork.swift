@@ -68,15 +68,27 @@ final class WalletWork: Sendable {
     private var keptWallet: Wallet? { name.flatMap { key?.wallets[$0] } }
 
     private func open(_ seed: SeedOrder, _ scratch: inout SecretBuffer) throws -> Wallet {
+        let wallet = try wallet(of: seed, passphrase: order.passphrase, &scratch)
+        if let name { key?.wallets.keep(wallet, as: name) }
+        return wallet
+    }
+
+    private func wallet(of seed: SeedOrder, passphrase: LentSecret?, _ scratch: inout SecretBuffer) throws -> Wallet {
         let memory = SecretSupply.arena(enclave.arena)
         let list = enclave.library[seed.language]
         let stretched = try SeedStretching.seed(
             phrase: enclave.mnemonic(seed).phrase(in: list, separator: [0x20], arena: enclave.arena),
-            passphrase: (order.passphrase ?? LentSecret(memory.take(0))).withBytes { try memory.copy($0) },
+            passphrase: (passphrase ?? LentSecret(memory.take(0))).withBytes { try memory.copy($0) },
             scratch: &scratch, arena: enclave.arena)
-        let wallet = try stretched.withBytes { try Wallet(seed: $0, memory: memory) }
-        if let name { key?.wallets.keep(wallet, as: name) }
-        return wallet
+        return try stretched.withBytes { try Wallet(seed: $0, memory: memory) }
+    }
+
+    /// Every passphrase gives a valid wallet, so only the id shows a wrong one.
+    private func requireExpected(_ wallet: Wallet) throws {
+        guard let expected = order.expectedWallet, expected != wallet.names.identifier else { return }
+        throw WalletRefusal(
+            .badWallet, "wallet_id", "is not the id of this wallet",
+            hint: order.passphrase == nil ? "send the wallet's passphrase" : "check the passphrase")
     }
 
     private func permit(
@@ -114,7 +126,11 @@ final class WalletWork: Sendable {
 
     private func export(to recipient: QuorumPublicKey, _ scratch: inout SecretBuffer) throws -> JSONValue {
         let seed = try seedOrder()
-        let (operation, approvers) = try permit(.export(to: recipient), with: keptWallet ?? open(seed, &scratch))
+        let named = try keptWallet ?? open(seed, &scratch)
+        try requireExpected(named)
+        // The phrase also opens the wallet without the passphrase, so the rules must permit the export of that one.
+        let exported = order.passphrase == nil ? named : try wallet(of: seed, passphrase: nil, &scratch)
+        let (operation, approvers) = try permit(.export(to: recipient), with: exported)
         let sealing = SealedSeedOrder(
             strength: seed.strength, language: seed.language, passphrase: order.passphrase, origin: order.origin,
             recipient: recipient, approvals: [], validUntil: nil, digest: order.digest)
@@ -127,17 +143,17 @@ final class WalletWork: Sendable {
     }
 
     private func answer(with wallet: Wallet) throws -> JSONValue {
+        try requireExpected(wallet)
         switch order.task {
         case .addresses(let chain, let path, let count, let curve):
             let first = try wallet.key(at: path, on: chain.curve)
-            let all = try path.following(count ?? 1, on: chain.curve).map {
-                try wallet.key(at: $0, on: chain.curve).address(on: chain)
-            }
+            let paths = try path.following(count ?? 1, on: chain.curve)
+            let all = try paths.map { try wallet.key(at: $0, on: chain.curve).address(on: chain) }
             return .fields([
                 "address": .string(all[0]), "path": .string("\(path)"), "curve": .string(curve ?? chain.curve.rawValue),
                 "chain": .string(chain.rawValue), "public_key": .hex(try first.publicKey()),
                 "addresses": count.map { _ in .array(all.map(JSONValue.string)) },
-                "hint": chain.warning(for: path).map(JSONValue.string),
+                "hint": chain.warning(forAddressesAt: paths).map(JSONValue.string),
                 "proof": try proof(of: all.joined(separator: "\n")),
             ])
         case .account(let chain, let path):
@@ -147,7 +163,7 @@ final class WalletWork: Sendable {
                 "fingerprint": .hex(wallet.names.fingerprint),
                 "descriptor": descriptors.first.map(JSONValue.string),
                 "change_descriptor": descriptors.last.map(JSONValue.string),
-                "hint": chain.warning(for: path).map(JSONValue.string),
+                "hint": chain.warning(forAccountAt: path).map(JSONValue.string),
                 "proof": try proof(of: xpub),
             ])
         case .sign(let kind, let node, let chain, let path):

@@ -20,14 +20,22 @@ final class AccountWriter: ServiceLifecycle.Service {
         /// When the file last had all entries.
         var completeAt = NIODeadline.now()
         var waiting: [(receipt: Receipt?, done: EventLoopPromise<Void>)] = []
+        var hasFetched = false
         var hasStopped = false
     }
 
     static let unavailable = RequestError(
         .auditUnavailable, message: "The account cannot be written.",
-        hint: "the gateway's log has the cause, such as a full disk")
+        hint: "the gateway's log has the cause, such as a full disk, or a second gateway for this enclave")
     private static let noRoom = FileProblem(LockSettings.audit, "is on a disk with less than 4 MiB free")
+    private static let secondWriter = FileProblem(
+        LockSettings.audit, "gets no entries, because another gateway writes those of this enclave; stop one of them")
+    private static let gap = FileProblem(
+        LockSettings.audit,
+        "lacks entries of this enclave that went to another file; keep both, name a new file, and restart the gateway")
 
+    /// Tells the enclave which gateway asks.
+    private let name = "account-\(UInt64.random(in: 0...UInt64.max))"
     private let file: AccountFile
     private let enclave: any JoiningEnclave
     private let logger: Logger
@@ -51,6 +59,14 @@ final class AccountWriter: ServiceLifecycle.Service {
     }
 
     var isWritable: Bool { state.withLock { $0.problem == nil } }
+
+    /// Why no entries are written; nil if they are. It names no path, because anyone may ask.
+    var obstacle: String? {
+        state.withLock { state in
+            if state.problem != nil { return "AUDIT_FILE cannot be written; the gateway's log has the cause" }
+            return state.hasFetched ? nil : "no entries have been fetched yet"
+        }
+    }
     /// What the first entry of a restarted enclave must follow.
     var lastHash: [UInt8] { state.withLock { $0.fetched?.hash } ?? Receipt.noEntry }
 
@@ -93,10 +109,10 @@ final class AccountWriter: ServiceLifecycle.Service {
         do {
             try await catchUp()
             isComplete = true
-            state.withLock { $0.completeAt = .now() }
+            state.withLock { ($0.completeAt, $0.hasFetched) = (.now(), true) }
             report(file.hasRoom ? nil : Self.noRoom)
         } catch {
-            if let problem = error as? FileProblem { report(problem) }
+            if let problem = Self.problem(in: error) { report(problem) }
         }
         let written = state.withLock { $0.written }
         for (receipt, done) in waiting {
@@ -105,11 +121,20 @@ final class AccountWriter: ServiceLifecycle.Service {
         }
     }
 
+    /// nil if the enclave only did not answer.
+    private static func problem(in error: any Error) -> FileProblem? {
+        switch (error as? EnclaveError)?.reason {
+        case .busy: secondWriter
+        case .outOfRange: gap
+        default: error as? FileProblem
+        }
+    }
+
     private func catchUp() async throws {
         if state.withLock({ $0.fetched != $0.written }) { try await append([]) }
         while true {
             let request = EntriesRequest(written: state.withLock { $0.written })
-            let entries = try await enclave.ask(.entries, request, requestIdentifier: "account")
+            let entries = try await enclave.ask(.entries, request, requestIdentifier: name)
             guard let last = entries.last else { return }
             state.withLock { $0.fetched = last }
             try await append(entries.lines)

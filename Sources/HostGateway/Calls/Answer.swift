@@ -14,6 +14,8 @@ struct Answer: Sendable {
     /// Whether the enclave used the quorum key for it.
     var usesKey = false
     var decision: Decision?
+    /// Work that must end before the answer leaves.
+    var prelude: (@Sendable () async -> Void)?
 
     init(status: HTTPResponse.Status = .ok, contentType: String = "application/json", body: ByteBuffer) {
         self.status = status

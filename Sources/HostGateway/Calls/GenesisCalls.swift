@@ -20,11 +20,6 @@ struct GenesisCalls: Sendable {
                 .ask(.bootStandard, try BootStandardRequest(received.body), within: timeout) { .booted($0) }
             },
             Route(ManifestKeys.call) { _ in .ask(.manifest, NoFields(), within: timeout) { .manifest($0) } },
-            Route(ChangeMembers.call) { received in
-                .ask(.changeMembers, try ChangeMembersRequest(received.body), within: timeout) {
-                    Answer.changedMembers($0).madeWithKey
-                }
-            },
         ]
     }
 }
@@ -45,15 +40,6 @@ extension Answer {
             object.write(keys.output, genesis.genesisOutput)
             object.write(keys.recovery, genesis.recoveryWrappedKey)
             object.write(keys.document, genesis.attestationDocument)
-        }
-    }
-
-    /// The shares of other members.
-    static func changedMembers(_ result: ChangeMembersResult) -> Answer {
-        .json(capacity: 1024 + result.commitments.json.count + 2048 * result.encryptedShares.count) { object in
-            object.write(ChangeMembers.answer.manifestHash, result.manifestHash)
-            object.write(ChangeMembers.answer.shares, result.encryptedShares) { $1.write(to: &$0) }
-            object.write(ChangeMembers.answer.commitments, result.commitments.json)
         }
     }
 
@@ -82,7 +68,7 @@ extension Answer {
 }
 
 extension GenesisAnswer.EncryptedShare {
-    fileprivate func write(to object: inout JSONObject) {
+    func write(to object: inout JSONObject) {
         let keys = GenesisBoot.Share.keys
         object.write(keys.member) { member.write(to: &$0) }
         object.write(keys.ciphertext, ciphertext)

@@ -45,6 +45,8 @@ struct Readiness: Sendable {
     let states: Set<Phase>
     /// `EXPECTED_QUORUM_KEY`: the SHA-256 of the quorum public key.
     let expectedKey: [UInt8]?
+    /// Set for `READY_STATE=ReadyToSign`: tells why the audit log takes no entries, or nil if it does.
+    var auditProblem: (@Sendable () -> String?)?
     /// What an enclave in a virtual machine wrote last.
     var lastWords: @Sendable () -> String? = { nil }
 
@@ -70,11 +72,27 @@ struct Readiness: Sendable {
             )
         }
         if let expectedKey { checks.append(Self.key(info, expectedKey)) }
+        if let auditProblem {
+            let problem = auditProblem()
+            checks.append(Self.rules(info?.rules))
+            checks.append(Check(name: "audit", isPassed: problem == nil, finding: problem ?? "entries are written"))
+        }
         return checks
     }
 
     private var silence: String {
         "the enclave does not answer" + (lastWords().map { "; it last said: \($0)" } ?? "")
+    }
+
+    private static func rules(_ status: RulesStatus?) -> Check {
+        guard let version = status?.version else {
+            let finding = status?.problem ?? "the enclave holds no rules; renclave rules load FILE loads them"
+            return Check(name: "rules", isPassed: false, finding: finding)
+        }
+        let isInForce = status?.signs == .byRules
+        return Check(
+            name: "rules", isPassed: isInForce, finding: "version \(version) \(isInForce ? "is in force" : "has ended")"
+        )
     }
 
     /// A manifest names a key before the enclave holds it. Only the key check shows that the enclave does.

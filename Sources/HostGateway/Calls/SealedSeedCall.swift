@@ -12,27 +12,23 @@ extension SeedCalls {
     func seal(_ body: ByteBuffer, _ context: CallContext?) -> Step {
         let secret = RedactedText(Array(buffer: body))
         let request = SealSeedRequest(body: SecretField(count: secret.count), context: context)
-        // Only the enclave reads the body. This is for the log alone.
-        let isDerived = body.readableBytesView.contains(Array(#""seed_type""#.utf8))
         return .call(
             EnclaveCall(Payload(.sealSeed, request: request), secrets: [secret], timeout: timeout) { outcome in
                 do {
-                    let phrase = try Answer.sealedSeed(outcome.get().result(of: .sealSeed))
-                    return isDerived ? phrase.madeWithKey : phrase
+                    return try Answer.sealedSeed(outcome.get().result(of: .sealSeed))
                 } catch let error as EnclaveError {
-                    throw try Self.explained(error, of: body)
+                    throw Self.explained(error, of: body)
                 }
             })
     }
 
     /// The enclave names only the invalid field. The declaration of the call says what is wrong with it.
-    private static func explained(_ error: EnclaveError, of body: ByteBuffer) throws(RequestError) -> any Error {
+    private static func explained(_ error: EnclaveError, of body: ByteBuffer) -> any Error {
         switch error.reason {
-        case .unknownOperation: return EnclaveCallError.olderEnclave
-        case .badBody: _ = try SealedSeedRequest(body)
-        default: break
+        case .unknownOperation: EnclaveCallError.olderEnclave
+        case .badBody: Refusal(error) { () throws(RequestError) in _ = try SealedSeedRequest(body) }
+        default: error
         }
-        return error
     }
 }
 
@@ -50,6 +46,8 @@ extension Answer {
             object.write(SealedSeed.answer.receipt, result.decision?.receipt?.json.compact())
         }
         answer.decision = result.decision
+        // If the enclave does not say, one line too many in the log is the smaller fault.
+        answer.usesKey = result.usesKey ?? true
         return answer
     }
 }

@@ -151,6 +151,7 @@ struct ServiceCalls: Sendable {
             object.write(EnclaveInformation.Sandbox.keys.seccomp, info.sandbox.seccomp)
             object.write(EnclaveInformation.Sandbox.keys.landlock, info.sandbox.landlockABI)
         }
+        object.write(keys.memberChanges, info.memberChanges)
         guard let rules = info.rules else { return }
         object.write(keys.rules) { object in
             let keys = RulesCalls.Status.keys
@@ -158,6 +159,7 @@ struct ServiceCalls: Sendable {
             object.write(keys.version, rules.version.map(Int64.init(clamping:)))
             object.write(keys.validUntil, rules.validUntil)
             object.write(keys.lowestVersion, rules.lowestVersion.map(Int64.init(clamping:)))
+            object.write(keys.problem, rules.problem)
         }
     }
 }

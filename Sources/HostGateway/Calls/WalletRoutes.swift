@@ -50,8 +50,7 @@ struct WalletRoutes: Sendable {
                     return try Self.answer(outcome.get().result(of: .wallet))
                 } catch let error as EnclaveError where error.reason == .badBody {
                     // The enclave names only the field. Its declaration says what is wrong.
-                    try call.declaration.check(body)
-                    throw error
+                    throw Refusal(error) { () throws(RequestError) in try call.declaration.check(body) }
                 } catch let error as EnclaveError where error.reason == .unknownOperation {
                     throw EnclaveCallError.olderEnclave
                 }

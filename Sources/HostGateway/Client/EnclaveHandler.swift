@@ -13,7 +13,7 @@ final class EnclaveHandler: ChannelInboundHandler {
 
     /// The limit for frames from the enclave: that of the largest allowed `MAX_BODY_BYTES`, whatever its value. It is
     /// above ``Limits/replyBytes``.
-    static let frameLimit = Limits.frameBytes(bodyBytes: 16_777_216)
+    static let frameLimit = Limits.frameBytes(bodyBytes: Limits.largestBodyBytes)
     /// How often deadlines are checked. There is one timer for all calls, because a timer for each would outlive its
     /// call.
     private static let tick = TimeAmount.milliseconds(50)

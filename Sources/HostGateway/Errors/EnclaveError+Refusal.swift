@@ -43,7 +43,11 @@ extension EnclaveError {
         case .badPublicKey:
             (.badPublicKey, "\(subject) does not consist of two different points on the curve P-256.", nil)
         case .duplicateMember: (.duplicateMember, "\(subject) occurs twice in its set of members.", nil)
-        case .tooLarge: (.bodyTooLarge, "The request is too large for the enclave.", nil)
+        case .tooLarge:
+            (
+                .bodyTooLarge, "The request is too large for the enclave.",
+                "with a phrase, a passphrase or a share, a request has at most \(Limits.secretBodyBytes) bytes"
+            )
         case .namespaceMismatch:
             (
                 .namespaceMismatch,
@@ -108,9 +112,15 @@ extension EnclaveError {
             (.otherQuorumKey, "The manifest does not name the expected quorum key.", nil)
         case .otherNamespace: (.otherNamespace, "The manifest is for another namespace.", nil)
         case .otherManifestSet:
-            (.otherManifestSet, "The manifest has another manifest set than the manifest that the enclave holds.", nil)
+            (
+                .otherManifestSet, "The manifest has another manifest set than the manifest that the enclave holds.",
+                Self.changedMembers
+            )
         case .shareSetChanged:
-            (.shareSetChanged, "The manifest has another share set than the manifest that the enclave holds.", nil)
+            (
+                .shareSetChanged, "The manifest has another share set than the manifest that the enclave holds.",
+                Self.changedMembers
+            )
         case .badAttestation:
             (.badAttestation, "The attestation document is malformed, or its signature is not valid.", nil)
         case .untrustedAttestation:
@@ -156,12 +166,13 @@ extension EnclaveError {
         case .unknownApprover:
             (
                 .unknownMember, "\(subject) does not name a member of the manifest set.",
-                "GET /enclave/manifest shows the members of the manifest set"
+                "GET /enclave/members shows the members of the manifest set"
             )
         case .badApproval:
             (
                 .badApproval, "\(subject) is not this member's signature of this operation.",
-                "an approval is valid only for the same rules, or the same wallet, content and valid_until_ms"
+                "an approval is valid only for the same rules with the same line ends, or for the same wallet, content "
+                    + "and valid_until_ms"
             )
         case .badApprovalTime:
             (
@@ -184,6 +195,8 @@ extension EnclaveError {
         case .internalFailure: (.internal, "The enclave could not serve this request.", nil)
         }
     }
+
+    private static let changedMembers = "after a change of members, GET /enclave/members has the manifest that counts"
 
     /// The `reason` in the answer.
     var word: String { words(aboutField: field).reason.rawValue }
@@ -224,6 +237,7 @@ extension Refusal {
     init(_ error: EnclaveError, field: String?) {
         let words = error.words(aboutField: field)
         self.init(RequestError(words.reason, field: field, message: words.sentence, hint: words.hint))
+        decision = error.entered
         // The enclave has read the complete request.
         closes = false
         switch error.reason {
@@ -253,7 +267,11 @@ extension Refusal {
                 )
             case .timedOut: (.enclaveTimeout, "The enclave did not answer in time.", nil)
             case .busy: (.busy, "Too many requests are waiting for the enclave; try again soon.", nil)
-            case .tooLarge: (.bodyTooLarge, "The request is too large for the enclave.", nil)
+            case .tooLarge:
+                (
+                    .bodyTooLarge, "The request is too large for the enclave.",
+                    "give the enclave the same MAX_BODY_BYTES as the gateway"
+                )
             case .wrongAnswer: (.internal, "The enclave's answer does not match the request.", nil)
             }
         self.init(RequestError(reason, message: message, hint: hint))

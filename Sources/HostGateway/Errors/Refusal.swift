@@ -48,6 +48,17 @@ struct Refusal: Error, Sendable {
         closes = error.reason == .bodyTooLarge || error.reason == .requestTimeout
     }
 
+    /// The enclave's refusal of a body, in the words of the gateway's own reading if that fails too.
+    init(_ error: EnclaveError, explainedBy reading: () throws(RequestError) -> Void) {
+        do {
+            try reading()
+            self.init(error)
+        } catch let explanation {
+            self.init(explanation)
+            decision = error.entered
+        }
+    }
+
     /// Any error of a route. An unknown error becomes `internal`, without details.
     init(_ error: any Error) {
         switch error {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Protocol
 
 /// The messages with which a peer gives its quorum key to this instance's enclave. The two enclaves make all decisions.
@@ -16,8 +17,9 @@ struct JoinExchange: Sendable {
     /// Whether the peer can be joined.
     ///
     /// - Parameter own: the identifier of this instance's enclave, which shows whether a peer is this instance itself.
+    /// - Returns: how often the members have changed, as far as the peer knows.
     /// - Throws: ``JoinFailure`` if it cannot.
-    func check(own: [UInt8]) async throws(JoinFailure) {
+    func check(own: [UInt8]) async throws(JoinFailure) -> UInt32 {
         let information: PeerInformation
         do throws(JoinFailure.Cause) {
             information = try await peer.information()
@@ -35,6 +37,7 @@ struct JoinExchange: Sendable {
             cause = nil
         }
         if let cause { throw JoinFailure(step: .information, cause: cause) }
+        return information.memberChanges
     }
 
     // MARK: The exchange
@@ -45,11 +48,13 @@ struct JoinExchange: Sendable {
     /// changed nothing. If this enclave already holds a manifest, from an operator or an earlier peer, that one is
     /// tried before the peer's.
     ///
+    /// - Parameter membersHaveChanged: whether the peer's own manifest may be from before a change of members.
     /// - Throws: ``JoinFailure`` at the first step that fails.
-    func run() async throws(JoinFailure) {
+    func run(membersHaveChanged: Bool) async throws(JoinFailure) {
         let nonce = try await of(.challenge) { () throws(JoinFailure.Cause) in try await peer.exportChallenge() }
         if let held = try await heldManifest(), try await isTaken(held, nonce) { return }
-        let manifest = try await of(.manifest) { () throws(JoinFailure.Cause) in try await peer.manifest() }
+        let call = membersHaveChanged ? PresentMembers.call : ManifestKeys.call
+        let manifest = try await of(.manifest) { () throws(JoinFailure.Cause) in try await peer.manifest(call) }
         let hash = try await share(manifest)
         try await obtain(manifest.manifestEnvelope, hash, nonce)
     }

@@ -6,7 +6,8 @@ import Logging
 import Protocol
 
 /// One round through the fleet. All instances are asked for their information, several at a time. Those that hold the
-/// key are tried one after the other, until one has made this instance's enclave ready.
+/// key are tried one after the other, the one with the latest members first, until one has made this instance's enclave
+/// ready.
 struct JoinRound: Sendable {
     /// The outcome of a round.
     enum Outcome: Equatable, Sendable {
@@ -27,8 +28,16 @@ struct JoinRound: Sendable {
 
     private enum Event: Sendable {
         case found([PeerEndpoint])
-        /// The failure is nil if the instance can join through the peer.
-        case asked(PeerEndpoint, JoinFailure?)
+        /// The instance can join through the peer.
+        case ready(Candidate)
+        case passed(PeerEndpoint, JoinFailure)
+        /// The time to compare candidates is over.
+        case compared
+    }
+
+    private struct Candidate: Sendable {
+        let endpoint: PeerEndpoint
+        let memberChanges: UInt32
     }
 
     let directory: PeerDirectory
@@ -53,20 +62,30 @@ struct JoinRound: Sendable {
             var known = Set(waiting.map(\.url))
             var asking = 0
             var passed: [Passed] = []
+            var candidates: [Candidate] = []
+            var hasCompared = false
             var outcome: Outcome?
             while outcome?.isFinal != true, !Task.isCancelled {
-                while asking < width, !waiting.isEmpty {
+                if asking == 0 || hasCompared, let latest = candidates.max(by: { $0.memberChanges < $1.memberChanges })
+                {
+                    candidates.removeAll { $0.endpoint == latest.endpoint }
+                    outcome = await attempt(latest)
+                    continue
+                }
+                while asking < width, candidates.isEmpty, !waiting.isEmpty {
                     let endpoint = waiting.removeFirst()
                     asking += 1
-                    group.addTask { .asked(endpoint, await ask(endpoint, own)) }
+                    group.addTask { await ask(endpoint, own) }
                 }
                 switch await group.next() {
                 case .found(let endpoints):
                     waiting += endpoints.filter { known.insert($0.url).inserted }
-                case .asked(let endpoint, nil):
+                case .ready(let candidate):
                     asking -= 1
-                    outcome = await attempt(endpoint)
-                case .asked(let endpoint, let failure?):
+                    candidates.append(candidate)
+                    if asking > 0 { group.addTask { await timeToCompare() } }
+                case .compared: hasCompared = true
+                case .passed(let endpoint, let failure):
                     asking -= 1
                     passed.append(Passed(endpoint: endpoint, cause: failure.cause))
                     if failure.cause == .otherKey { metrics.attempted(.otherKey) }
@@ -92,18 +111,23 @@ struct JoinRound: Sendable {
         )
     }
 
-    private func ask(_ endpoint: PeerEndpoint, _ own: [UInt8]) async -> JoinFailure? {
+    private func ask(_ endpoint: PeerEndpoint, _ own: [UInt8]) async -> Event {
         do throws(JoinFailure) {
-            try await exchange(endpoint).check(own: own)
-            return nil
+            return .ready(Candidate(endpoint: endpoint, memberChanges: try await exchange(endpoint).check(own: own)))
         } catch {
-            return error
+            return .passed(endpoint, error)
         }
     }
 
-    private func attempt(_ endpoint: PeerEndpoint) async -> Outcome {
+    private func timeToCompare() async -> Event {
+        try? await Task.sleep(for: patience.comparing)
+        return .compared
+    }
+
+    private func attempt(_ candidate: Candidate) async -> Outcome {
+        let endpoint = candidate.endpoint
         do throws(JoinFailure) {
-            try await exchange(endpoint).run()
+            try await exchange(endpoint).run(membersHaveChanged: candidate.memberChanges > 0)
             metrics.attempted(.joined)
             return .joined(endpoint)
         } catch {

@@ -16,6 +16,9 @@ struct PeerInformation: Equatable, Sendable {
     let phase: Phase?
     /// 32 bytes; nil if the peer's enclave holds no manifest.
     let fingerprint: [UInt8]?
+    /// How often the members have changed, as far as the peer knows.
+    let memberChanges: UInt32
+    let rulesVersion: Int64?
 
     /// Reads the answer of `GET /enclave/info`.
     ///
@@ -30,11 +33,17 @@ struct PeerInformation: Equatable, Sendable {
                 phase = nil
             }
             return Self(
-                enclaveIdentifier: try body[keys.identifier], phase: phase, fingerprint: try body[keys.fingerprint])
+                enclaveIdentifier: try body[keys.identifier], phase: phase, fingerprint: try body[keys.fingerprint],
+                memberChanges: try body[keys.memberChanges] ?? 0,
+                rulesVersion: try body[keys.rules]?[RulesCalls.Status.keys.version])
         }
     }
 
-    private init(enclaveIdentifier: [UInt8], phase: Phase?, fingerprint: [UInt8]?) {
+    private init(
+        enclaveIdentifier: [UInt8], phase: Phase?, fingerprint: [UInt8]?, memberChanges: UInt32, rulesVersion: Int64?
+    ) {
+        self.memberChanges = memberChanges
+        self.rulesVersion = rulesVersion
         self.enclaveIdentifier = enclaveIdentifier
         self.phase = phase
         self.fingerprint = fingerprint

@@ -16,6 +16,8 @@ struct PeerClient: Sendable {
         var connecting = Duration.seconds(1)
         /// For the peer's information. It is shorter, because many peers may not answer.
         var information = Duration.seconds(2)
+        /// How long a joining instance waits for peers that may know of later members than the first ready one.
+        var comparing = Duration.milliseconds(250)
         /// For any other answer.
         var answer = Duration.seconds(5)
         /// Returns after a time, or throws if the task is cancelled.
@@ -38,8 +40,14 @@ struct PeerClient: Sendable {
         try PeerInformation(await answer(to: request(EnclaveInformation.call.path), within: patience.information))
     }
 
-    func manifest() async throws(JoinFailure.Cause) -> ShareManifestRequest {
-        try PeerAnswer.manifest(await answer(to: request(ManifestKeys.call.path), within: patience.answer))
+    /// - Parameter call: for the peer's own manifest, or for that of the present members.
+    func manifest(_ call: Call) async throws(JoinFailure.Cause) -> ShareManifestRequest {
+        try PeerAnswer.manifest(await answer(to: request(call.path), within: patience.answer))
+    }
+
+    /// Tells the peer of a change of members.
+    func tell(_ change: BootStandardRequest) async throws(JoinFailure.Cause) {
+        _ = try await answer(to: request(PresentMembers.tell.path, posting: change), within: patience.information)
     }
 
     /// - Returns: a nonce of 32 bytes.
@@ -50,10 +58,7 @@ struct PeerClient: Sendable {
     }
 
     func exportKey(_ export: ExportKeyRequest) async throws(JoinFailure.Cause) -> InjectKeyRequest {
-        var request = request(ExportKey.call.path)
-        request.method = .POST
-        request.headers.add(name: "Content-Type", value: "application/json")
-        request.body = .bytes(export.json)
+        let request = request(ExportKey.call.path, posting: export)
         return try PeerAnswer.exportedKey(await answer(to: request, within: patience.answer))
     }
 
@@ -63,6 +68,14 @@ struct PeerClient: Sendable {
     }
 
     // MARK: HTTP
+
+    private func request(_ path: String, posting body: some BodyOfCall) -> HTTPClientRequest {
+        var request = request(path)
+        request.method = .POST
+        request.headers.add(name: "Content-Type", value: "application/json")
+        request.body = .bytes(body.json)
+        return request
+    }
 
     private func request(_ path: String) -> HTTPClientRequest {
         var request = HTTPClientRequest(url: endpoint.url + path)

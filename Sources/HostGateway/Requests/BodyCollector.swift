@@ -66,6 +66,8 @@ struct BodyCollector {
 
     /// The error for a body above the limit.
     var tooLarge: RequestError {
-        RequestError(.bodyTooLarge, message: "The body is larger than \(limit) bytes.")
+        RequestError(
+            .bodyTooLarge, message: "The body is larger than \(limit) bytes.",
+            hint: "MAX_BODY_BYTES sets this limit; give gateway and enclave the same value")
     }
 }

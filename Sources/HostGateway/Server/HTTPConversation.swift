@@ -304,11 +304,16 @@ final class HTTPConversation: ChannelDuplexHandler {
     private func finishWhenEntered(
         _ context: ChannelHandlerContext, _ outcome: Result<Answer, any Error>, for exchange: Exchange
     ) {
+        if case .success(var answer) = outcome, let prelude = answer.prelude.take() {
+            return context.eventLoop.makeFutureWithTask(prelude).assumeIsolated().whenComplete { _ in
+                if self.exchange === exchange { self.finishWhenEntered(context, .success(answer), for: exchange) }
+            }
+        }
         guard let account = gateway.account else { return finish(context, outcome) }
         let (receipt, needsEntry): (Receipt?, Bool) =
             switch outcome {
             case .success(let answer): (answer.decision?.receipt, exchange.needsEntry)
-            case .failure(let error): ((error as? Refusal)?.decision?.receipt, false)
+            case .failure(let error): (Refusal(error).decision?.receipt, false)
             }
         guard needsEntry || receipt != nil else { return finish(context, outcome) }
         wait(context, account.written(receipt, on: context.eventLoop).flatMapResult { outcome }, for: exchange)

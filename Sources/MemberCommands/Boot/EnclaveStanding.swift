@@ -19,6 +19,12 @@ struct EnclaveStanding: Sendable {
     let attestationRoot: RootFingerprint?
     /// How many shares the enclave holds.
     let sharesReceived: UInt32
+    /// How often the members have changed, as far as the enclave knows.
+    let memberChanges: UInt32
+    /// The version of the rules that it holds.
+    let rulesVersion: Int64?
+    /// Why it cannot use the rules that came with the key.
+    let rulesProblem: String?
     private let fingerprint: [UInt8]?
     private let keyCheck: [UInt8]?
 
@@ -29,6 +35,9 @@ struct EnclaveStanding: Sendable {
         applicationHash = try body[keys.application.optional]
         attestationRoot = try body[keys.root.optional].flatMap { RootFingerprint(bytes: $0) }
         sharesReceived = try body[keys.received] ?? 0
+        memberChanges = try body[keys.memberChanges] ?? 0
+        rulesVersion = try body[keys.rules]?[RulesCalls.Status.keys.version]
+        rulesProblem = try body[keys.rules]?[RulesCalls.Status.keys.problem]
         fingerprint = try body[keys.fingerprint]
         keyCheck = try body[keys.keyCheck]
     }

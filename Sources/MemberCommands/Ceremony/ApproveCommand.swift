@@ -53,7 +53,10 @@ struct ApproveCommand: MemberCommand {
         quorum = await Self.completed(quorum, from: address, in: session)
         let manifest = quorum.newest
         let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
-        var memory = try nonces.check(manifest.checked, in: session)
+        let before = quorum.pendingChange.flatMap { quorum.manifest(withHash: $0.change.before) }?.checked
+        quorum.rememberMembers(state: nonces.state, in: session)
+        var memory = try nonces.check(manifest.checked, replacing: before, in: session)
+        try quorum.requireSoundProposal()
         try await quorum.verify(manifest, trust, isKeyKnown: memory.knowsKey(of: manifest.checked))
         try quorum.pendingChange?.demandTime(at: session.clock())
         let keys = try own.readAll(for: quorum.approvers, in: session)
@@ -73,6 +76,7 @@ struct ApproveCommand: MemberCommand {
         if let split = delivery.split {
             try quorum.add(split)
             path = try quorum.save(to: path, in: session)
+            quorum.rememberMembers(state: nonces.state, in: session)
         }
         try say(quorum, messages, delivery, path, to: session.output)
         return .done
@@ -99,7 +103,8 @@ struct ApproveCommand: MemberCommand {
         try output.lines(["Approved: \(count) of \(needed) approvals are in \(path)"])
         if delivery.split != nil {
             try output.lines(["The key is split among the new members: \(path) has their shares"])
-            output.remark("Send \(path) to all members. Then restart the enclave, and unlock it with the new shares.")
+            output.remark("Send \(path) to all members. Each of them runs: renclave drill \(path.shellWord)")
+            output.remark("Then restart the enclaves one after the other, and unlock them with the new shares.")
         } else if !delivery.isReached {
             output.remark("The gateway cannot be reached. Send this to a member who reaches it, for --add:")
             try output.lines(messages.map(\.line))

@@ -36,6 +36,9 @@ struct CeremonyMembersCommand: MemberCommand {
     @Option(help: ArgumentHelp("How many members are needed afterwards. (default: as before)", valueName: "count"))
     var need: Int?
 
+    @Flag(help: ArgumentHelp(Proposal.jsonHelp))
+    var json = false
+
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
@@ -51,8 +54,8 @@ struct CeremonyMembersCommand: MemberCommand {
             try await EnclaveStanding.ask(client)
         }
         // An enclave keeps its manifest until it restarts, so the change must follow that one.
-        let present =
-            standing?.manifestHash.flatMap { quorum.manifest(withHash: $0) } ?? quorum.present.manifest
+        let held = quorum.confirmed.first { $0.checked.hash == standing?.manifestHash }
+        let present = held ?? quorum.presentManifest(in: session)
         guard present.checked.shareSet.set == quorum.present.manifest.checked.shareSet.set else {
             throw CommandFailure.failed(
                 "The enclave still has the members from before the last change.",
@@ -113,7 +116,9 @@ struct CeremonyMembersCommand: MemberCommand {
     private func say(
         _ old: CheckedManifest, _ next: CheckedManifest, _ end: Moment, _ path: String, to output: CommandOutput
     ) throws {
-        try output.lines(MemberDifference(from: old, to: next).lines + ["Added to \(path)"])
+        let proposal = try Proposal(next, in: path)
+        let lines = MemberDifference(from: old, to: next).lines + ["Added to \(path)", proposal.line]
+        try json ? output.json(proposal.json) : output.lines(lines)
         let known = old.shareSet.set.members
         try SpokenWords.remark(on: next.shareSet.set.members.filter { !known.contains($0) }, to: output)
         output.remark("Send \(path) to all members, old and new. Each of them runs: renclave approve \(path.shellWord)")

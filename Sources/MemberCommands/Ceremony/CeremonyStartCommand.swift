@@ -172,15 +172,9 @@ extension CeremonyStartCommand {
 
     private func say(_ file: QuorumFile, _ trust: ReleaseTrust, to output: CommandOutput) throws {
         let manifest = file.newest
-        let words = try SpokenWords(of: manifest.checked)
-        guard !json else {
-            return try output.json(
-                JSONValue.fields([
-                    "quorum_file": .string(path),
-                    "quorum_key_fingerprint": JSONValue.hex(manifest.checked.quorumKey.fingerprint),
-                    "manifest_hash": JSONValue.hex(manifest.checked.hash), "words": .string(words.text),
-                ]).line)
-        }
+        let proposal = try Proposal(manifest.checked, in: path)
+        guard !json else { return try output.json(proposal.json) }
+        let words = proposal.words
         let page = QuorumPage(file: file, manifest: manifest, reader: nil, isTrial: trust.isTrial, words: words)
         try output.lines(page.lines + ["", "Created: \(path)"])
         output.remark("Send \(path) to all members. Each of them runs: renclave approve \(path.shellWord)")

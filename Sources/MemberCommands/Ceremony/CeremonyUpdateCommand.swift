@@ -26,16 +26,22 @@ struct CeremonyUpdateCommand: MemberCommand {
 
     @OptionGroup var accepted: AttestationOptions
 
+    @Flag(help: ArgumentHelp(Proposal.jsonHelp))
+    var json = false
+
     @OptionGroup var gateway: GatewayOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([file] + accepted.files)
         var quorum = try QuorumFile.read(file, in: session)
-        // Not the newest one: a change of members that was not finished has no shares.
+        // Not the newest one, which may be a proposal for other members.
         let old = quorum.present.manifest.checked
         let trust = try ReleaseTrust(of: old, accepted, in: session)
         let build = try await build(for: old, trust, in: session)
-        guard quorum.manifest(forApplication: build.application) == nil else {
+        let known = quorum.manifests.last {
+            $0.checked.manifest.pivot.hash == build.application && $0.checked.hasMembers(of: old)
+        }
+        guard known == nil else {
             throw CommandFailure.failed(
                 "The file already has a manifest for this build.",
                 hint: "If members have not approved it yet, they run renclave approve \(file.shellWord).")
@@ -47,9 +53,9 @@ struct CeremonyUpdateCommand: MemberCommand {
         try quorum.add(ManifestEnvelope(manifest: manifest))
         let path = try quorum.save(to: file, in: session)
         let change = "\(old.manifest.enclave.qosCommit.quoted) to \(manifest.enclave.qosCommit.quoted)"
-        try session.output.lines([
-            "Added: manifest \(manifest.namespace.nonce) in \(path), for the change from \(change)"
-        ])
+        let proposal = try Proposal(OfferedManifest(ManifestEnvelope(manifest: manifest)).checked(), in: path)
+        let added = "Added: manifest \(manifest.namespace.nonce) in \(path), for the change from \(change)"
+        try json ? session.output.json(proposal.json) : session.output.lines([added, proposal.line])
         session.output.remark("Send \(path) to the members. Each of them runs: renclave approve \(path.shellWord)")
         return .done
     }

@@ -41,8 +41,9 @@ struct DrillCommand: MemberCommand {
         try MemberFiles.demandOneStandardInput([file] + own.files)
         var quorum = try QuorumFile.read(file, in: session)
         _ = try additions.apply(to: &quorum, in: session)
+        let present = quorum.presentManifest(in: session)
         if !reportOnly {
-            let member = try own.read(for: quorum.present.manifest.checked.shareSet, in: session)
+            let member = try own.read(for: present.checked.shareSet, in: session)
             try quorum.checkShare(of: member)
             let answer = try quorum.answerDrill(as: member, at: session.clock())
             try quorum.add(answer)

@@ -37,8 +37,30 @@ struct EnclaveMeeting: Sendable {
             validUntil: Int64(clamping: change.change.validUntil),
             commitments: CommitmentsText(json: shares.commitmentsText))
         let answer = try await client.call(ChangeMembers.call, request.json)
-        guard answer.status == 200 else { throw answer.refusal(from: client.address) }
-        return try SplitShares(answer.body)
+        guard answer.status != 200 else { return try SplitShares(answer.body) }
+        guard standing.memberChanges > shares.commitments.epoch else { throw answer.refusal(from: client.address) }
+        throw .refused(
+            "The members have already been changed, and this copy of the file lacks the new shares.",
+            details: [
+                .init(label: "reason", text: GatewayRefusal(answer)?.reason ?? "unknown"),
+                .init(label: "hint", text: "Get the copy of the member who approved last."),
+            ])
+    }
+
+    /// Checks that an enclave with the key has the members of a file. One that is behind is told of the change.
+    func requireMembers(of file: QuorumFile) async throws(CommandFailure) {
+        let present = file.present.manifest.checked
+        guard standing.manifestHash != present.hash else { return }
+        let held = try await OfferedManifest.held(by: client).checked()
+        guard let difference = held.memberDifference(from: present) else { return }
+        if let (manifest, shares) = file.lastChange, held.nonce < manifest.checked.nonce {
+            let news = BootStandardRequest(
+                manifestEnvelope: manifest.envelope.json.compact(),
+                commitments: CommitmentsText(json: shares.commitmentsText))
+            // The restart that the error asks for has the same effect.
+            _ = try? await client.call(PresentMembers.tell, news.json)
+        }
+        throw difference
     }
 
     /// Gives the enclave a manifest, or the approvals that it lacks.
@@ -52,5 +74,20 @@ struct EnclaveMeeting: Sendable {
             "\(manifest.approvals.count) of \(manifest.checked.manifestSet.threshold) members have approved.",
             hint: "Still to approve: \(manifest.silent.map(\.quoted).joined(separator: ", ")). "
                 + "They run renclave approve, and you add what they send with --add.")
+    }
+}
+
+extension CheckedManifest {
+    /// What is wrong with an enclave that has this manifest; nil if it has the members of the user's own.
+    func memberDifference(from own: CheckedManifest) -> CommandFailure? {
+        guard !hasMembers(of: own) else { return nil }
+        guard nonce < own.nonce else {
+            return .failed(
+                "The enclave has other members than your quorum file, in manifest \(nonce).",
+                hint: "Ask another member for the newest file. If it has no such change, stop this enclave.")
+        }
+        return .failed(
+            "The enclave has manifest \(nonce), with the members from before the last change.",
+            hint: "Restart the enclave, and load the key again with the new file: renclave unlock FILE.quorum")
     }
 }

@@ -64,6 +64,10 @@ struct QuorumUnlocking: Sendable {
                     "This enclave has the quorum key of another file, \(report.fingerprint.quoted).",
                     hint: "Is --url the right gateway?")
             }
+            if !nonces.rollback {
+                try await meeting.requireMembers(of: quorum)
+                try nonces.requirePresentMembers(quorum.present.manifest.checked, in: session)
+            }
             return .loaded(report)
         }
     }
@@ -103,7 +107,7 @@ struct QuorumUnlocking: Sendable {
         try quorum.demandConfirmed(manifest)
         let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
         let memory = try nonces.check(manifest.checked, in: session)
-        let isKnown = quorum.manifests.contains {
+        let isKnown = quorum.confirmed.contains {
             memory.knows($0.checked) && $0.checked.manifest.enclave == manifest.checked.manifest.enclave
                 && $0.checked.manifest.pivot == manifest.checked.manifest.pivot
         }
@@ -191,7 +195,7 @@ extension QuorumFile {
         guard let hash = standing.applicationHash, let manifest = manifest(forApplication: hash) else {
             throw .failed(
                 "The members have not approved the build that this enclave runs.",
-                hint: "For a new release: renclave ceremony update")
+                hint: "For a new release: renclave ceremony update, and then renclave approve by enough members")
         }
         return manifest
     }

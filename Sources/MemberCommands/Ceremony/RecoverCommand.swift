@@ -7,6 +7,7 @@ import Quorum
 import SecretMemory
 import SeedWords
 import TextFormats
+import Wallets
 
 /// `renclave recover`
 struct RecoverCommand: MemberCommand {
@@ -18,7 +19,8 @@ struct RecoverCommand: MemberCommand {
             without a network, with their secret keys; or the owner of the recovery key comes alone. The quorum key \
             stays in locked memory. Destroy the machine's disk afterwards if you do not trust it.
 
-            Type, data and strength decide which wallet it is. Any difference, even a capital letter, gives another one.
+            Name the file of a sealed wallet, or a derived wallet. Type, data and strength decide which one that is: \
+            any difference, even a capital letter, gives another one. A wallet's passphrase is not part of its phrase.
             """
     )
 
@@ -30,7 +32,11 @@ struct RecoverCommand: MemberCommand {
         help: ArgumentHelp("The members' secret keys, or the recovery key.", valueName: "file"), completion: .file())
     var key: [String]
 
-    @OptionGroup var wallet: WalletOptions
+    @OptionGroup var wallet: WalletNameOptions
+
+    @Option(
+        help: ArgumentHelp("The word list of a derived phrase. (default: english)", valueName: "language"))
+    var language: SeedLanguage?
 
     @Option(help: ArgumentHelp("Read the passphrase of all keys from a file.", valueName: "file"), completion: .file())
     var passphraseFile: String?
@@ -45,32 +51,77 @@ struct RecoverCommand: MemberCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try MemberFiles.demandOneStandardInput([file, passphraseFile] + key)
+        try MemberFiles.demandOneStandardInput([file, wallet.file, passphraseFile] + key)
         let quorum = try QuorumFile.read(file, in: session)
+        let sealed = try wallet.file.map { (path) throws(CommandFailure) in try WalletFile(path, in: session) }
         let keys = try key.map { (name) throws(CommandFailure) in
             try KeyFile.read(name, passphraseFile: passphraseFile, in: session)
         }
         let pair = try quorum.quorumKey(from: keys)
-        let phrase = try phrase(from: pair, in: quorum.genesis.manifest.manifest.namespace.name)
+        let phrase = try CommandFailure.explaining {
+            let recovery = try PhraseRecovery(pair, namespace: quorum.genesis.manifest.manifest.namespace.name)
+            guard let sealed else { return try recovery.phrase(of: wallet, in: language ?? .english, session.output) }
+            return try recovery.phrase(of: sealed, in: language, session.output)
+        }
         session.output.remark("Anyone who reads these words can take the wallet:")
         try session.output.lines([phrase])
         return .done
     }
+}
 
-    /// The phrase in English, as an enclave derives it.
-    private func phrase(from pair: QuorumKeyPair, in namespace: String) throws(CommandFailure) -> String {
-        do {
-            let seeds = try SeedDerivation(from: pair, namespaceName: namespace)
-            let arena = try SecretArena()
-            let mnemonic = try Mnemonic(strength: wallet.strength, arena: arena) { secret throws(EnclaveError) in
-                secret.withMutableBytes { seeds.derive(type: wallet.seedType, data: wallet.seedData, into: &$0) }
+/// Gives the phrases of wallets, as an enclave with this quorum key does.
+private struct PhraseRecovery {
+    private let pair: QuorumKeyPair
+    private let namespace: String
+    private let arena: SecretArena
+    private let library = WordlistLibrary()
+
+    init(_ pair: QuorumKeyPair, namespace: String) throws {
+        self.pair = pair
+        self.namespace = namespace
+        arena = try SecretArena()
+    }
+
+    func phrase(of derived: WalletNameOptions, in language: SeedLanguage, _ output: CommandOutput) throws -> String {
+        let seeds = try SeedDerivation(from: pair, namespaceName: namespace)
+        let mnemonic = try Mnemonic(strength: derived.strength ?? .bits256, arena: arena) {
+            secret throws(EnclaveError) in
+            secret.withMutableBytes {
+                seeds.derive(type: derived.seedType ?? "", data: derived.seedData ?? "", into: &$0)
             }
-            let list = WordlistLibrary()[.english]
-            return try mnemonic.phrase(in: list, separator: list.separator, arena: arena).withBytes { text in
-                String(decoding: text.indices.map { text[$0] }, as: UTF8.self)
+        }
+        if language != .english {
+            output.remark("Note: Each language gives another wallet. The enclave signs with the English phrase.")
+        }
+        return try text(of: mnemonic, in: language)
+    }
+
+    func phrase(of wallet: WalletFile, in wanted: SeedLanguage?, _ output: CommandOutput) throws -> String {
+        try WalletSeal(pair, namespaceName: namespace).open(wallet.sealed, memory: .arena(arena)) { entropy, facts in
+            guard wanted == nil || wanted == facts.language else {
+                throw CommandFailure.failed(
+                    "This wallet's phrase is \(facts.language.rawValue). In another language it is another wallet.",
+                    hint: "Leave out --language.")
             }
-        } catch {
-            throw .failed("There is not enough locked memory. Run ulimit -l unlimited, and try again.")
+            guard let strength = SeedStrength(rawValue: UInt16(8 * entropy.count)) else {
+                throw EnclaveError(.internalFailure)
+            }
+            let mnemonic = try Mnemonic(strength: strength, arena: arena) { secret throws(EnclaveError) in
+                secret.withMutableBytes { $0.copy(entropy, at: 0) }
+            }
+            let words = try mnemonic.phrase(in: library[facts.language], separator: [0x20], arena: arena)
+            let plain = try WalletNames(phrase: words, passphrase: [], arena: arena)
+            if let identifier = wallet.identifier, identifier != plain.identifier {
+                output.remark("This wallet also needs its passphrase. The words alone open another wallet.")
+            }
+            return try text(of: mnemonic, in: facts.language)
+        }
+    }
+
+    private func text(of mnemonic: borrowing Mnemonic, in language: SeedLanguage) throws -> String {
+        let list = library[language]
+        return try mnemonic.phrase(in: list, separator: list.separator, arena: arena).withBytes { text in
+            String(decoding: text.indices.map { text[$0] }, as: UTF8.self)
         }
     }
 }

@@ -21,6 +21,7 @@ struct UnlockCommand: MemberCommand {
             If you do not reach the gateway, ask a member who does to run the command first, and to send you their \
             copy of the file. The command then prints a line for that member, who adds it with --add.
 
+            Once the enclave has the key, the command loads the rules that you approved or saw last.
             With --from, the key comes from another enclave that has it, and no member's share is needed.
             """
     )
@@ -56,21 +57,32 @@ struct UnlockCommand: MemberCommand {
         try nonces.demandDirectory(in: session)
         var quorum = try QuorumFile.read(file, in: session)
         let added = try additions.apply(to: &quorum, in: session)
+        quorum.rememberMembers(state: nonces.state, in: session)
+        if quorum.pendingChange != nil {
+            session.output.remark("Note: This file has a change of members that is not finished.")
+            session.output.remark("If another member has finished it, stop here, and get their copy of the file.")
+        }
+        let rules = RulesRestoring(address: address, session: session)
         if let from = from.flatMap(GatewayAddress.init) {
             try await forward(quorum, from: from, to: address, in: session)
+            await rules.load(under: quorum.present.manifest.checked)
             return .done
         }
         let unlocking = QuorumUnlocking(address: address, nonces: nonces, accepted: accepted, session: session)
         switch try await unlocking.prepare(quorum) {
         case .loaded(let report):
             try say(report, to: session.output)
+            await rules.load(under: quorum.present.manifest.checked)
         case .waiting(let place):
             let member = try own.find(for: place.manifest.checked.shareSet, in: session)
             if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
             let shares = try place.shares(of: member, beside: added, nonces, in: session)
+            await rules.offer(under: place.manifest.checked)
             let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
             try save(place.quorum, isLoaded: result?.report != nil, in: session)
-            return try tell(result, at: place, to: session.output)
+            let status = try tell(result, at: place, to: session.output)
+            if result?.report != nil { await rules.load(under: place.manifest.checked) }
+            return status
         case .remote(let place):
             let member = try own.read(for: place.manifest.checked.shareSet, in: session)
             guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { break }
@@ -125,11 +137,12 @@ extension UnlockCommand {
     private func forward(
         _ quorum: QuorumFile, from giver: GatewayAddress, to taker: GatewayAddress, in session: CommandSession
     ) async throws {
-        let trust = try ReleaseTrust(of: quorum.newest.checked, accepted, in: session)
+        let trust = try ReleaseTrust(of: quorum.present.manifest.checked, accepted, in: session)
         let report = try await GatewayClient.withClients(of: [giver, taker], in: session) { clients in
             let standing = try await EnclaveStanding.ask(clients[1])
             let manifest = try quorum.manifest(for: standing)
             try quorum.demandConfirmed(manifest)
+            try nonces.requirePresentMembers(manifest.checked, in: session)
             let source = try await ForwardingSource.ask(
                 clients[0], later: OfferedManifest(manifest.envelope),
                 succession: quorum.shares(for: manifest.checked)?.commitments,

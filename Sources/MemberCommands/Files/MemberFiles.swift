@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Glibc
+import Protocol
 import SecretMemory
 import TextFormats
 
@@ -11,7 +12,7 @@ import TextFormats
 /// secret itself in place of the name.
 enum MemberFiles {
     /// The most bytes of a file that is not secret.
-    static let limit = 8 << 20
+    static let limit = Limits.largestBodyBytes
 
     /// Whether a name stands for standard input.
     static func isStandardInput(_ name: String) -> Bool {

@@ -32,6 +32,9 @@ struct ForwardingReport: Sendable {
         if !isJSON { try output.lines(["  \(line)"]) }
     }
 
+    /// Warns of something that does not stop the forwarding.
+    func warn(_ text: String) { output.remark("Warning: \(target.text): \(text)") }
+
     /// Warns that only the gateway says that the target holds the key.
     func remarkUnverified() {
         output.remark(

@@ -41,7 +41,9 @@ struct ForwardingSource: Sendable {
                 "\(client.address.text) holds a different quorum key than expected: \(key.fingerprint.quoted).",
                 hint: "The expected key is \(expected).")
         }
-        let held = try await OfferedManifest.held(by: client)
+        // After a change of members, the source gives its key only to the new ones.
+        let call = standing.memberChanges > 0 ? PresentMembers.call : ManifestKeys.call
+        let held = try await OfferedManifest.held(by: client, call)
         let (heldManifest, commitments) = (try held.checked(), held.answer?.commitmentsText)
         guard Hex.encode(heldManifest.quorumKey.fingerprint) == key.fingerprint else {
             throw .failed("\(client.address.text) holds a different quorum key than its manifest names.")
@@ -95,9 +97,11 @@ struct ForwardingSource: Sendable {
 
 extension OfferedManifest {
     /// The manifest that an enclave holds.
-    static func held(by client: GatewayClient) async throws(CommandFailure) -> OfferedManifest {
-        let answer = try await client.call(ManifestKeys.call)
-        _ = try answer.read(ManifestKeys.call, from: client.address) { body throws(RequestError) in
+    static func held(
+        by client: GatewayClient, _ call: Call = ManifestKeys.call
+    ) async throws(CommandFailure) -> OfferedManifest {
+        let answer = try await client.call(call)
+        _ = try answer.read(call, from: client.address) { body throws(RequestError) in
             try body[ManifestKeys.answer.envelope]
         }
         return try OfferedManifest(answer.body)

@@ -75,6 +75,7 @@ struct KeyForwarding: Sendable {
         }
         try check(held)
         try report.tell("\(after.state): holds the same quorum key, with the same fingerprint and key check")
+        if let problem = after.rulesProblem { report.warn("It signs nothing. \(problem)") }
     }
 
     /// Checks whether a target already holds the source's key: by its gateway's report, and, with --root or --policy,

@@ -11,7 +11,7 @@ import Protocol
 /// Calls the gateway for one command: no redirects, no retries, and a size limit for answers.
 struct GatewayClient: Sendable {
     /// The longest answer, in bytes.
-    static let bodyLimit = 8 << 20
+    static let bodyLimit = Limits.frameBytes(bodyBytes: Limits.largestBodyBytes)
 
     let address: GatewayAddress
     private let http: HTTPClient

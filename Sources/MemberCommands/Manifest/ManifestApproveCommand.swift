@@ -53,7 +53,7 @@ struct ManifestApproveCommand: MemberCommand {
             writing: [target.output])
         try Confirmation.demandPossible(isGiven: yes, in: session)
         try nonces.demandDirectory(in: session)
-        let offered = try OfferedManifest.read(manifest.file, in: session)
+        let offered = try OfferedManifest.read(manifest.file, toApprove: true, in: session)
         let asked = try ownCopy.readRequest(in: session)
         let evidence = try await evidence(for: offered, asked: asked, in: session)
         for line in ManifestPage(offered, evidence).lines { session.output.remark(line) }

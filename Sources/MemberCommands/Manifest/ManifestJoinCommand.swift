@@ -28,7 +28,7 @@ struct ManifestJoinCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([manifest.file] + approvals.approval, writing: [target.output])
         try target.checkFree()
-        let offered = try OfferedManifest.read(manifest.file, in: session)
+        let offered = try OfferedManifest.read(manifest.file, toApprove: true, in: session)
         let envelope = try approvals.joined(with: offered, in: session)
         let verdict = ManifestVerdict(envelope)
         if let bad = verdict.approvals.first(where: { $0.flaw != nil }) {

@@ -18,7 +18,7 @@ struct NonceOptions: ParsableArguments {
     )
     var state: String?
 
-    @Flag(help: "Allow a lower nonce, another manifest with the same nonce, and a different quorum key than before.")
+    @Flag(help: "Allow former members, a lower nonce, another manifest with the same nonce, and another quorum key.")
     var rollback = false
 
     @Flag(help: "Allow a different quorum key for a namespace that you know.")
@@ -26,11 +26,26 @@ struct NonceOptions: ParsableArguments {
 
     /// Reads the record and compares a manifest with it.
     ///
+    /// - Parameter before: for a change of members, the manifest that it starts from.
     /// - Returns: the record, to remember the manifest in.
-    func check(_ manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) -> NonceMemory {
+    func check(
+        _ manifest: CheckedManifest, replacing before: CheckedManifest? = nil, in session: CommandSession
+    ) throws(CommandFailure) -> NonceMemory {
+        try requirePresentMembers(before ?? manifest, in: session)
         let memory = try memory(in: directory(in: session), session)
         try memory.check(manifest, in: session)
         return memory
+    }
+
+    /// Refuses members from before a change that this user has seen.
+    func requirePresentMembers(_ manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+        guard MemberMemory(of: manifest.quorumKey, state: state, in: session).isOutdated(manifest) else { return }
+        let finding = "Manifest \(manifest.nonce) has the members from before a change that you have seen."
+        guard !rollback else { return session.output.remark("Warning: \(finding) Those who left count again.") }
+        throw .failed(
+            "\(finding) It would let those who left back in.",
+            hint: "Use the newest quorum file, and restart an enclave that has the old manifest. If all members agreed "
+                + "to go back, add --rollback.")
     }
 
     /// The record for a trial, which is compared but not changed: a trial's keys are worthless, and must not cause

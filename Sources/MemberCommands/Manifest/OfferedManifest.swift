@@ -24,18 +24,25 @@ struct OfferedManifest: Sendable {
     }
 
     /// Reads a file, or standard input for `-`.
-    static func read(_ name: String, in session: CommandSession) throws(CommandFailure) -> OfferedManifest {
-        try OfferedManifest(MemberFiles.read(name, "manifest", in: session))
+    ///
+    /// - Parameter toApprove: whether a quorum file gives its newest manifest, even if that is only a proposal.
+    static func read(
+        _ name: String, toApprove: Bool = false, in session: CommandSession
+    ) throws(CommandFailure) -> OfferedManifest {
+        let bytes = try MemberFiles.read(name, "manifest", in: session)
+        guard let json = try json(bytes), QuorumFile.isOne(json) else { return try OfferedManifest(bytes) }
+        let file = try QuorumFile(bytes, in: session)
+        return OfferedManifest((toApprove ? file.newest : file.presentManifest(in: session)).envelope)
     }
 
     /// - Parameter bytes: a manifest or an envelope in Borsh or in any version of its JSON, or an answer in JSON with
-    ///   `manifest_envelope`, or a quorum file, whose newest manifest counts.
+    ///   `manifest_envelope`, or a quorum file, whose present manifest counts.
     /// - Throws: ``CommandFailure`` also for an answer that contradicts its manifest, and for one with an incomplete
     ///   genesis.
     init(_ bytes: [UInt8]) throws(CommandFailure) {
         let json = try Self.json(bytes)
         if let json, QuorumFile.isOne(json) {
-            self.init(try QuorumFile(bytes).newest.envelope)
+            self.init(try QuorumFile(bytes).present.manifest.envelope)
             return
         }
         if let json, json.member("manifest_envelope") != nil {

@@ -50,7 +50,7 @@ struct AdditionOptions: ParsableArguments {
             return try MemberMessage(line: line)
         }
         if let approval = try? Approval.decode(bytes) { return .approval(approval) }
-        try file.add(QuorumFile(bytes))
+        try file.add(QuorumFile(bytes, in: session))
         return nil
     }
 }

@@ -30,24 +30,29 @@ extension QuorumFile {
         }
     }
 
-    /// Checks that the members stand behind a manifest: an enclave split the key for it, or the members of such a
-    /// manifest approved it. An enclave can be booted with any other, whose maker could then take the key.
+    /// Refuses a proposal. An enclave can be booted with one, and its maker could then take the key.
     func demandConfirmed(_ manifest: ApprovedManifest) throws(CommandFailure) {
-        var confirmed: [CheckedManifest] = []
-        for candidate in manifests {
-            let checked = candidate.checked
-            let isSplit = splits.contains { $0.commitments.manifestHash == checked.hash && $0.fit(checked) }
-            let isUpdate =
-                candidate.missing == 0
-                && confirmed.contains {
-                    $0.manifestSet.set == checked.manifestSet.set && $0.shareSet.set == checked.shareSet.set
-                }
-            if isSplit || isUpdate { confirmed.append(checked) }
-        }
-        guard confirmed.contains(where: { $0.hash == manifest.checked.hash }) else {
+        guard confirmed.contains(where: { $0.checked.hash == manifest.checked.hash }) else {
             throw .failed(
                 "The members have not approved the manifest of this enclave.",
                 hint: "They run renclave approve. If they did, add their copies of the file with --add.")
+        }
+    }
+
+    /// Refuses a proposal whose number leaves no room for later manifests, or that passes over a finished change.
+    func requireSoundProposal() throws(CommandFailure) {
+        let (proposal, present) = (newest.checked, present.manifest.checked)
+        guard proposal.nonce - min(present.nonce, proposal.nonce) <= 1_000_000 else {
+            throw .failed(
+                "The new manifest has the number \(proposal.nonce), far above the present \(present.nonce).",
+                hint: "Do not approve it. Prepare it again from a copy of the file that does not have it.")
+        }
+        guard let before = pendingChange.flatMap({ manifest(withHash: $0.change.before) }) else { return }
+        try demandConfirmed(before)
+        guard before.checked.hasMembers(of: present) else {
+            throw .failed(
+                "This change starts from members who have been replaced.",
+                hint: "Do not approve it. Prepare it again with renclave ceremony members.")
         }
     }
 

@@ -17,7 +17,7 @@ extension QuorumFile {
     /// Reads a quorum file, or a ceremony of an earlier release: its folder, or the answer to the genesis.
     static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> QuorumFile {
         if MemberFiles.isDirectory(path) { return try read(CeremonyDirectory(path: path), in: session) }
-        return try QuorumFile(MemberFiles.read(path, "quorum file", in: session))
+        return try QuorumFile(MemberFiles.read(path, "quorum file", in: session), in: session)
     }
 
     init(_ bytes: [UInt8]) throws(CommandFailure) {

@@ -33,7 +33,7 @@ struct QuorumFile: Sendable {
         for envelope in envelopes { try add(envelope) }
     }
 
-    /// The newest manifest, which may still lack approvals or shares.
+    /// The newest manifest, which may be a proposal that anyone has added. It is only for approving.
     var newest: ApprovedManifest { manifests[manifests.count - 1] }
 
     /// The change of members that the newest manifest needs. A later manifest replaces a change that was not finished.
@@ -41,12 +41,33 @@ struct QuorumFile: Sendable {
         change.flatMap { $0.change.after == newest.checked.hash ? $0 : nil }
     }
 
-    /// The newest manifest with shares, and these shares.
-    var present: (manifest: ApprovedManifest, shares: SplitShares) {
-        for manifest in manifests.reversed() {
-            if let shares = shares(for: manifest.checked) { return (manifest, shares) }
+    /// The manifests that the members stand behind, the oldest first: an enclave has split the key for it, or the
+    /// members of that time have approved it. Any other is only a proposal.
+    var confirmed: [ApprovedManifest] {
+        var confirmed: [ApprovedManifest] = []
+        for candidate in manifests {
+            let checked = candidate.checked
+            let isSplit = splits.contains { $0.commitments.manifestHash == checked.hash && $0.fit(checked) }
+            let isUpdate = candidate.missing == 0 && confirmed.last?.checked.hasMembers(of: checked) == true
+            if isSplit || isUpdate { confirmed.append(candidate) }
         }
-        return (manifests[0], splits[0])
+        return confirmed
+    }
+
+    /// The newest confirmed manifest, and its shares.
+    var present: (manifest: ApprovedManifest, shares: SplitShares) {
+        let manifest = confirmed.last ?? ApprovedManifest(genesis.manifest)
+        return (manifest, shares(for: manifest.checked) ?? splits[0])
+    }
+
+    /// The last finished change of members: its manifest, and the shares that an enclave made for it.
+    var lastChange: (manifest: ApprovedManifest, shares: SplitShares)? {
+        for manifest in manifests.reversed() {
+            if let shares = splits.last(where: { $0.commitments.proveChange(to: manifest.checked) }) {
+                return (manifest, shares)
+            }
+        }
+        return nil
     }
 
     /// The shares that enclaves accept for a manifest.
@@ -54,9 +75,9 @@ struct QuorumFile: Sendable {
         splits.last { $0.fit(manifest) }
     }
 
-    /// The newest manifest with shares for an executable, given by its SHA-256.
+    /// The newest confirmed manifest for an executable, given by its SHA-256.
     func manifest(forApplication hash: [UInt8]) -> ApprovedManifest? {
-        manifests.last { $0.checked.manifest.pivot.hash == hash && shares(for: $0.checked) != nil }
+        confirmed.last { $0.checked.manifest.pivot.hash == hash }
     }
 
     /// The manifest with this hash.
@@ -85,6 +106,15 @@ struct ApprovedManifest: Equatable, Sendable {
     var silent: [String] {
         checked.manifestSet.set.members.filter { member in !approvals.contains { $0.member == member } }.map(\.alias)
     }
+}
+
+extension CheckedManifest {
+    /// Whether both have the same people and thresholds, in both sets.
+    func hasMembers(of other: CheckedManifest) -> Bool {
+        manifestSet.set == other.manifestSet.set && shareSet.set == other.shareSet.set
+    }
+
+    var nonce: UInt32 { manifest.namespace.nonce }
 }
 
 // MARK: - Adding

@@ -19,16 +19,19 @@ struct QuorumOptions: ParsableArguments {
         .misuse("Name your quorum file with --quorum or in \(variable), so that the enclave can be verified.")
     }
 
-    /// The newest manifest; nil if no file is named.
+    /// The newest manifest that the members stand behind; nil if no file is named.
     func manifest(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
         try manifests(in: session).last
     }
 
-    /// All manifests in the file, the oldest first.
+    /// All manifests that the members stand behind, the oldest first.
     func manifests(in session: CommandSession) throws(CommandFailure) -> [CheckedManifest] {
-        guard let path = quorum ?? session.environment(Self.variable) else { return [] }
+        guard let path = path(in: session) else { return [] }
         let bytes = try MemberFiles.read(path, "manifest", in: session)
-        if let file = try? QuorumFile(bytes) { return file.manifests.map(\.checked) }
-        return [try OfferedManifest(bytes).checked()]
+        guard let file = try? QuorumFile(bytes, in: session) else { return [try OfferedManifest(bytes).checked()] }
+        return file.confirmed.dropLast().map(\.checked) + [file.presentManifest(in: session).checked]
     }
+
+    /// The file that the option or the environment names.
+    func path(in session: CommandSession) -> String? { quorum ?? session.environment(Self.variable) }
 }

@@ -5,6 +5,31 @@ import Attestation
 import Quorum
 import TextFormats
 
+/// A manifest that a command has added to a quorum file, for the members to approve.
+struct Proposal {
+    static let jsonHelp = "Print one JSON object: quorum_file, quorum_key_fingerprint, manifest_hash, words."
+
+    let path: String
+    let manifest: CheckedManifest
+    let words: SpokenWords
+
+    init(_ manifest: CheckedManifest, in path: String) throws(CommandFailure) {
+        self.path = path
+        self.manifest = manifest
+        words = try SpokenWords(of: manifest)
+    }
+
+    /// The line that `renclave approve` shows too.
+    var line: String { "Words  \(words.text)" }
+
+    var json: String {
+        JSONValue.fields([
+            "quorum_file": .string(path), "quorum_key_fingerprint": .hex(manifest.quorumKey.fingerprint),
+            "manifest_hash": .hex(manifest.hash), "words": .string(words.text),
+        ]).line
+    }
+}
+
 /// What a member must know about a quorum before they approve it: one screen.
 struct QuorumPage {
     let file: QuorumFile

@@ -17,12 +17,12 @@ struct AccountOptions: ParsableArguments {
     @OptionGroup var own: QuorumOptions
     @OptionGroup var accepted: AttestationOptions
 
-    /// Checks each entry, and passes it on. The files can be larger than the memory.
+    /// Checks each line, and passes it on. The files can be larger than the memory.
     ///
-    /// - Parameter follows: whether to wait for more at the end of the last file.
+    /// - Parameter follows: whether to wait for more at the end of the last file, and to follow its name.
     func read(
         expecting receipts: [Receipt] = [], follows: Bool = false, in session: CommandSession,
-        _ take: (AccountEntry) throws -> Void
+        _ take: (AuditLine) throws -> Void
     ) async throws -> AccountCheck {
         let manifests = try own.manifests(in: session)
         guard let newest = manifests.last else { throw QuorumOptions.missing }
@@ -30,72 +30,44 @@ struct AccountOptions: ParsableArguments {
         let vouching = try ReleaseTrust(of: newest, accepted, in: session).remarked(on: session.output).anyBuild()
         var check = AccountCheck(expecting: receipts)
         for (index, path) in files.enumerated() {
-            let lines = try Lines(path, follows: follows && index == files.count - 1)
-            check.beginFile()
-            do {
-                while let line = try await lines.next() {
-                    guard let entry = AccountEntry(line: line) else { throw AccountCheck.Flaw.changed }
-                    var key: QuorumPublicKey?
+            let lines = try AuditFileLines(path, follows: follows && index == files.count - 1)
+            while let line = try await lines.next() {
+                if lines.number == 1 { check.beginFile() }
+                let entry = line.isWhole ? AccountEntry(line: line.bytes) : nil
+                var key: QuorumPublicKey?
+                if let document = entry?.event.document {
                     for manifest in manifests where key == nil {
-                        if let document = entry.event.document {
-                            key = try? await vouching.liveKey(in: document, under: manifest).key
-                        }
+                        key = try? await vouching.liveKey(in: document, under: manifest).key
                     }
-                    if try check.take(entry, attested: key) { try take(entry) }
                 }
-            } catch let flaw as AccountCheck.Flaw {
-                throw CommandFailure.failed(
-                    "Line \(lines.number) of \(path) \(flaw.rawValue).",
-                    hint: flaw == .gap && lines.number == 1
-                        ? "If this instance has an earlier file, name that first."
-                        : "Keep the file as it is, and compare it with your copies.")
+                do throws(AccountCheck.Flaw) {
+                    guard let entry else { throw line.isWhole ? .changed : .cut }
+                    guard try check.take(entry, attested: key) else { continue }
+                } catch {
+                    let genuine = check.resume(at: entry, attested: key) && error != .doubled ? entry : nil
+                    try take(AuditLine(entry: genuine, flaw: .init(error, line: lines.number, of: path)))
+                    continue
+                }
+                try take(AuditLine(entry: entry, flaw: nil))
             }
         }
         return check
     }
 }
 
-/// The lines of a file, read piece by piece.
-private final class Lines {
-    /// Longer than any entry.
-    private static let pieceBytes = 65_536
+/// A line of an audit log, after its check.
+struct AuditLine {
+    /// nil unless an enclave of this quorum has signed it.
+    let entry: AccountEntry?
+    let flaw: CommandFailure?
+}
 
-    private let file: ReadableFile
-    private let follows: Bool
-    private var rest: ArraySlice<UInt8> = []
-    private(set) var number = 0
-
-    init(_ path: String, follows: Bool) throws(CommandFailure) {
-        do {
-            file = try ReadableFile(MemberFiles.isStandardInput(path) ? "/dev/stdin" : path)
-        } catch {
-            throw error.failure(of: "The account \(path)")
-        }
-        self.follows = follows
-    }
-
-    deinit { file.close() }
-
-    func next() async throws -> [UInt8]? {
-        number += 1
-        // A running gateway may be in the middle of a line.
-        var hasWaited = false
-        while true {
-            if let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
-                defer { rest = rest[(end + 1)...] }
-                return Array(rest[..<end])
-            }
-            guard rest.count <= Self.pieceBytes else { throw AccountCheck.Flaw.changed }
-            var piece = [UInt8](repeating: 0, count: Self.pieceBytes)
-            // The buffer has room for the count.
-            let count = unsafe Glibc.read(file.descriptor.number, &piece, piece.count)
-            guard count >= 0 else { throw CommandFailure.system("The account cannot be read", errno) }
-            rest = (Array(rest) + piece.prefix(count))[...]
-            guard count == 0 else { continue }
-            if !follows, rest.isEmpty { return nil }
-            if !follows, hasWaited { throw AccountCheck.Flaw.cut }
-            try await Task.sleep(for: .milliseconds(200))
-            hasWaited = true
-        }
+extension CommandFailure {
+    fileprivate init(_ flaw: AccountCheck.Flaw, line: Int, of path: String) {
+        self = .failed(
+            "Line \(line) of \(path) \(flaw.rawValue).",
+            hint: flaw == .gap && line == 1
+                ? "If this instance has an earlier file, name that first."
+                : "Keep the file as it is, and compare it with your copies.")
     }
 }

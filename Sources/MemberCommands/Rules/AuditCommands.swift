@@ -36,7 +36,10 @@ struct AuditVerifyCommand: MemberCommand {
         }
         if head { expected.append(try await freshHead(in: session)) }
         var counts: [AccountEvent.Kind: Int] = [:]
-        let check = try await account.read(expecting: expected, in: session) { counts[$0.event.kind, default: 0] += 1 }
+        let check = try await account.read(expecting: expected, in: session) { line in
+            if let flaw = line.flaw { throw flaw }
+            if let kind = line.entry?.event.kind { counts[kind, default: 0] += 1 }
+        }
         if let missing = check.missing.first {
             throw CommandFailure.failed(
                 "The account does not have the entry \(missing.name) as its "
@@ -83,7 +86,8 @@ struct AuditVerifyCommand: MemberCommand {
 /// `renclave audit show`
 struct AuditShowCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Tell an account in words. It stops at the first entry that fails its check.")
+        commandName: "show", abstract: "Tell an account in words.",
+        discussion: "It marks each line that fails its check, and goes on. The exit status is then 1.")
 
     @OptionGroup var account: AccountOptions
 
@@ -96,11 +100,18 @@ struct AuditShowCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus { try await tell(follows: false, in: session) }
 
     fileprivate func tell(follows: Bool, in session: CommandSession) async throws -> CommandStatus {
-        _ = try await account.read(follows: follows, in: session) { entry in
-            guard caller == nil || caller == entry.event.decision.caller else { return }
+        var first: CommandFailure?
+        _ = try await account.read(follows: follows, in: session) { line in
+            if let flaw = line.flaw {
+                first = first ?? flaw
+                let mark = "FLAW: \(flaw.sentence)"
+                try json ? session.output.remark(mark) : session.output.lines([mark])
+            }
+            guard let entry = line.entry, caller == nil || caller == entry.event.decision.caller else { return }
             try json
                 ? session.output.json(String(decoding: entry.line, as: UTF8.self)) : session.output.lines([entry.words])
         }
+        if let first { throw first }
         return .done
     }
 }
@@ -108,7 +119,7 @@ struct AuditShowCommand: MemberCommand {
 /// `renclave audit follow`
 struct AuditFollowCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "follow", abstract: "Tell an account in words, and go on as its last file grows.")
+        commandName: "follow", abstract: "Tell an account in words, and go on as its last file grows or is replaced.")
 
     @OptionGroup var showing: AuditShowCommand
 

@@ -76,18 +76,27 @@ struct RulesApproveCommand: MemberCommand {
     @Flag(help: "Approve without asking.")
     var yes = false
 
+    @Flag(help: "Allow a version that is more than ten billion above the last one.")
+    var allowJump = false
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         let (file, manifest) = (try RulesFile(file, in: session), try own.manifest(in: session))
         let (rules, memory) = (file.rules, RulesMemory(quorumKey: file.rules.quorumKey, in: session))
         try file.check(against: manifest, in: session)
+        if let manifest, let change = try file.changedLineEnds(under: manifest, in: session) {
+            session.output.remark("Warning: \(change)")
+        }
         try memory.demandNewest(rules, in: session)
+        if !allowJump { try memory.requireSmallStep(to: rules) }
         for line in LabelledLines(rules.words).lines { session.output.remark(line) }
         _ = file.remarkOnOrder(to: session.output)
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let member = try member.approver(under: manifest, in: session)
         try Confirmation.ask("Let these callers move money as the rules say?", isGiven: yes, in: session)
-        try memory.remember(rules, in: session)
-        try file.add(member.approval(of: rules.approvalMessage), in: session)
+        let approval = try member.approval(of: rules.approvalMessage)
+        let others = try manifest.map { rules.valid(try file.approvals(in: session), under: $0) } ?? []
+        try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]), in: session)
+        try file.add(approval, in: session)
         let count = try manifest.map {
             " It has \(try rules.valid(file.approvals(in: session), under: $0).count) of "
                 + "\($0.manifestSet.threshold) approvals."
@@ -116,7 +125,7 @@ struct RulesLoadCommand: MemberCommand {
         let (file, manifest, address) = try (
             RulesFile(file, in: session), own.manifest(in: session), gateway.address(in: session)
         )
-        let answer = try await GatewayClient.withClients(of: [address], in: session) { clients in
+        let (answer, approved) = try await GatewayClient.withClients(of: [address], in: session) { clients in
             let members = try await clients[0].manifest(unless: manifest)
             try file.check(against: members, in: session)
             let approvals = file.rules.valid(try file.approvals(in: session), under: members)
@@ -124,15 +133,13 @@ struct RulesLoadCommand: MemberCommand {
                 throw CommandFailure.failed(
                     "\(file.approvalsPath) has \(approvals.count) of \(members.manifestSet.threshold) "
                         + "approvals. Nothing was sent.",
-                    hint:
-                        "Members run renclave rules approve \(self.file.shellWord). Any change of that file "
+                    hint: try file.changedLineEnds(under: members, in: session)
+                        ?? "Members run renclave rules approve \(self.file.shellWord). Any change of that file "
                         + "voids its approvals."
                 )
             }
-            var object = JSONObject()
-            object.write(RulesCalls.document, String(decoding: file.rules.bytes, as: UTF8.self))
-            object.write(RulesCalls.approvals, approvals) { $1.write(to: &$0) }
-            return try await clients[0].call(RulesCalls.load, object.finished())
+            let approved = ApprovedRules(file.rules, approvals: approvals)
+            return (try await clients[0].call(RulesCalls.load, approved.json), approved)
         }
         let version = try answer.read(RulesCalls.load, from: address) { body throws(RequestError) in
             try body[RulesCalls.version]
@@ -141,7 +148,7 @@ struct RulesLoadCommand: MemberCommand {
             ? session.output.json(answer.json ?? "")
             : session.output.lines(["Version \(version) of the rules is in force."])
         if manifest != nil {
-            try RulesMemory(quorumKey: file.rules.quorumKey, in: session).remember(file.rules, in: session)
+            try RulesMemory(quorumKey: file.rules.quorumKey, in: session).remember(approved, in: session)
         }
         return .done
     }
@@ -189,7 +196,7 @@ struct RulesShowCommand: MemberCommand {
         if memory.highest > rules.version {
             session.output.remark("Warning: You have seen version \(memory.highest), which is not in force here.")
         }
-        try memory.remember(rules, in: session)
+        try memory.remember(ApprovedRules(rules, approvals: valid), in: session)
         return .done
     }
 }
@@ -198,8 +205,7 @@ extension GatewayClient {
     /// The user's own manifest, or else the enclave's.
     fileprivate func manifest(unless own: CheckedManifest?) async throws -> CheckedManifest {
         if let own { return own }
-        let answer = try await call(ManifestKeys.call)
-        guard answer.status == 200 else { throw answer.refusal(from: address) }
-        return try OfferedManifest(answer.body).checked()
+        let hasChanged = try await EnclaveStanding.ask(self).memberChanges > 0
+        return try await OfferedManifest.held(by: self, hasChanged ? PresentMembers.call : ManifestKeys.call).checked()
     }
 }

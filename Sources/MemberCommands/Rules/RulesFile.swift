@@ -35,12 +35,15 @@ struct RulesFile {
         }
     }
 
-    /// Says which rules share operations, and which can never decide.
+    /// Says which rules permit more or less than they seem to, which share operations, and which can never decide.
     ///
     /// - Returns: whether all can.
     func remarkOnOrder(to output: CommandOutput) -> Bool {
         var isSound = true
         let all = rules.rules
+        for rule in all {
+            for warning in rule.warnings { output.remark("Warning: The rule \(rule.name.quoted) \(warning).") }
+        }
         for (index, rule) in all.enumerated() {
             let cover = all.prefix(index).first { $0.covers(rule) }.map {
                 "\($0.name.quoted) comes first and matches all that it does"
@@ -59,6 +62,19 @@ struct RulesFile {
     /// All approvals in the file, also those of earlier versions.
     func approvals(in session: CommandSession) throws(CommandFailure) -> [OperationApproval] {
         MemberFiles.exists(approvalsPath) ? try OperationApproval.all(in: [approvalsPath], in: session) : []
+    }
+
+    /// Says so if members approved this text with other line ends, as git or an editor leaves them.
+    func changedLineEnds(under manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) -> String?
+    {
+        let approvals = try approvals(in: session)
+        let wasApproved = rules.bytes.withOtherLineEnds.contains { text in
+            let message = SigningRules.approvalMessage(forHash: SHA256.digest(text))
+            return !manifest.valid(approvals, of: message).isEmpty
+        }
+        guard wasApproved else { return nil }
+        return "The file's line ends (CRLF or LF), or its byte order mark, have changed since it was approved. "
+            + "Use the original, and keep git from changing it: echo '*.json -text' >>.gitattributes"
     }
 
     /// Adds an approval, in place of the member's earlier ones.
@@ -93,44 +109,26 @@ extension OperationApproval {
 extension SigningRules {
     /// One approval of these very rules for each member who has given one.
     func valid(_ approvals: [OperationApproval], under manifest: CheckedManifest) -> [OperationApproval] {
-        manifest.manifestSet.people.compactMap { alias, key in
-            approvals.first { $0.memberAlias == alias && (try? key.verify($0.signature, of: approvalMessage)) != nil }
+        manifest.valid(approvals, of: approvalMessage)
+    }
+}
+
+extension CheckedManifest {
+    fileprivate func valid(_ approvals: [OperationApproval], of message: [UInt8]) -> [OperationApproval] {
+        manifestSet.people.compactMap { alias, key in
+            approvals.first { $0.memberAlias == alias && (try? key.verify($0.signature, of: message)) != nil }
         }
     }
 }
 
-/// The versions of the rules that this user has approved, or has seen approved. The highest one goes with each share,
-/// so that a restarted enclave takes no older rules. Each is the name of a file, so two commands at once lose nothing.
-struct RulesMemory {
-    private let directory: String?
-
-    init(quorumKey: [UInt8], in session: CommandSession) {
-        directory = NonceOptions.usualDirectory(in: session).map {
-            Directory.path(of: "rules-\(Hex.encode(quorumKey))", in: $0)
-        }
-    }
-
-    var highest: UInt64 { directory.flatMap { Directory.files(in: $0).compactMap { UInt64($0) }.max() } ?? 0 }
-
-    /// Refuses rules that would undo newer ones, or stand beside others with the same version.
-    func demandNewest(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
-        let known = directory.flatMap {
-            try? MemberFiles.read(Directory.path(of: "\(highest)", in: $0), "hash", in: session)
-        }
-        guard rules.version > highest || known == Array(Hex.encode(rules.hash).utf8) else {
-            throw .failed(
-                "These rules have version \(rules.version), but you have seen other rules with version \(highest).",
-                hint: "Use those, or give these a higher version and approve them again.")
-        }
-    }
-
-    func remember(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
-        guard let directory else {
-            throw .misuse("There is no home directory to remember the rules in.", hint: "Set XDG_STATE_HOME.")
-        }
-        guard rules.version > highest else { return }
-        try Directory.make(directory)
-        let (text, path) = (Array(Hex.encode(rules.hash).utf8), Directory.path(of: "\(rules.version)", in: directory))
-        try StagedFile(text.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+extension [UInt8] {
+    /// The same text with LF or CRLF, with or without a last line end, and with or without a byte order mark.
+    fileprivate var withOtherLineEnds: [[UInt8]] {
+        let (carriage, feed, mark): (UInt8, UInt8, [UInt8]) = (0x0D, 0x0A, [0xEF, 0xBB, 0xBF])
+        var plain = dropFirst(SavedText.markLength(span)).filter { $0 != carriage }
+        if plain.last == feed { plain.removeLast() }
+        let unix = [plain, plain + [feed]]
+        let both = unix + unix.map { $0.flatMap { $0 == feed ? [carriage, feed] : [$0] } }
+        return (both + both.map { mark + $0 }).filter { $0 != self }
     }
 }

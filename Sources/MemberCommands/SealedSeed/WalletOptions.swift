@@ -15,7 +15,9 @@ struct WalletOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Bits of entropy, for 12, 15, 18, 21 or 24 words.", valueName: "bits"))
     var strength = SeedStrength.bits256
 
-    func validate() throws {
+    func validate() throws { try Self.validate(type: seedType, data: seedData) }
+
+    static func validate(type seedType: String, data seedData: String) throws {
         guard Limits.seedTypeBytes.contains(seedType.utf8.count) else {
             throw ValidationError("--type must have 1 to 128 bytes.")
         }

@@ -76,6 +76,7 @@ extension EnclaveReport {
         let keys = RulesCalls.Status.keys
         let signs = try body[keys.signs]
         guard let version = try body[keys.version], let end = try body[keys.validUntil] else {
+            if let problem = try body[keys.problem] { return "none. \(problem) Approve a higher version" }
             guard let lowest = try body[keys.lowestVersion] else {
                 return "none, and the key came without any; restart and unlock the enclave"
             }

@@ -28,15 +28,16 @@ struct FleetStatus: Sendable {
 
     /// Asks all gateways.
     ///
-    /// - Parameter timeLimit: for each gateway.
+    /// - Parameter manifest: the user's own, whose members each enclave with its key must have.
     static func ask(
         _ addresses: [GatewayAddress],
         expecting expectation: FleetKey.Expectation,
+        under manifest: CheckedManifest? = nil,
         in session: CommandSession
     ) async throws -> FleetStatus {
         let answers = try await withThrowingTaskGroup(of: (Int, Result<GatewayStatus, CommandFailure>).self) { group in
             for (index, address) in addresses.enumerated() {
-                group.addTask { (index, try await answer(of: address, in: session)) }
+                group.addTask { (index, try await answer(of: address, manifest, in: session)) }
             }
             return try await group.reduce(into: [:]) { answers, answer in answers[answer.0] = answer.1 }
         }
@@ -50,12 +51,13 @@ struct FleetStatus: Sendable {
 
     private static func answer(
         of address: GatewayAddress,
+        _ manifest: CheckedManifest?,
         in session: CommandSession
     ) async throws -> Result<GatewayStatus, CommandFailure> {
         do {
             return .success(
                 try await GatewayClient.withClient(of: address, in: session) { client in
-                    try await GatewayStatus.ask(client)
+                    try await GatewayStatus.ask(client, under: manifest)
                 })
         } catch let failure as CommandFailure {
             return .failure(failure)
@@ -67,7 +69,8 @@ struct FleetStatus: Sendable {
     var isSound: Bool {
         members.allSatisfy { member in
             let isKeyRight = member.hasSameKey ?? (expectation == .any)
-            return isKeyRight && member.status?.isReady ?? false
+            guard let status = member.status else { return false }
+            return isKeyRight && status.isReady && status.memberDifference == nil
         }
     }
 }
@@ -80,9 +83,9 @@ extension FleetStatus.Member {
     /// - Parameter isFleet: whether the object includes `same_key` and `error`.
     func json(isFleet: Bool) -> String {
         let json = status?.json ?? GatewayStatus.unknownJSON(of: address)
-        guard isFleet else { return json }
+        guard isFleet || status?.memberDifference != nil else { return json }
         let same = hasSameKey.map { "\($0)" } ?? "null"
-        let error = (failure.map { .string($0.sentence) } ?? JSONValue.null).line
+        let error = ((failure ?? status?.memberDifference).map { .string($0.sentence) } ?? JSONValue.null).line
         return #"\#(json.dropLast()),"same_key":\#(same),"error":\#(error)}"#
     }
 }

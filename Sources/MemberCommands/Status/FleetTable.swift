@@ -67,7 +67,8 @@ struct FleetTable {
     }
 
     private func mark(of member: FleetStatus.Member) -> String {
-        switch member.hasSameKey {
+        guard member.status?.memberDifference == nil else { return "OTHER MEMBERS" }
+        return switch member.hasSameKey {
         case true: ""
         case false: "OTHER KEY"
         case nil: fleet.expectation == .any ? "" : "NO KEY"
@@ -81,7 +82,9 @@ struct FleetTable {
     /// The lines below the table: why a gateway gave no answer, or is not ready.
     private var remarks: [String] {
         fleet.members.flatMap { member -> [String] in
-            if let failure = member.failure { return ["\(member.address.text): \(failure.sentence)"] }
+            if let failure = member.failure ?? member.status?.memberDifference {
+                return ["\(member.address.text): \(failure.sentence)"]
+            }
             return (member.status?.readiness.shortcomings ?? []).map { "\(member.address.text): \($0)" }
         }
     }

@@ -3,6 +3,7 @@
 
 import Contract
 import NIOCore
+import Quorum
 
 /// The status of a gateway and its enclave.
 struct GatewayStatus: Sendable {
@@ -11,6 +12,8 @@ struct GatewayStatus: Sendable {
     let health: HealthReport
     /// nil if the gateway cannot reach its enclave.
     let enclave: EnclaveReport?
+    /// Set if the enclave has the user's quorum key with other members.
+    let memberDifference: CommandFailure?
     /// The unchanged answers to `/health` and `/enclave/info`, each on one line.
     private let healthJSON: String
     private let enclaveJSON: String?
@@ -20,7 +23,7 @@ struct GatewayStatus: Sendable {
     /// Requests the readiness, the health and the enclave's information.
     ///
     /// - Throws: ``CommandFailure``; a gateway that is not ready or has no enclave is not a failure.
-    static func ask(_ client: GatewayClient) async throws -> Self {
+    static func ask(_ client: GatewayClient, under own: CheckedManifest? = nil) async throws -> Self {
         let readiness = try await answer(to: Service.Readiness.call, client)
         let health = try await answer(to: Service.Health.call, client)
         guard let healthReport = HealthReport(health), let healthJSON = health.json else {
@@ -37,9 +40,19 @@ struct GatewayStatus: Sendable {
             readiness: ReadinessReport(readiness),
             health: healthReport,
             enclave: enclaveReport,
+            memberDifference: try await difference(of: enclaveReport, from: own, client),
             healthJSON: healthJSON,
             enclaveJSON: enclaveReport == nil ? nil : enclave?.json
         )
+    }
+
+    private static func difference(
+        of enclave: EnclaveReport?, from own: CheckedManifest?, _ client: GatewayClient
+    ) async throws -> CommandFailure? {
+        guard let own, let hash = enclave?.manifestHash, hash != own.hash else { return nil }
+        let held = try await OfferedManifest.held(by: client).checked()
+        guard held.quorumKey == own.quorumKey else { return nil }
+        return held.memberDifference(from: own)
     }
 
     /// Accepts 200 and 503.

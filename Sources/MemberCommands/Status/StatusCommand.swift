@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Quorum
 import TextFormats
 
 /// `renclave status`
@@ -13,6 +14,7 @@ struct StatusCommand: MemberCommand {
             One gateway is shown as a page, several as a table. The table marks enclaves whose quorum key differs from \
             the expected key or, without one, from the first enclave's key.
 
+            With your quorum file, it also marks enclaves that have other members.
             The exit status is 0 if every gateway is ready and no enclave is marked, and 1 if not.
             """
     )
@@ -21,6 +23,7 @@ struct StatusCommand: MemberCommand {
     var urls: [String] = []
 
     @OptionGroup var expected: ExpectedKeyOptions
+    @OptionGroup var own: QuorumOptions
 
     @Option(
         defaultAsFlag: "2",
@@ -66,12 +69,19 @@ struct StatusCommand: MemberCommand {
         }
     }
 
+    /// The environment may name a file that a ceremony has yet to create.
+    private func manifest(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
+        guard own.quorum != nil || own.path(in: session).map(MemberFiles.exists) == true else { return nil }
+        return try own.manifest(in: session)
+    }
+
     private func show(
         _ addresses: [GatewayAddress],
         _ expectation: FleetKey.Expectation,
         in session: CommandSession
     ) async throws -> CommandStatus {
-        let fleet = try await FleetStatus.ask(addresses, expecting: expectation, in: session)
+        let fleet = try await FleetStatus.ask(
+            addresses, expecting: expectation, under: manifest(in: session), in: session)
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {
             try show(member, expectation, to: session.output)
@@ -93,7 +103,7 @@ struct StatusCommand: MemberCommand {
         } else if let status = member.status {
             try output.lines(StatusPage(status, expecting: expectation, hasSameKey: member.hasSameKey).lines)
         }
-        if let failure = member.failure { output.failure(failure) }
+        if let failure = member.failure ?? member.status?.memberDifference { output.failure(failure) }
     }
 }
 

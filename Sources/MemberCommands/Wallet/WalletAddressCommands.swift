@@ -32,7 +32,8 @@ struct WalletAddressCommand: MemberCommand {
         let paths = try CommandFailure.explaining {
             try (place.path() ?? chain.firstPath).following(count ?? 1, on: chain.curve)
         }
-        if let warning = chain.warning(for: paths[0]) { session.output.remark("Warning: \(warning).") }
+        let warning = chain.warning(forAddressesAt: paths)
+        if let warning { session.output.remark("Warning: \(warning).") }
         let addresses = try await access.withClient(in: session) { client in
             let exchange = try await client.ask(.address, source) {
                 place.write(to: &$0)
@@ -48,6 +49,7 @@ struct WalletAddressCommand: MemberCommand {
                 JSONValue.fields([
                     "address": .string(addresses[0]), "path": .string("\(paths[0])"), "chain": .string(chain.rawValue),
                     "addresses": count.map { _ in .array(addresses.map(JSONValue.string)) },
+                    "hint": warning.map(JSONValue.string),
                 ]).line)
         } else {
             try session.output.lines(count == nil ? addresses : zip(addresses, paths).map { "\($0)  \($1)" })
@@ -67,7 +69,8 @@ struct WalletAccountCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let (source, path) = (try wallet.read(in: session), try place.path() ?? place.chain.firstPath.account)
-        if let warning = place.chain.warning(for: path) { session.output.remark("Warning: \(warning).") }
+        let warning = place.chain.warning(forAccountAt: path)
+        if let warning { session.output.remark("Warning: \(warning).") }
         let (key, names) = try await access.withClient(in: session) { client in
             try await (client.account(of: source, on: place.chain, at: path), client.names(of: source))
         }
@@ -76,8 +79,8 @@ struct WalletAccountCommand: MemberCommand {
             + key.descriptors(fingerprint: names.fingerprint)
         if access.json {
             let fields = ["xpub", "path", "wallet_id", "fingerprint", "descriptor", "change_descriptor"]
-            try session.output.json(
-                JSONValue.object(zip(fields, values).map { JSONMember(name: $0, value: .string($1)) }).line)
+            let members = Array(zip(fields, values)) + (warning.map { [("hint", $0)] } ?? [])
+            try session.output.json(JSONValue.object(members.map { JSONMember(name: $0, value: .string($1)) }).line)
         } else {
             let labels = ["Account key", "Path", "Wallet id", "Fingerprint", "Receiving", "Change"]
             try session.output.lines(LabelledLines(Array(zip(labels, values))).lines)

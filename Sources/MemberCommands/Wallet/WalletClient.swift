@@ -83,6 +83,18 @@ struct WalletClient {
         source.write(to: &object)
         let body = object.finished()
         let answer = try await gateway.call(call.declaration, body, signer: signer)
+        if source.expected != nil, let refusal = GatewayRefusal(answer),
+            refusal.field == WalletCalls.source.expected.name
+        {
+            guard refusal.reason == Reason.unknownField.rawValue else { throw CommandFailure.otherWallet(source) }
+            // An earlier enclave does not compare the id.
+            var unchecked = source
+            unchecked.expected = nil
+            guard try await names(of: unchecked).identifier == source.expected else {
+                throw CommandFailure.otherWallet(source)
+            }
+            return try await ask(call, unchecked, fields)
+        }
         return Exchange(call: call, request: Array(buffer: body), answer: answer, address: gateway.address)
     }
 
@@ -118,6 +130,14 @@ struct WalletClient {
 }
 
 extension CommandFailure {
+    fileprivate static func otherWallet(_ source: WalletSource) -> Self {
+        .failed(
+            "\(source.passphrase == nil ? "Without a passphrase" : "With this passphrase"), this is another wallet "
+                + "than its wallet_id says.",
+            hint: "Give the right passphrase with --passphrase-prompt. To use another one on purpose, add "
+                + "--wallet-id any.")
+    }
+
     static var forged: Self {
         .failed(
             "The answer is not proven to be the enclave's, so it is not shown. The gateway may have changed it.",

@@ -112,12 +112,8 @@ private final class ImportedPhrase: Sendable {
         let words = try Mnemonic(strength: strength, arena: arena) { entropy in
             validation.withEntropy { known in entropy.withMutableBytes { $0.copy(known, at: 0) } }
         }.phrase(in: library[language], separator: [0x20], arena: arena)
-        let (head, tail, salt) = (Array(#"{"seed_phrase":""#.utf8), Array(#""}"#.utf8), passphrase?.bytes ?? [])
-        var scratch = try SecretBuffer(count: SeedStretching.scratchBytes)
-        names = try SeedStretching.seed(
-            phrase: words, passphrase: SecretBytes(locking: salt.span), scratch: &scratch, arena: arena
-        )
-        .withBytes { try Wallet(seed: $0, memory: .arena(arena)).names }
+        let (head, tail) = (Array(#"{"seed_phrase":""#.utf8), Array(#""}"#.utf8))
+        names = try WalletNames(phrase: words, passphrase: passphrase?.bytes ?? [], arena: arena)
         // Spaces fill the rest, because the length would tell the gateway something about the words.
         var json = try arena.lend(count: Limits.walletPhraseBytes)
         json.withMutableBytes { json in
@@ -127,6 +123,16 @@ private final class ImportedPhrase: Sendable {
             json.copy(tail.span, at: head.count + words.count)
         }
         self.json = json
+    }
+}
+
+extension WalletNames {
+    /// The names of the wallet of a phrase, whose words have spaces between them.
+    init(phrase: borrowing SecretBytes, passphrase: [UInt8], arena: SecretArena) throws {
+        var scratch = try SecretBuffer(count: SeedStretching.scratchBytes)
+        let seed = try SeedStretching.seed(
+            phrase: phrase, passphrase: SecretBytes(locking: passphrase.span), scratch: &scratch, arena: arena)
+        self = try seed.withBytes { try Wallet(seed: $0, memory: .arena(arena)).names }
     }
 }
 

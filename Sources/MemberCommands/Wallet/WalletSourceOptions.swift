@@ -3,13 +3,15 @@
 
 import ArgumentParser
 import Contract
+import Primitives
 import Protocol
+import Quorum
 import SecretMemory
 import TextFormats
 import Wallets
 
 /// Which wallet a command uses: a sealed one, or one that is derived from the quorum key.
-struct WalletSourceOptions: ParsableArguments {
+struct WalletNameOptions: ParsableArguments {
     @Argument(
         help: ArgumentHelp("The sealed wallet, from wallet new or import.", valueName: "wallet"), completion: .file())
     var file: String?
@@ -23,33 +25,69 @@ struct WalletSourceOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
     var strength: SeedStrength?
 
-    @OptionGroup var passphrase: WalletPassphraseOptions
-
-    var files: [String?] { [file, passphrase.passphraseFile] }
-
     func validate() throws {
         let isDerived = seedType != nil && seedData != nil
         guard file == nil ? isDerived : seedType == nil && seedData == nil && strength == nil else {
             throw ValidationError("Name either the file of a wallet, or a derived wallet with --type and --data.")
         }
+        if let seedType, let seedData { try WalletOptions.validate(type: seedType, data: seedData) }
+    }
+}
+
+/// A wallet with its passphrase.
+struct WalletSourceOptions: ParsableArguments {
+    @OptionGroup var name: WalletNameOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "Refuse a wallet with another id; \"any\" allows every passphrase. (default: the id in the wallet's file)",
+            valueName: "hex"))
+    var walletId: String?
+
+    @OptionGroup var passphrase: WalletPassphraseOptions
+
+    private static let anyWallet = "any"
+
+    var files: [String?] { [name.file, passphrase.passphraseFile] }
+
+    func validate() throws {
+        guard walletId.map({ $0 == Self.anyWallet || Hex.decode($0)?.count == SHA256.byteCount }) ?? true else {
+            throw ValidationError("--wallet-id must be 64 hexadecimal digits, or any.")
+        }
     }
 
     func read(in session: CommandSession) throws(CommandFailure) -> WalletSource {
-        var source = WalletSource(seedType: seedType, seedData: seedData, strength: strength)
-        if let file {
-            let bytes = try MemberFiles.read(file, "wallet", isNamed: false, in: session)
-            if case .string(let text) = (try? JSONValue(parsing: bytes))?.member("wallet") {
-                source.sealed = text
-            } else {
-                source.sealed = String(decoding: bytes.withoutLayout, as: UTF8.self)
-            }
-            // A phrase or a key that was named by mistake must not reach the gateway.
-            guard source.sealed?.hasPrefix(WalletSeal.mark) == true else {
-                throw .failed("This file is not a sealed wallet.", hint: "renclave wallet new or import creates one.")
-            }
+        var source = WalletSource(seedType: name.seedType, seedData: name.seedData, strength: name.strength)
+        if let file = name.file {
+            let wallet = try WalletFile(file, in: session)
+            source.sealed = wallet.sealed
+            source.expected = wallet.identifier
         }
+        if let walletId { source.expected = walletId == Self.anyWallet ? nil : Hex.decode(walletId) }
         source.passphrase = try passphrase.read(in: session)
         return source
+    }
+}
+
+/// The file of a sealed wallet: the answer that created it, or only its text.
+struct WalletFile {
+    let sealed: String
+    /// The id of the wallet, with the passphrase that it was created with.
+    let identifier: [UInt8]?
+
+    init(_ path: String, in session: CommandSession) throws(CommandFailure) {
+        let bytes = try MemberFiles.read(path, "wallet", isNamed: false, in: session)
+        let json = try? JSONValue(parsing: bytes)
+        sealed = (try? json?.member("wallet")?.text()) ?? String(decoding: bytes.withoutLayout, as: UTF8.self)
+        // A phrase or a key that was named by mistake must not reach the gateway.
+        guard sealed.hasPrefix(WalletSeal.mark) else {
+            throw .failed("This file is not a sealed wallet.", hint: "renclave wallet new or import creates one.")
+        }
+        do {
+            identifier = try json?.member("wallet_id")?.hexBytes(count: SHA256.byteCount)
+        } catch {
+            throw .failed("The wallet_id in this file is damaged.", hint: "Use your backup of the file.")
+        }
     }
 }
 
@@ -87,6 +125,8 @@ struct WalletSource: Sendable {
     var seedData: String?
     var strength: SeedStrength?
     var passphrase: RedactedText?
+    /// The `wallet_id` that all this must give.
+    var expected: [UInt8]?
 
     func write(to object: inout JSONObject) {
         let keys = WalletCalls.source
@@ -95,6 +135,7 @@ struct WalletSource: Sendable {
         object.write(keys.seedData, seedData)
         object.write(keys.strength, strength)
         object.write(keys.passphrase, passphrase)
+        object.write(keys.expected, expected)
     }
 }
 

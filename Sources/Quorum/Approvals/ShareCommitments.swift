@@ -118,6 +118,11 @@ package struct ShareCommitments: Sendable {
         }
     }
 
+    /// Whether they prove that an enclave with the quorum key has split it again, for exactly this manifest.
+    package func proveChange(to manifest: CheckedManifest) -> Bool {
+        epoch > 0 && manifestHash == manifest.hash && (try? check(against: manifest)) != nil
+    }
+
     private func hasSuccessions(by key: QuorumPublicKey) -> Bool {
         successions.count == Int(epoch) && (successions.last.map { $0.after == manifestHash } ?? true)
             && successions.enumerated().allSatisfy { Int($1.epoch) == $0 + 1 && $1.isSigned(by: key) }

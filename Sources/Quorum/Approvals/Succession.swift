@@ -48,6 +48,11 @@ extension Sequence<Succession> {
         for step in self where reached.contains(step.before) && step.isSigned(by: key) { reached.append(step.after) }
         return reached.dropFirst().contains(after)
     }
+
+    /// Whether they begin with these changes, and so are not another line of members.
+    package func continues(_ earlier: [Succession]) -> Bool {
+        starts(with: earlier) { $0.after == $1.after }
+    }
 }
 
 extension Succession {

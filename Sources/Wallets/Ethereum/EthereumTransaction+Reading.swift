@@ -47,6 +47,9 @@ extension EthereumTransaction {
                 .badChainID, "transaction.chainId", "must be present, and from 1 to 2^64 - 1",
                 hint: "without it, the transaction would be valid on every chain; Ethereum's main network has 1")
         }
+        guard nonce < Amount(UInt64.max) else {
+            throw WalletRefusal(.outOfRange, "transaction.nonce", "must be below 2^64 - 1 (EIP-2681)")
+        }
         // A forgotten recipient would burn the value in an empty contract.
         guard to != nil || !data.isEmpty else { throw WalletRefusal(.missingField, "transaction.to", "is required") }
         guard priorityFee <= price else {

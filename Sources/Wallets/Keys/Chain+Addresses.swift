@@ -71,10 +71,35 @@ extension Chain {
             hint: "the second step of a path for \(rawValue) is \(coinType)', as in \(firstPath)")
     }
 
-    /// A warning if the enclave would not sign for the addresses at a path.
-    package func warning(for path: DerivationPath) -> String? {
-        guard path.coinType != coinType || signs.isEmpty || self == .litecoin && path.purpose == 86 else { return nil }
-        return "the enclave cannot sign for this path on \(rawValue): to spend its money, you must export the phrase"
+    /// The other chains that have the same keys. A signature does not say for which of them it is.
+    package var relatives: String? {
+        switch self {
+        case .cosmos: "osmosis and every other chain with coin type 118"
+        case .osmosis: "cosmos and every other chain with coin type 118"
+        case .bitcoinTestnet: "every test network with coin type 1"
+        case .bitcoin, .litecoin, .dogecoin, .ethereum, .tron, .xrp, .solana, .stellar, .aptos, .sui: nil
+        }
+    }
+
+    private func signs(at path: DerivationPath) -> Bool {
+        let needsSchnorr = self == .litecoin && path.purpose == 86
+        return path.coinType == coinType && !signs.isEmpty && !needsSchnorr
+    }
+
+    /// A warning if the enclave would not sign for one of these addresses.
+    package func warning(forAddressesAt paths: [DerivationPath]) -> String? {
+        paths.first { !signs(at: $0) }.map(warning(for:))
+    }
+
+    /// A warning if the enclave would not sign for the addresses that wallet apps make of an account's key.
+    package func warning(forAccountAt path: DerivationPath) -> String? {
+        // BIP45, BIP48 and BIP87 name the keys of multisig wallets.
+        let isMultisig = [45, 48, 87].contains(path.purpose)
+        return signs(at: path) && path.hasRoomForAddresses && !isMultisig ? nil : warning(for: path)
+    }
+
+    private func warning(for path: DerivationPath) -> String {
+        "the enclave cannot sign for the path \(path) on \(rawValue): to spend its money, you must export the phrase"
     }
 
     /// The address of a key on the chain's curve.

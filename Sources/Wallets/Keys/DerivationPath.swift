@@ -50,8 +50,14 @@ package struct DerivationPath: Hashable, Sendable, CustomStringConvertible {
     var purpose: UInt32? { hardenedStep(0) }
     /// The second step, if it is hardened (BIP44).
     var coinType: UInt32? { hardenedStep(1) }
+    /// The third step, if it is hardened (BIP44).
+    var accountNumber: UInt32? { hardenedStep(2) }
+
     /// The first three steps.
     package var account: DerivationPath { prefix(3) }
+    /// Whether a branch and an index can follow.
+    var hasRoomForAddresses: Bool { steps.count + 2 <= Self.deepest }
+
     var parent: DerivationPath? { steps.isEmpty ? nil : prefix(steps.count - 1) }
 
     private func prefix(_ count: Int) -> DerivationPath {

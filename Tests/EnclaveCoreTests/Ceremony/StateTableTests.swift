@@ -46,6 +46,8 @@ struct StateTableTests {
         "rules": "+++++++",
         "entries": "+++++++",
         "head": "-----+-",
+        "members": "-----+-",
+        "learnMembers": "-----b-",
     ]
 
     private static let allowed: [String: [Phase]] = [
@@ -73,6 +75,8 @@ struct StateTableTests {
         "wallet": Phase.allCases.dropLast(),
         "loadRules": [.applicationReady],
         "head": [.applicationReady],
+        "members": [.applicationReady],
+        "learnMembers": [.applicationReady],
     ]
 
     /// Operations that change the state.
@@ -144,6 +148,8 @@ struct StateTableTests {
                 manifestEnvelope: envelope, approvals: [], validUntil: 1, commitments: nil)
             return (Payload(.changeMembers, request: request), [])
         case "loadRules": return (Payload(.loadRules, request: RulesText(json: Array(#"{"document":"{}"}"#.utf8))), [])
+        case "members": return (Payload(.members, request: NoFields()), [])
+        case "learnMembers": return (Payload(.learnMembers, request: try KnownQuorum().boot()), [])
         case "rules": return (Payload(.rules, request: NoFields()), [])
         case "entries": return (Payload(.entries, request: EntriesRequest(written: nil)), [])
         case "head": return (Payload(.head, request: HeadRequest(nonce: Receipt.noEntry, context: nil)), [])
@@ -231,7 +237,7 @@ struct StateTableTests {
         case "genesisBoot", "genesisAnswer": try !payload.result(of: .genesisBoot).encryptedShares.isEmpty
         case "injectShares": try payload.result(of: .injectShares).judgements.allSatisfy { $0.flaw == nil }
         case "bootStandard": try payload.result(of: .bootStandard).phase == .waitingForQuorumShards
-        case "manifest": try !payload.result(of: .manifest).manifestEnvelope.isEmpty
+        case "manifest", "members": try !payload.result(of: .manifest).manifestEnvelope.isEmpty
         case "shareManifest": try payload.result(of: .shareManifest).manifestHash.count == 32
         case "generateAttestation": try !payload.result(of: .generateAttestation).document.isEmpty
         case "exportChallenge": try payload.result(of: .exportChallenge).nonce.count == 32

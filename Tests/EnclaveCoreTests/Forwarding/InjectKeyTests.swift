@@ -5,6 +5,7 @@ import Primitives
 import Protocol
 import Quorum
 import Testing
+import TextFormats
 
 @testable import EnclaveCore
 
@@ -34,6 +35,27 @@ struct InjectKeyTests {
         #expect(waiting.enclave.appearance.manifest == before.manifest)
         #expect(waiting.enclave.appearance.keys == [nil, before.keys[1]])
         #expect(waiting.enclave.appearance.registers == before.registers)
+    }
+
+    @Test("rules that this build cannot read do not stop the key; their version holds, and the cause is named")
+    func unreadableRules() throws {
+        let waiting = try WaitingEnclave()
+        let (key, document) = (try waiting.forwarded(), #"{"format":"renclave/rules/v1","later":1}"#)
+        let floor = RulesFloor(version: 7, hash: SHA256.digest(Array(document.utf8)))
+        func request(_ document: String) throws -> InjectKeyRequest {
+            let rules = JSONValue.fields([
+                "version": .number(7), "hash": .hex(floor.hash), "document": .string(document),
+                "signature": .hex(try waiting.quorum.key.sign(floor.message(for: waiting.setupKey))),
+            ])
+            return InjectKeyRequest(ciphertext: key.ciphertext, signature: key.signature, rules: rules.compact())
+        }
+        waiting.expect(.badSignature, "rules", try request("{}"))
+        try waiting.expectReady(request(document))
+        #expect(
+            waiting.enclave.enclave.info().rules
+                == RulesStatus(
+                    signs: .nothing, lowestVersion: 7, version: nil, validUntil: nil,
+                    problem: #"This build cannot read version 7 of the rules. The field "later" is unknown."#))
     }
 
     @Test("a signature of another ciphertext is refused", arguments: [true, false])

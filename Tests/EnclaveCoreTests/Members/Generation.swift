@@ -38,8 +38,7 @@ struct Generation: Sendable {
 
     /// Boots an enclave that then waits for the shares.
     func boot(_ enclave: TestEnclave) throws -> Scene {
-        let request = BootStandardRequest(manifestEnvelope: try envelope(), commitments: commitments)
-        let result = try enclave.enclave.bootStandard(request)
+        let result = try enclave.enclave.bootStandard(news)
         return Scene(
             enclave: enclave, members: members, shares: shares, setupKey: try QuorumPublicKey(result.ephemeralKey),
             manifestHash: result.manifestHash, namespace: .init(name: draft.namespaceName, nonce: draft.namespaceNonce))
@@ -53,12 +52,47 @@ struct Generation: Sendable {
         return scene.enclave
     }
 
+    /// What tells an enclave of the change to these members.
+    var news: BootStandardRequest {
+        get throws { BootStandardRequest(manifestEnvelope: try envelope(), commitments: commitments) }
+    }
+
+    /// A request for the key, by an enclave with these members.
+    func export(to receiver: Member, succession: CommitmentsText? = nil) throws -> ExportKeyRequest {
+        var document = DocumentDraft(registers: DocumentDraft.registers(draft.enclave.registers))
+        document.bind(try draft.manifest.hash(), to: receiver.key.publicKey.bytes)
+        return ExportKeyRequest(
+            manifestEnvelope: try envelope(), document: try document.signed(), succession: succession)
+    }
+
     /// What follows this generation, from the enclave's answer.
     func next(_ change: ChangeDraft, _ result: ChangeMembersResult) throws -> Generation {
         Generation(
             draft: change.next, members: change.members,
             shares: try zip(change.members, result.encryptedShares).map { try $0.open($1.ciphertext) },
             commitments: result.commitments)
+    }
+}
+
+extension TestEnclave {
+    /// Whether it accepts this member's approval of the export of a phrase.
+    func counts(_ member: Member) throws -> Bool {
+        let (recipient, end) = (member.key.publicKey, DocumentDraft.moment + 3_600_000)
+        let export = PhraseExport(
+            quorumKeyFingerprint: enclave.info().quorum?.fingerprint ?? [], seedType: "a", seedData: "1", strength: 256,
+            recipient: recipient)
+        let signature = try member.key.sign(export.message(validUntil: UInt64(end)))
+        let order = SealedSeedOrder(
+            strength: .bits256, language: nil, passphrase: nil, origin: .init(type: "a", data: "1"),
+            recipient: recipient, approvals: [.init(memberAlias: member.alias, signature: signature)], validUntil: end,
+            digest: [UInt8](repeating: 0, count: 32))
+        var scratch = try SecretBuffer(count: 64)
+        do {
+            return try enclave.sealSeed(order, scratch: &scratch).phrase != nil
+        } catch {
+            #expect(error.reason == .unknownApprover)
+            return false
+        }
     }
 }
 

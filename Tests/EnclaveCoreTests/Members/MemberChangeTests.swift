@@ -30,7 +30,8 @@ struct MemberChangeTests {
         let before = enclave.appearance
         let draft = try draft()
         let result = try enclave.enclave.changeMembers(draft.request)
-        #expect(enclave.appearance == before)
+        #expect(enclave.appearance.manifest == before.manifest && enclave.appearance.keys == before.keys)
+        #expect(enclave.appearance.info.memberChanges == 1)
         #expect(enclave.arena.slotsLent == 0)
         let next = try present.next(draft, result)
         #expect(try next.unlocked(.production).phase == .applicationReady)
@@ -57,16 +58,6 @@ struct MemberChangeTests {
         try old.expect([try old.approved(next.shares[0], by: 0)], [.badShare], held: 0)
     }
 
-    /// A request for the key, by an enclave with these members.
-    private func export(
-        to next: Generation, as receiver: Member, succession: CommitmentsText? = nil
-    ) throws -> ExportKeyRequest {
-        var document = DocumentDraft(registers: DocumentDraft.registers(next.draft.enclave.registers))
-        document.bind(try next.draft.manifest.hash(), to: receiver.key.publicKey.bytes)
-        return ExportKeyRequest(
-            manifestEnvelope: try next.envelope(), document: try document.signed(), succession: succession)
-    }
-
     @Test("an enclave with the members after two changes gets the key from one before both")
     func chain() throws {
         let draft = try draft()
@@ -74,12 +65,12 @@ struct MemberChangeTests {
         let further = try ChangeDraft(from: next, to: [next.members[0], newcomer, try Member("another")])
         let last = try next.next(further, try next.unlocked().enclave.changeMembers(further.request))
         let receiver = try Member("receiver")
-        let request = try export(to: last, as: receiver, succession: last.commitments)
+        let request = try last.export(to: receiver, succession: last.commitments)
         #expect(try receiver.open(enclave.enclave.exportKey(request).ciphertext) == Samples.hex(KnownQuorum.seedText))
         // The first step alone does not lead to the last members.
         let refusal = EnclaveError(.otherManifestSet, field: "manifest_envelope.manifest.manifestSet")
         let peer = try present.unlocked()
-        let short = try export(to: last, as: receiver, succession: next.commitments)
+        let short = try last.export(to: receiver, succession: next.commitments)
         peer.expect(refusal) { try peer.enclave.exportKey(short) }
     }
 
@@ -88,14 +79,45 @@ struct MemberChangeTests {
         let draft = try draft()
         let next = try present.next(draft, try enclave.enclave.changeMembers(draft.request))
         let receiver = try Member("receiver")
-        let plain = try export(to: next, as: receiver)
+        let plain = try next.export(to: receiver)
         #expect(try receiver.open(enclave.enclave.exportKey(plain).ciphertext) == Samples.hex(KnownQuorum.seedText))
         // Another enclave of the fleet did not split the key. It needs the quorum key's word.
         let peer = try present.unlocked()
         let refusal = EnclaveError(.otherManifestSet, field: "manifest_envelope.manifest.manifestSet")
         peer.expect(refusal) { try peer.enclave.exportKey(plain) }
-        let told = try export(to: next, as: receiver, succession: next.commitments)
+        let told = try next.export(to: receiver, succession: next.commitments)
         #expect(try receiver.open(peer.enclave.exportKey(told).ciphertext) == Samples.hex(KnownQuorum.seedText))
+    }
+
+    @Test("another enclave believes a change only with the quorum key's word for exactly these members")
+    func learning() throws {
+        let draft = try draft()
+        let next = try present.next(draft, try enclave.enclave.changeMembers(draft.request))
+        let peer = try present.unlocked()
+        let unproven = EnclaveError(.badCommitments, field: "share_commitments")
+        var taken = next.draft
+        taken.manifestSet = MemberSet(threshold: 1, members: [newcomer.member])
+        for (draft, commitments) in [(taken, next.commitments), (next.draft, present.commitments)] {
+            let news = try Generation(draft: draft, members: [newcomer], shares: [], commitments: commitments).news
+            peer.expect(unproven) { try peer.enclave.learnMembers(news) }
+        }
+        #expect(try peer.counts(present.members[2]))
+        #expect(try peer.enclave.learnMembers(next.news) == enclave.enclave.presentMembers())
+        #expect(try !peer.counts(present.members[2]) && peer.counts(newcomer))
+        peer.expect(EnclaveError(.lowerNonce, field: "manifest_envelope.manifest.namespace.nonce")) {
+            try peer.enclave.learnMembers(present.news)
+        }
+    }
+
+    @Test("a change that former members made on an enclave that was cut off does not replace the present members")
+    func fork() throws {
+        _ = try enclave.enclave.changeMembers(draft().request)
+        var theirs = try ChangeDraft(from: present, to: [present.members[0], present.members[2]])
+        theirs.next.namespaceNonce += 5
+        let news = try present.next(theirs, try present.unlocked().enclave.changeMembers(theirs.request)).news
+        enclave.expect(EnclaveError(.badCommitments, field: "share_commitments")) {
+            try enclave.enclave.learnMembers(news)
+        }
     }
 
     private static let refusals: [(String, EnclaveError, @Sendable (inout ChangeDraft) throws -> Void)] = [

@@ -44,6 +44,8 @@ struct PhaseTableTests {
                 BGSFPAU rules
                 BGSFPAU entries
                 .....A. head
+                .....A. members
+                .....A. learnMembers
                 """
         )
     }

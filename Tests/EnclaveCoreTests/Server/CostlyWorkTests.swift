@@ -34,6 +34,7 @@ struct CostlyWorkTests {
         ("rules", Payload(.rules, request: NoFields()), []),
         ("entries", Payload(.entries, request: EntriesRequest(written: nil)), []),
         ("head", Payload(.head, request: HeadRequest(nonce: Receipt.noEntry, context: nil)), []),
+        ("members", Payload(.members, request: NoFields()), []),
     ]
 
     private static func seed(passphrase count: Int?) -> GenerateSeedRequest {

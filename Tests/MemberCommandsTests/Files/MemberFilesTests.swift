@@ -22,7 +22,7 @@ struct MemberFilesTests {
         )
     }
 
-    @Test("a file or standard input may have up to 8 MiB")
+    @Test("a file or standard input may have up to 16 MiB")
     func limits() throws {
         let folder = try TrialFolder()
         let most = [UInt8](repeating: 0x20, count: MemberFiles.limit)
@@ -30,10 +30,10 @@ struct MemberFilesTests {
         #expect(try MemberFiles.read(path, "manifest", in: session()) == most)
         #expect(try MemberFiles.read("-", "manifest", in: session(piped: most)) == most)
         try folder.write(most + [0x20], "manifest")
-        #expect(throws: CommandFailure.failed("The manifest \(path) is longer than 8388608 bytes.")) {
+        #expect(throws: CommandFailure.failed("The manifest \(path) is longer than 16777216 bytes.")) {
             try MemberFiles.read(path, "manifest", in: session())
         }
-        #expect(throws: CommandFailure.failed("The manifest on standard input is longer than 8388608 bytes.")) {
+        #expect(throws: CommandFailure.failed("The manifest on standard input is longer than 16777216 bytes.")) {
             try MemberFiles.read("-", "manifest", in: session(piped: most + [0x20]))
         }
     }

@@ -72,11 +72,11 @@ struct GatewayFailureTests {
         #expect(GatewayAnswer(status: 500, requestIdentifier: "a.B-9_", body: []).requestIdentifier == "a.B-9_")
     }
 
-    @Test("an answer of more than 8 MiB is not shown")
+    @Test("an answer of more than 16 MiB and 64 KiB is not shown")
     func large() async throws {
-        let body = #"{"error":"\#(String(repeating: "x", count: 8 << 20))"}"#
+        let body = #"{"error":"\#(String(repeating: "x", count: 16 << 20 + 64 << 10))"}"#
         let (text, url) = try await errors(StubGateway.json(500, body))
-        #expect(text == "Error: \(url) sent more than 8388608 bytes, which are not shown.\n")
+        #expect(text == "Error: \(url) sent more than 16842752 bytes, which are not shown.\n")
     }
 
     @Test("an answer in UTF-16 is refused")

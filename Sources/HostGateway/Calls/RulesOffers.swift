@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import NIOCore
+import Synchronization
+
+/// Carries rules from the members who give their shares first to the one who completes the key, and can load them. A
+/// member may know only their own approval. Nothing here is checked or trusted: the tool and the enclave do that.
+final class RulesOffers: Sendable {
+    private struct Offer: Equatable {
+        let document: String
+        let approvals: [OperationApproval]
+    }
+
+    /// A further offer replaces the oldest one.
+    private static let most = 16
+
+    private let offers = Mutex<[Offer]>([])
+
+    var routes: [Route] {
+        [
+            Route(RulesCalls.offer) { [self] in .answer(try keep(JSONBody($0.body, RulesCalls.offer.request))) },
+            Route(RulesCalls.offered) { [self] _ in .answer(list()) },
+        ]
+    }
+
+    private func keep(_ body: JSONBody) throws -> Answer {
+        let offer = Offer(
+            document: try body[RulesCalls.document],
+            approvals: try body[RulesCalls.approvals].map(OperationApproval.init))
+        let count = offers.withLock { offers in
+            offers = (offers.filter { $0 != offer } + [offer]).suffix(Self.most)
+            return offers.count
+        }
+        return .json { $0.write(RulesCalls.offerCount, count) }
+    }
+
+    private func list() -> Answer {
+        .json { object in
+            object.write(RulesCalls.offers, offers.withLock { $0 }) { object, offer in
+                object.write(RulesCalls.document, offer.document)
+                object.write(RulesCalls.approvals, offer.approvals) { $1.write(to: &$0) }
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Logging
+import NIOCore
+import Protocol
+import ServiceLifecycle
+
+/// Brings changes of members and newer rules from peers to this enclave, which checks their signatures itself. So what
+/// one instance learns reaches the whole fleet.
+struct FleetFollower: ServiceLifecycle.Service {
+    private static let interval = Duration.seconds(2)
+    private static let identifier = "rules"
+
+    let peers: Peers
+    let enclave: any JoiningEnclave
+
+    func run() async {
+        await cancelWhenGracefulShutdown {
+            while (try? await Task.sleep(for: Self.interval)) != nil { try? await follow() }
+        }
+    }
+
+    private func follow() async throws {
+        let own = try await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier)
+        guard own.phase == .applicationReady else { return }
+        // The joining service and the peer's own metrics report a peer that does not answer.
+        await peers.withEach(requestIdentifier: Self.identifier) { try? await take(from: $0, beyond: own) }
+    }
+
+    /// The members come first, because they may have approved the rules.
+    private func take(from peer: PeerClient, beyond own: EnclaveInfo) async throws {
+        let theirs = try await peer.information()
+        guard theirs.phase == .applicationReady, theirs.fingerprint == own.quorum?.fingerprint else { return }
+        if theirs.memberChanges > own.memberChanges ?? 0 { try await takeMembers(from: peer) }
+        guard let lowest = own.rules?.lowestVersion, let version = theirs.rulesVersion,
+            version >= lowest, version > own.rules?.version ?? 0
+        else { return }
+        // The enclave has already said that it cannot read the rules of its floor.
+        if own.rules?.problem == nil || version > lowest { try await takeRules(version, from: peer) }
+    }
+
+    private func takeMembers(from peer: PeerClient) async throws {
+        let theirs = try await peer.manifest(PresentMembers.call)
+        let news = BootStandardRequest(manifestEnvelope: theirs.manifestEnvelope, commitments: theirs.commitments)
+        do {
+            _ = try await enclave.ask(.learnMembers, news, requestIdentifier: Self.identifier)
+            peers.logger.notice("took a change of members from a peer", metadata: ["peer": "\(peer.endpoint)"])
+        } catch let error as EnclaveError {
+            peers.logger.warning(
+                "the enclave refused the members of a peer; restart it, so that it joins with them",
+                metadata: ["peer": "\(peer.endpoint)", "reason": "\(error.word)"])
+        }
+    }
+
+    private func takeRules(_ version: Int64, from peer: PeerClient) async throws {
+        let text = RulesText(json: Array(buffer: try await peer.get(RulesCalls.held)))
+        var metadata: Logger.Metadata = ["peer": "\(peer.endpoint)", "version": "\(version)"]
+        do {
+            let result = try await enclave.ask(.loadRules, text, requestIdentifier: Self.identifier)
+            guard let refusal = result.refusal else {
+                return peers.logger.notice("took newer rules from a peer", metadata: metadata)
+            }
+            metadata["reason"] = "\(refusal.reason.rawValue)"
+        } catch let error as EnclaveError {
+            metadata["reason"] = "\(error.word)"
+        }
+        peers.logger.warning("the enclave refused the rules of a peer", metadata: metadata)
+    }
+}

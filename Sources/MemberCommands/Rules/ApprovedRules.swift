@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import NIOCore
+import Quorum
+import Rules
+
+/// Rules with approvals, which may be too few, or invalid.
+struct ApprovedRules: Sendable {
+    let rules: SigningRules
+    private(set) var approvals: [OperationApproval]
+
+    init(_ rules: SigningRules, approvals: [OperationApproval]) {
+        self.rules = rules
+        self.approvals = approvals
+    }
+
+    /// Reads the fields of `POST /rules`.
+    init(_ body: JSONBody) throws {
+        self.init(
+            try SigningRules(Array(body[RulesCalls.document].utf8)),
+            approvals: try body[RulesCalls.approvals].map(OperationApproval.init))
+    }
+
+    /// The body of `POST /rules`.
+    var json: ByteBuffer {
+        var object = JSONObject()
+        object.write(RulesCalls.document, String(decoding: rules.bytes, as: UTF8.self))
+        object.write(RulesCalls.approvals, approvals) { $1.write(to: &$0) }
+        return object.finished()
+    }
+
+    /// Adds the approvals of another copy of the same text.
+    mutating func add(_ other: ApprovedRules) {
+        guard other.rules.hash == rules.hash else { return }
+        approvals += other.approvals.filter { !approvals.contains($0) }
+    }
+
+    /// The same rules with only the valid approvals of these members.
+    func checked(under manifest: CheckedManifest) -> ApprovedRules {
+        ApprovedRules(rules, approvals: rules.valid(approvals, under: manifest))
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Quorum
+import Rules
+
+/// `renclave rules forget`
+struct RulesForgetCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "forget", abstract: "Forget a draft of the rules that you approved.",
+        discussion: """
+            Afterwards you can approve a lower version, and an enclave that you unlock accepts one. An enclave that \
+            you have already unlocked must restart. Your signature stays valid: remove it from FILE.approvals, and \
+            from every copy.
+            """)
+
+    @Argument(help: ArgumentHelp("The draft, or its version.", valueName: "file-or-version"), completion: .file())
+    var draft: String
+
+    @OptionGroup var own: QuorumOptions
+
+    @Flag(help: "Forget without asking.")
+    var yes = false
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let manifest = try own.manifest(in: session)
+        let (version, quorumKey) = try draft(under: manifest, in: session)
+        let memory = RulesMemory(quorumKey: quorumKey, in: session)
+        guard memory.knows(version) else {
+            throw CommandFailure.failed("You have not seen version \(version). The highest is \(memory.highest).")
+        }
+        if let manifest, let known = memory.approved(version: version, in: session),
+            known.checked(under: manifest).approvals.count >= manifest.manifestSet.threshold
+        {
+            session.output.remark("Warning: Enough members have approved version \(version), so it is not a draft.")
+            session.output.remark("If you forget it, an enclave that you unlock accepts the rules before it again.")
+        }
+        try Confirmation.demandPossible(isGiven: yes, in: session)
+        try Confirmation.ask("Forget version \(version) of the rules?", isGiven: yes, in: session)
+        try memory.forget(version)
+        try session.output.lines(["Forgotten: version \(version). The highest is now \(memory.highest)."])
+        return .done
+    }
+
+    private func draft(
+        under manifest: CheckedManifest?, in session: CommandSession
+    ) throws(CommandFailure) -> (version: UInt64, quorumKey: [UInt8]) {
+        guard let version = UInt64(draft) else {
+            let rules = try RulesFile(draft, in: session).rules
+            return (rules.version, rules.quorumKey)
+        }
+        guard let manifest else { throw .misuse("Name your quorum file with --quorum, or the file of the draft.") }
+        return (version, manifest.quorumKey.fingerprint)
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Glibc
+import NIOCore
+import Rules
+import TextFormats
+
+/// The rules that this user has approved, or has seen approved. The highest version goes with each share, so that a
+/// restarted enclave takes no older rules, and `renclave unlock` loads its text.
+///
+/// Each version has files of its own, so two commands at once lose nothing: `7` has the hash, and `7.json` the body of
+/// `POST /rules` with the approvals that are known.
+struct RulesMemory {
+    /// More than a date or the seconds since 1970 need as a version, and a millionth of all versions.
+    private static let largestStep: UInt64 = 10_000_000_000
+
+    private let directory: String?
+
+    init(quorumKey: [UInt8], in session: CommandSession) {
+        directory = NonceOptions.usualDirectory(in: session).map {
+            Directory.path(of: "rules-\(Hex.encode(quorumKey))", in: $0)
+        }
+    }
+
+    private var versions: [UInt64] { directory.map { Directory.files(in: $0).compactMap { UInt64($0) } } ?? [] }
+
+    var highest: UInt64 { versions.max() ?? 0 }
+
+    func knows(_ version: UInt64) -> Bool { versions.contains(version) }
+
+    /// Refuses rules that would undo newer ones, or stand beside others with the same version.
+    func demandNewest(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
+        guard rules.version > highest || read("\(highest)", in: session) == Array(Hex.encode(rules.hash).utf8) else {
+            throw .failed(
+                "These rules have version \(rules.version), but you have seen other rules with version \(highest).",
+                hint: "Use those, or give these a higher version. If version \(highest) was only a draft: "
+                    + "renclave rules forget \(highest)")
+        }
+    }
+
+    /// Refuses a version that leaves too few for later rules.
+    func requireSmallStep(to rules: SigningRules) throws(CommandFailure) {
+        guard rules.version > highest + Self.largestStep else { return }
+        throw .failed(
+            "These rules have version \(rules.version), far above the \(highest) that you have seen. "
+                + "Versions cannot go back.",
+            hint: "Give them version \(highest + 1). If the jump is intended, add --allow-jump.")
+    }
+
+    /// The rules of a version, with the approvals that this user has seen.
+    func approved(version: UInt64, in session: CommandSession) -> ApprovedRules? {
+        guard let bytes = read("\(version).json", in: session) else { return nil }
+        return try? ApprovedRules(JSONBody(ByteBuffer(bytes: bytes), RulesCalls.load.request))
+    }
+
+    func remember(_ approved: ApprovedRules, in session: CommandSession) throws(CommandFailure) {
+        guard let directory else {
+            throw .misuse("There is no home directory to remember the rules in.", hint: "Set XDG_STATE_HOME.")
+        }
+        var approved = approved
+        if let known = self.approved(version: approved.rules.version, in: session) { approved.add(known) }
+        try Directory.make(directory)
+        let path = Directory.path(of: "\(approved.rules.version)", in: directory)
+        for (path, text) in [
+            ("\(path).json", Array(buffer: approved.json)), (path, Array(Hex.encode(approved.rules.hash).utf8)),
+        ] {
+            try StagedFile(text.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+        }
+    }
+
+    func forget(_ version: UInt64) throws(CommandFailure) {
+        guard let path = directory.map({ Directory.path(of: "\(version)", in: $0) }) else { return }
+        // The paths are copied for the calls.
+        guard unsafe unlink(path) == 0 else { throw .system("\(path) cannot be removed", errno) }
+        unsafe unlink("\(path).json")
+    }
+
+    private func read(_ name: String, in session: CommandSession) -> [UInt8]? {
+        directory.flatMap { try? MemberFiles.read(Directory.path(of: name, in: $0), "record of rules", in: session) }
+    }
+}

@@ -1,0 +1,151 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Members with homes and copies of the quorum file of their own, and the fleet that they guard."""
+
+import json
+import shutil
+import subprocess
+import time
+
+from instances import ENVIRONMENT, Instance, ask, find_executables, wait_until
+from rules_trial import LARGE, information, payment
+from wallet_trial import Wallet
+
+# isort: split
+from renclave import authorization
+
+FILE = "treasury.quorum"
+
+
+class Person:
+    def __init__(self, name, folder):
+        self.name, self.home = name, folder / name
+        self.file = self.home / FILE
+        self.key = self.home / f".local/share/renclave/treasury/{name}.secret"
+        if not self.home.exists():
+            self.home.mkdir()
+            self.run(None, "join", "treasury", "--name", name, "--no-passphrase")
+
+    def run(self, instance, *arguments, code=0):
+        """Run the tool, which must end with this code; with any if it is None."""
+        url = instance.url if instance else "http://127.0.0.1:1"
+        ran = subprocess.run([find_executables() / "renclave", *map(str, arguments)], cwd=self.home, text=True,
+                             env=ENVIRONMENT | {"HOME": str(self.home), "RENCLAVE_URL": url}, capture_output=True,
+                             stdin=subprocess.DEVNULL, check=False)
+        assert code in (None, ran.returncode), f"{self.name}: {arguments}: {ran.returncode}\n{ran.stdout}{ran.stderr}"
+        return ran
+
+    def send(self, name, *others):
+        for other in others:
+            if other is not self:
+                shutil.copy(self.home / name, other.home)
+
+
+class Company:
+    """Alice, Bob and Carol, of whom two are needed, and their instances."""
+
+    def __init__(self, folder, stack, size=1):
+        self.folder, self._stack = folder, stack
+        self.people = self.alice, self.bob, self.carol = [Person(name, folder) for name in ("alice", "bob", "carol")]
+        self.instances = [Instance(f"i{n}", folder, find_executables(), {
+            "ENCLAVE_REHEARSE_PRODUCTION": "true", "AUDIT_FILE": str(folder / f"i{n}.jsonl")}) for n in range(size)]
+        self.first = stack.enter_context(self.instances[0].running())
+        if not self.alice.file.exists():
+            self._found()
+        self.unlock(self.first, self.alice, self.bob)
+        self.quorum_key, self.version = information(self.first)["quorum_key_fingerprint"], 0
+        self.caller = json.loads((self.alice.home / "caller.json").read_text())
+
+    def _found(self):
+        for person in self.people:
+            person.send(f"{person.name}.pub", self.alice)
+        started = json.loads(self.alice.run(self.first, "ceremony", "start", "treasury", "--need", 2, "--trial",
+                                            "--json", "alice.pub", "bob.pub", "carol.pub").stdout)
+        self.approve(started["words"], self.alice, self.bob)
+        self.bob.send(FILE, *self.people)
+        (self.alice.home / "caller.json").write_text(self.alice.run(None, "caller", "create", "payouts").stdout)
+
+    def form_fleet(self):
+        """Start the other instances. Each has all in PEERS."""
+        self.first.stop("gateway")
+        for instance in self.instances:
+            instance.settings |= {"PEERS": ",".join(each.url for each in self.instances),
+                                  "EXPECTED_QUORUM_KEY": self.quorum_key}
+        self.first.start("gateway")
+        for instance in self.instances[1:]:
+            self._stack.enter_context(instance.running())
+        for instance in self.instances:
+            wait_until("it has the key", lambda instance=instance: has_key(instance), 0.02)
+
+    def approve(self, words, *people, at=None):
+        """Each approves, and passes the file on."""
+        for before, person in zip([people[0], *people], people):
+            before.send(FILE, person)
+            ran = person.run(at or self.first, "approve", FILE, "--words", words)
+        return ran
+
+    def unlock(self, instance, *people):
+        for person in people:
+            ran = person.run(instance, "unlock", FILE)
+        assert "The key is loaded" in ran.stdout
+        return ran
+
+    def replace(self, leaving, name, *staying, at=None):
+        """Return the newcomer. The member who leaves keeps the old file."""
+        newcomer, proposer = Person(name, self.folder), staying[0]
+        newcomer.send(f"{name}.pub", proposer)
+        proposal = proposer.run(at or self.first, "ceremony", "members", FILE, "--add", f"{name}.pub", "--remove",
+                                leaving.name, "--json")
+        ran = self.approve(json.loads(proposal.stdout)["words"], proposer, newcomer, *staying[1:], at=at)
+        assert "The key is split" in ran.stdout, ran
+        staying[-1].send(FILE, newcomer, *staying)
+        return newcomer
+
+    def approve_rules(self, *people):
+        """The next version, by which two members approve each payment. The last person has all approvals."""
+        self.version += 1
+        (people[0].home / "rules.json").write_text(json.dumps({
+            "format": "renclave/rules/v1", "quorum_key": self.quorum_key, "namespace": "treasury",
+            "version": self.version, "valid_until": "2100-01-01", "callers": [self.caller], "rules": [LARGE]}))
+        for before, person in zip([people[0], *people], people):
+            before.send("rules.json", person)
+            if before is not person:
+                before.send("rules.json.approvals", person)
+            person.run(None, "rules", "approve", "rules.json", "--quorum", FILE, "--yes")
+
+    def load_rules(self, *people):
+        self.approve_rules(*people)
+        people[-1].run(self.first, "rules", "load", "rules.json", "--quorum", FILE)
+
+    def wallet(self, instance):
+        wallet = Wallet(instance, seed_type="hot", seed_data="1")
+        wallet.headers = lambda route, body: {"Authorization": authorization(
+            self.alice.home / "payouts.pem", self.quorum_key, route, body.encode(), int(time.time() * 1000))}
+        return wallet
+
+    def pays(self, instance, *people):
+        """Whether the approvals of these people get a payment signed."""
+        wallet = self.wallet(instance)
+        wanted = wallet.ask("/sign", payment())[1]
+        if wanted.get("reason") != "approval_required":
+            return False
+        approvals = []
+        for person in people:
+            (person.home / "wanted.json").write_text(json.dumps(wanted))
+            approvals.append(json.loads(
+                person.run(None, "approve-operation", "wanted.json", "--quorum", FILE, "--yes").stdout))
+        given = {"approvals": approvals, "valid_until_ms": wanted["valid_until_ms"]}
+        return wallet.ask("/sign", payment() | given)[0] == 200
+
+
+def has_key(instance):
+    return "key_check" in information(instance)
+
+
+def restart(*instances):
+    """Stop all enclaves, which lose their key, and then start them."""
+    for instance in instances:
+        instance.stop("enclave")
+    for instance in instances:
+        instance.start("enclave")
+        instance.wait(lambda instance=instance: ask(instance.port, "GET", "/enclave/info")[0] == 200)

@@ -1,0 +1,216 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A member who has left is gone, and no one trusts a manifest that the members have not approved."""
+
+import contextlib
+import json
+import os
+import random
+import re
+import shutil
+
+import pytest
+from instances import Instance, ask, find_executables, wait_until
+from people import FILE, Company, Person, has_key, restart
+from rules_trial import information
+
+
+@pytest.fixture(scope="module")
+def homes(tmp_path_factory):
+    """The members' homes after their ceremony, which takes seconds. Tests work on copies."""
+    folder = tmp_path_factory.mktemp("c")
+    with contextlib.ExitStack() as stack:
+        return [person.home for person in Company(folder, stack).people]
+
+
+@pytest.fixture
+def folder(folder, homes):
+    for home in homes:
+        shutil.copytree(home, folder / home.name)
+    return folder
+
+
+@pytest.fixture
+def company(folder, stack):
+    return Company(folder, stack)
+
+
+def test_a_member_who_has_read_the_new_file_gives_no_old_share_without_rollback(company):
+    alice, bob, carol, first = *company.people, company.first
+    shutil.copy(alice.file, alice.home / "old.quorum")
+    company.replace(carol, "dave", alice, bob)
+    restart(first)
+    carol.run(first, "unlock", FILE)
+    for file in FILE, "old.quorum":
+        assert "--rollback" in alice.run(first, "unlock", file, code=1).stderr
+    assert not has_key(first)
+    assert "Those who left count again" in alice.run(first, "unlock", FILE, "--rollback").stderr
+    assert has_key(first)
+
+
+def test_every_command_that_reads_a_finished_change_remembers_it(company):
+    alice, bob, carol, first = *company.people, company.first
+    old = carol.file
+    company.replace(carol, "dave", alice, bob)
+    restart(first)
+    for command in (["drill", FILE, "--report-only"], ["status", "--quorum", FILE], ["manifest", "hash", FILE],
+                    ["rules", "show", "--quorum", FILE], ["drill", old, "--report-only", "--add", FILE],
+                    ["wallet", "address", "--type", "a", "--data", 1, "--chain", "tron", "--quorum", FILE]):
+        shutil.rmtree(alice.home / ".local/state")
+        shutil.copy(old, alice.home / "old.quorum")
+        alice.run(first, *["old.quorum" if each == old else each for each in command], code=None)
+        shutil.copy(old, alice.home / "old.quorum")
+        assert "--rollback" in alice.run(first, "unlock", "old.quorum", code=1).stderr, command
+
+
+def test_an_enclave_that_has_split_the_key_counts_only_the_new_members(company, stack):
+    alice, bob, carol, first = *company.people, company.first
+    company.load_rules(alice, bob)
+    assert company.pays(first, alice, carol)
+    company.approve_rules(alice, carol)
+    dave = company.replace(carol, "dave", alice, bob)
+    assert not company.pays(first, alice, carol)
+    assert company.pays(first, alice, dave)
+    assert "unknown_member" in carol.run(first, "rules", "load", "rules.json", "--quorum", FILE, code=1).stderr
+    second = stack.enter_context(Instance("second", company.folder, find_executables(), {
+        "ENCLAVE_REHEARSE_PRODUCTION": "true"}).running())
+    carol.run(second, "unlock", FILE, "--from", first.url, code=1)
+    alice.run(None, "forward", "--from", first.url, "--to", second.url)
+    assert information(second)["namespace"]["nonce"] == 2
+
+
+def test_unlock_and_status_fail_for_an_enclave_with_other_members_than_the_file(company, stack):
+    alice, bob, carol, first = *company.people, company.first
+    company.load_rules(alice, bob)
+    second = stack.enter_context(Instance("second", company.folder, find_executables(), {
+        "ENCLAVE_REHEARSE_PRODUCTION": "true", "AUDIT_FILE": str(company.folder / "second.jsonl")}).running())
+    alice.run(second, "unlock", FILE, "--from", first.url)
+    dave = company.replace(carol, "dave", alice, bob)
+    assert company.pays(second, alice, carol), "without PEERS, no one has told it"
+    for command in ["status", "--quorum", FILE], ["unlock", FILE]:
+        assert "before the last change" in alice.run(second, *command, code=1).stderr
+    assert not company.pays(second, alice, carol)
+    restart(first)
+    company.unlock(first, alice, dave)
+    assert "OTHER MEMBERS" in alice.run(None, "status", first.url, second.url, "--quorum", FILE, code=1).stdout
+    alice.run(first, "status", "--quorum", FILE)
+    for command in ["status", "--quorum", FILE], ["unlock", FILE]:
+        assert "other members than your quorum file" in carol.run(first, *command, code=1).stderr
+
+
+@pytest.mark.parametrize("order", [(0, 1, 2), (2, 1, 0)])
+def test_a_fleet_drops_the_member_at_once_and_restarts_with_the_new_members(folder, stack, order):
+    company = Company(folder, stack, size=3)
+    alice, bob, carol = company.people
+    company.load_rules(alice, bob)
+    company.form_fleet()
+    dave = company.replace(carol, "dave", alice, bob)
+    assert [information(each).get("member_changes") for each in company.instances] == [1, 1, 1]
+    for instance in (company.instances[place] for place in order):
+        assert not company.pays(instance, alice, carol)
+        restart(instance)
+        wait_until("it has joined", lambda instance=instance: has_key(instance), 0.02)
+        alice.run(instance, "status", "--quorum", FILE)
+        assert company.pays(instance, alice, dave) and not company.pays(instance, alice, carol)
+
+
+def test_an_instance_that_missed_the_change_takes_it_from_its_peers(folder, stack):
+    company = Company(folder, stack, size=2)
+    company.form_fleet()
+    second = company.instances[1]
+    second.stop("gateway")
+    company.replace(company.carol, "dave", company.alice, company.bob)
+    second.start("gateway")
+    wait_until("it knows", lambda: information(second).get("member_changes") == 1, 0.05)
+    present = json.loads(ask(second.port, "GET", "/enclave/members")[2])
+    assert "carol" not in json.dumps(present["manifest_envelope"])
+
+
+def test_no_sequence_of_restarts_joins_and_unlocks_gives_a_removed_member_power(folder, stack):
+    """RENCLAVE_STEPS runs more steps."""
+    company, source = Company(folder, stack, size=2), random.Random(30)
+    alice, bob, carol = company.people
+    company.load_rules(alice, bob)
+    company.form_fleet()
+    old = folder / "old.quorum"
+    shutil.copy(alice.file, old)
+    dave = company.replace(carol, "dave", alice, bob)
+    for person in alice, dave:
+        person.run(None, "drill", FILE, code=None)
+    new, loaded = folder / "new.quorum", 0
+    shutil.copy(bob.file, new)
+    for step in range(int(os.environ.get("RENCLAVE_STEPS", "30"))):
+        instance, other = source.sample(company.instances, 2)
+        person, file = source.choice([alice, bob, carol, dave]), source.choice([old, new, new])
+        shutil.copy(file, person.home / "any.quorum")
+        match source.choice(["restart", "restart all", "unlock", "unlock", "two unlock", "from", "forward"]):
+            case "restart":
+                restart(instance)
+            case "restart all":
+                restart(instance, other)
+            case "unlock":
+                person.run(instance, "unlock", "any.quorum", code=None)
+            case "two unlock":
+                for each in source.choice([[carol, alice], [carol, bob], [dave, bob], [alice, bob]]):
+                    shutil.copy(old if each is carol else file, each.home / "any.quorum")
+                    each.run(instance, "unlock", "any.quorum", code=None)
+            case "from":
+                person.run(instance, "unlock", "any.quorum", "--from", other.url, code=None)
+            case "forward":
+                person.run(None, "forward", "--from", other.url, "--to", instance.url, code=None)
+        for each in filter(has_key, company.instances):
+            loaded += 1
+            assert not company.pays(each, alice, carol), f"step {step}"
+    assert loaded > 10, "too few steps had an enclave with the key"
+
+
+def test_only_approve_sees_a_proposal(company):
+    alice, bob, carol, first = *company.people, company.first
+    company.load_rules(alice, bob)
+    present = alice.run(None, "manifest", "hash", FILE).stdout
+    mallory, eve = Person("mallory", company.folder), Person("eve", company.folder)
+    for stranger in mallory, eve:
+        stranger.send(f"{stranger.name}.pub", carol)
+    proposal = carol.run(first, "ceremony", "members", FILE, "--add", "mallory.pub", "eve.pub", "--remove", "alice",
+                         "bob", "--json")
+    company.approve(json.loads(proposal.stdout)["words"], carol, mallory, eve)
+    eve.send(FILE, alice)
+    assert alice.run(None, "manifest", "hash", FILE).stdout == present
+    alice.run(first, "wallet", "address", "--type", "hot", "--data", 1, "--chain", "tron", "--quorum", FILE,
+              "--caller", "payouts.pem")
+    assert "alice, bob" in alice.run(first, "rules", "show", "--quorum", FILE).stdout
+    bob.send("rules.json", mallory)
+    ran = mallory.run(None, "rules", "approve", "rules.json", "--quorum", FILE, "--yes", code=1)
+    assert "The key of no member" in ran.stderr
+
+
+def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(company, stack):
+    alice, bob, _ = company.people
+    program = shutil.copy(find_executables() / "renclave-enclave-dev", company.folder / "newer")
+    with open(program, "ab") as file:
+        file.write(b"\0")
+    newer = Instance("newer", company.folder, find_executables(), company.first.settings | {
+        "AUDIT_FILE": str(company.folder / "newer.jsonl"), "ENCLAVE_SOCKET": str(company.folder / "newer.sock")})
+    newer.settings["HOST_PORT"], newer.commands["enclave"] = str(newer.port), [program]
+    stack.enter_context(newer.running())
+    shutil.copy(alice.file, alice.home / "before.quorum")
+    words = re.search(r"(?m)^Words +(.*)", alice.run(newer, "ceremony", "update", FILE).stdout)[1]
+    shutil.copy(alice.file, alice.home / "proposed.quorum")
+    assert json.loads(alice.run(newer, "ceremony", "update", "before.quorum", "--json").stdout)["words"] == words
+    company.approve(words, alice, bob, at=newer)
+    bob.run(newer, "unlock", FILE, "--from", company.first.url)
+    log = newer.settings["AUDIT_FILE"]
+    alice.run(newer, "audit", "verify", log, "--quorum", bob.file)
+    ran = alice.run(newer, "audit", "verify", log, "--quorum", "proposed.quorum", code=1)
+    assert "not from an enclave of this quorum" in ran.stderr
+
+
+@pytest.mark.parametrize("last", ["alice", "bob", "carol"])
+def test_unlock_loads_the_rules_whichever_member_completes_the_key(company, last):
+    """Alice has seen only her own approval, and Carol nothing."""
+    alice, bob, _ = company.people
+    company.load_rules(alice, bob)
+    restart(company.first)
+    ran = company.unlock(company.first, alice if last == "bob" else bob, getattr(company, last))
+    assert "Version 1 of the rules is in force" in ran.stderr
+    assert company.pays(company.first, alice, bob)
