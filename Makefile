@@ -13,7 +13,7 @@ DEBUG_DIR = $(shell swift build --show-bin-path)
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-to-build setup-to-test build build-pair dev-build run trial-key run-vm run-enclave run-host
-.PHONY: docker-build docker-test image test-nitro
+.PHONY: docker-build docker-test setup-machine image archive test-nitro
 .PHONY: install uninstall deb test-deb
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
 .PHONY: test-documents test-openapi
@@ -23,11 +23,14 @@ help: ## List the targets (default)
 	@sed -n 's/^\([a-z-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
 	while IFS='|' read -r name text; do printf '  make %-15s %s\n' "$$name" "$$text"; done
 
-setup: ## Install missing tools and libraries (Debian 12)
+setup: ## Install missing tools and libraries, also those of the tests (Debian 12)
 	@scripts/setup.sh
 
 setup-to-build:
-	@scripts/setup.sh --check --build-only || $(MAKE) --no-print-directory setup
+	@scripts/setup.sh --check --build-only || scripts/setup.sh --build-only
+
+setup-machine:
+	@scripts/setup.sh --check --machine || scripts/setup.sh --machine
 
 setup-to-test:
 	@scripts/setup.sh --check || $(MAKE) --no-print-directory setup
@@ -49,7 +52,7 @@ trial-key: setup-to-build ## Give the instance of "make run" a quorum key, to tr
 	@scripts/build.sh renclave
 	@scripts/trial-key.sh "$(RELEASE_DIR)/renclave" .build/trial
 
-run-vm: setup-to-test build-pair ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both
+run-vm: setup-machine build-pair ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both
 	@exec scripts/run.sh --machine "$(RELEASE_DIR)"
 
 run-enclave: build-pair ## Run the development enclave alone

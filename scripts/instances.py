@@ -12,9 +12,11 @@ import json
 import os
 import pathlib
 import random
+import shutil
 import socket
 import ssl
 import subprocess
+import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -38,6 +40,18 @@ def find_executables():
     raise Failure('the executables are not built; run "make build"')
 
 
+def find_tool(name: str) -> str | None:
+    """The program on the PATH, otherwise the one that `make setup` fetched."""
+    return shutil.which(name, path=f"{os.environ['PATH']}:{ROOT}/.build/tools/bin:{ROOT}/.build/tools/{name}/bin")
+
+
+def skip(test: str, missing: str) -> None:
+    """Say that a test lacks a tool. With RENCLAVE_REQUIRE_TOOLS, as in continuous integration, that is a failure."""
+    if os.environ.get("RENCLAVE_REQUIRE_TOOLS"):
+        sys.exit(f"FAIL {test} must run, but {missing}")
+    print(f"{test}: skipped: {missing}")
+
+
 def free_port():
     for port in PORTS:
         with contextlib.suppress(OSError):
@@ -54,10 +68,13 @@ def wait_until(what, condition, interval=0.002, patience=PATIENCE):
         time.sleep(interval)
 
 
-def make_certificate(name):
-    """Write NAME.crt for this machine, signed by its own NAME.key."""
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                    "-subj", f"/CN={name.name}", "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost",
+def make_certificate(name: pathlib.Path, key: str = "P-256", usage: str = "serverAuth,clientAuth",
+                     hosts: str = "IP:127.0.0.1,DNS:localhost", issuer: pathlib.Path | None = None) -> None:
+    """Write NAME.key and NAME.crt, by default for this machine. Without an issuer's files, it signs itself."""
+    kind = ["ec", "-pkeyopt", f"ec_paramgen_curve:{key}"] if key.startswith("P-") else [key]
+    signer = ["-CA", f"{issuer}.crt", "-CAkey", f"{issuer}.key"] if issuer else []
+    subprocess.run(["openssl", "req", "-x509", "-newkey", *kind, *signer, "-nodes", "-subj", f"/CN={name.name}",
+                    "-addext", f"subjectAltName={hosts}", "-addext", f"extendedKeyUsage={usage}",
                     "-keyout", f"{name}.key", "-out", f"{name}.crt"], check=True, capture_output=True)
 
 

@@ -4,13 +4,17 @@
 #
 # Installs the missing tools and libraries to build, run and test renclave on Debian 12, and says why each is needed.
 # The PyPI tools in scripts/python-tools.txt go into .build/python, because Debian's Python does not accept them. The
-# kernel for virtual machines and vhost-device-vsock, which Debian 12 lacks, are only unpacked, into .build/machine.
+# kernel for virtual machines and vhost-device-vsock, which Debian 12 lacks, are only unpacked, into .build/machine. So
+# is promtool, into .build/tools, because its package would start a server. Debian has no helm: with micromamba, it goes
+# into .build/tools too.
 #
-#   scripts/setup.sh            installs everything to build, run and test
-#   scripts/setup.sh --bench    installs the additional tools for the benchmark
-#   scripts/setup.sh --image    installs the additional tools for enclave images and their test
-#   --check                     installs nothing; prints what is missing and exits with 1, or exits with 0
-#   --build-only                only the tools and libraries to build and run
+#   scripts/setup.sh              installs everything to build, run and test
+#   scripts/setup.sh --bench      installs the additional tools for the benchmark
+#   scripts/setup.sh --image      installs the additional tools for enclave images
+#   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc 2.34
+#   scripts/setup.sh --machine    installs the additional tools to run an enclave in a virtual machine
+#   --check                       installs nothing; prints what is missing and exits with 1, or exits with 0
+#   --build-only                  only the tools and libraries to build, run and call renclave
 set -euo pipefail
 
 swift_wanted=6.3
@@ -24,14 +28,17 @@ libssl-dev|-|SHA-2, HMAC and PBKDF2 in the enclave (libcrypto)
 libsecp256k1-dev|-|keys and signatures of Bitcoin and Ethereum
 libutf8proc-dev|-|Unicode normalisation of seed phrases and passphrases
 zlib1g-dev|-|compressed answers in the HTTP client of the gateway and the renclave tool
+curl|curl|sends the first requests of the README
+jq|jq|reads their answers
+'
+for_machine='
+python3|python3|starts virtual machines, and runs the scripts of tests
+qemu-system-x86|qemu-system-x86_64|runs an enclave in a virtual machine
 '
 for_testing='
-curl|curl|sends the requests of the API test
-jq|jq|reads the answers of the API test
 openssl|openssl|makes certificates for the tests of TLS
 strace|strace|stops a process at each step of a signature, in a test
 valgrind|valgrind|checks that operations on secrets run in constant time
-python3|python3|runs the benchmark and the generators
 iproute2|ip|creates the network namespaces of the network tests
 nftables|nft|creates the NAT rules for the TAP device in the network tests
 shellcheck|shellcheck|checks all shell scripts
@@ -44,7 +51,6 @@ systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
-qemu-system-x86|qemu-system-x86_64|runs an enclave in a virtual machine
 nodejs|node|runs an example
 golang-go|go|runs an example
 python3-venv|-|creates the environment for tools from PyPI
@@ -63,6 +69,9 @@ flex|flex|builds the kernel
 bison|bison|builds the kernel
 bc|bc|builds the kernel
 libelf-dev|-|builds the kernel
+python3|python3|writes the image
+'
+for_nitro='
 ninja-build|ninja|builds QEMU
 pkg-config|pkg-config|builds QEMU
 python3-venv|-|builds QEMU
@@ -70,11 +79,15 @@ libglib2.0-dev|-|QEMU needs it
 libfdt-dev|-|QEMU needs it
 libcbor-dev|-|the emulated security module in QEMU
 libgnutls28-dev|-|the emulated security module in QEMU
+busybox|busybox|starts the parent instance in the test
+socat|socat|answers the heartbeat there, and passes requests to its gateway
+bubblewrap|bwrap|runs the archive with the C library of Amazon Linux 2023
 '
 
 python_tools=.build/python
 python_list=scripts/python-tools.txt
 machine=.build/machine
+tools=.build/tools
 
 say() { printf '%s\n' "$*" >&2; }
 
@@ -152,19 +165,47 @@ install_machine() {
         rm -r "$packages"
 }
 
+has_promtool() { command -v promtool >/dev/null || [[ -x $tools/bin/promtool ]]; }
+
+install_promtool() {
+    say "Unpacking promtool into $tools."
+    mkdir -p "$tools/bin"
+    scripts/fetch-packages.sh "$PWD/$tools" bookworm prometheus &&
+        dpkg-deb --fsys-tarfile "$tools"/prometheus_*.deb |
+        tar -x -C "$tools" --strip-components=2 ./usr/bin/promtool &&
+        rm "$tools"/prometheus_*.deb
+}
+
+# Without micromamba there is nothing to install, and the tests of the chart say that they were skipped.
+has_helm() { command -v helm >/dev/null || [[ -x $tools/helm/bin/helm ]] || ! command -v micromamba >/dev/null; }
+
+install_helm() {
+    say "Installing helm into $tools."
+    micromamba create --quiet --yes --prefix "$PWD/$tools/helm" --channel conda-forge kubernetes-helm=4.2.0
+}
+
+has_glibc() { [[ -d $tools/glibc ]] || ! command -v micromamba >/dev/null; }
+
+install_glibc() {
+    say "Installing glibc 2.34 into $tools."
+    micromamba create --quiet --yes --prefix "$PWD/$tools/glibc" --channel conda-forge sysroot_linux-64=2.34 libgcc
+}
+
 cd "$(dirname "$0")/.."
 check=false
-needs_machine=true
-needs_python_tools=true
-wanted=$for_building$for_testing
+wanted=$for_building$for_machine$for_testing
+# What is not installed as a package.
+parts=(python_tools machine promtool helm)
 for option in "$@"; do
     case $option in
         --check) check=true ;;
-        --bench) wanted=$for_bench needs_machine=false ;;
-        --image) wanted=$for_image needs_python_tools=false needs_machine=false ;;
-        --build-only) wanted=$for_building needs_python_tools=false needs_machine=false ;;
+        --bench) wanted=$for_bench parts=(python_tools) ;;
+        --image) wanted=$for_image parts=() ;;
+        --nitro) wanted=$for_machine$for_nitro parts=(machine glibc) ;;
+        --machine) wanted=$for_machine parts=(machine) ;;
+        --build-only) wanted=$for_building parts=() ;;
         *)
-            say "usage: scripts/setup.sh [--check] [--bench | --image | --build-only]"
+            say "usage: scripts/setup.sh [--check] [--bench | --image | --nitro | --machine | --build-only]"
             exit 2
             ;;
     esac
@@ -185,12 +226,13 @@ if [[ ${#missing[@]} -gt 0 ]]; then
     printf '%s\n' "${reasons[@]}" >&2
 fi
 [[ -z $problem ]] || say "$problem"
-! $needs_python_tools || ! has_python_tools || needs_python_tools=false
-! $needs_machine || ! has_machine || needs_machine=false
+missing_parts=()
+for part in "${parts[@]}"; do
+    "has_$part" || missing_parts+=("$part")
+done
 if $check; then
-    ! $needs_python_tools || say "Missing: the tools of $python_list"
-    ! $needs_machine || say "Missing: the parts of virtual machines in $machine"
-    [[ ${#missing[@]} -eq 0 && -z $problem ]] && ! $needs_python_tools && ! $needs_machine
+    [[ ${#missing_parts[@]} -eq 0 ]] || say "Missing in .build: ${missing_parts[*]}"
+    [[ ${#missing[@]} -eq 0 && ${#missing_parts[@]} -eq 0 && -z $problem ]]
     exit
 fi
 if [[ ${#missing[@]} -gt 0 ]]; then
@@ -201,6 +243,13 @@ if [[ ${#missing[@]} -gt 0 ]]; then
     install "${missing[@]}"
 fi
 [[ -z $problem ]] || exit 1
-! $needs_python_tools || install_python_tools
-! $needs_machine || install_machine || say "Virtual machines cannot run here: their parts could not be fetched."
+for part in "${missing_parts[@]}"; do
+    case $part in
+        python_tools) install_python_tools ;;
+        machine) install_machine || say "Virtual machines cannot run here: their parts could not be fetched." ;;
+        promtool) install_promtool || say "The alerts cannot be tested here: promtool could not be fetched." ;;
+        glibc) install_glibc || say "The archive cannot be tested here: glibc 2.34 could not be fetched." ;;
+        helm) install_helm || say "The Helm chart cannot be tested here: helm could not be fetched." ;;
+    esac
+done
 say "Everything is installed."
