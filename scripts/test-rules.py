@@ -135,7 +135,7 @@ def test_monitoring(_trial, members, instance):
         promql_parser.parse(query)
         labels = re.findall(r'(\w+)[=!]~?=?"', query) + re.findall(r"\w+", " ".join(re.findall(r"by \((.*?)\)", query)))
         for name in re.findall(r"renclave_\w+|^up", query):
-            assert set(labels) <= served[name] | {"job", "instance"}, query
+            assert set(labels) <= served[name] | {"job", "instance", "namespace"}, query
     body, trace = json.dumps({"seed_type": "hot", "seed_data": "1"} | payment()), "4bf92f35" * 4
     ask(instance.port, "POST", "/sign", body,
         {"Authorization": members.header("/sign", body), "traceparent": f"00-{trace}-00f067aa0ba902b7-01"})

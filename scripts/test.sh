@@ -42,6 +42,7 @@ deployments=(
     'scripts/test_network_api.sh'
     'scripts/test-containers.sh'
     'scripts/test-packaging.sh'
+    'scripts/test-operations.py'
     'scripts/check-chart.py --self-check'
     'scripts/check-chart.py'
     'scripts/test-chart-pods.py'

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Protocol
 import Testing
 
 @testable import HostGateway
@@ -20,16 +21,29 @@ struct GatewayMetricsTests {
         registry.exposition().split(separator: "\n").map(String.init).filter { $0.hasPrefix(prefix) }
     }
 
-    @Test("known series start at 0, so that their first event is an increase")
+    @Test("every status of every route starts at 0, so that its first event is an increase")
     func begin() {
-        let counts = lines("renclave_http_requests_total{")
-        #expect(counts.allSatisfy { $0.hasSuffix(" 0") })
-        for labels in [
-            #"method="GET",route="/info",status="200""#, #"method="POST",route="/generate-seed",status="503""#,
-            #"method="other",route="unmatched",status="403""#,
-        ] {
-            #expect(counts.contains("renclave_http_requests_total{\(labels)} 0"))
+        let before = lines("renclave_http_requests_total{")
+        #expect(before.allSatisfy { $0.hasSuffix(" 0") })
+        for route in 0...2 {
+            for status in 200..<600 { metrics.requestFinished(route: route, status: status, nanoseconds: 1) }
         }
+        #expect(lines("renclave_http_requests_total{").count == before.count)
+    }
+
+    @Test("signatures and refusals count in series that start at 0, whoever the caller is")
+    func rules() {
+        let series = [
+            #"renclave_chain_signatures_total{chain="solana"}"#, #"renclave_refusals_total{reason="not_permitted"}"#,
+        ]
+        #expect(series.flatMap(lines) == series.map { "\($0) 0" })
+        for caller in ["payouts", "sweeper"] {
+            var decision = Decision()
+            (decision.caller, decision.chain) = (caller, "solana")
+            metrics.rules.count(decision, refusal: nil)
+            metrics.rules.count(decision, refusal: Refusal(WalletRefusal(.notPermitted, message: ""), decision))
+        }
+        #expect(series.flatMap(lines) == series.map { "\($0) 2" })
     }
 
     @Test("requests are counted by route, method and status")
@@ -77,13 +91,15 @@ struct GatewayMetricsTests {
     @Test("every metric has a help text and a type")
     func help() {
         metrics.requestFinished(route: 0, status: 200, nanoseconds: 1)
-        #expect(lines("# HELP").count == 4)
+        #expect(lines("# HELP").count == 6)
         #expect(
             lines("# TYPE") == [
                 "# TYPE renclave_approvals_waiting gauge",
+                "# TYPE renclave_chain_signatures_total counter",
                 "# TYPE renclave_http_request_duration_seconds histogram",
                 "# TYPE renclave_http_requests_in_flight gauge",
                 "# TYPE renclave_http_requests_total counter",
+                "# TYPE renclave_refusals_total counter",
             ])
     }
 }

@@ -6,10 +6,10 @@ groups:
   - name: renclave
     rules:
       - alert: RenclaveDown
-        expr: up{job="renclave"} == 0
+        expr: up{job="renclave"} == 0 or absent(up{job="renclave"})
         for: 2m
         labels: {severity: critical}
-        annotations: {summary: "The gateway does not answer Prometheus."}
+        annotations: {summary: "The gateway does not answer Prometheus, or the job renclave has no targets."}
       - alert: RenclaveKeyMissing
         expr: renclave_quorum_key_loaded == 0
         for: 5m
@@ -31,12 +31,12 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The rules end within two weeks. Approve a new version."}
       - alert: RenclaveRulesBehind
-        expr: renclave_rules_version < on (job) group_left max by (job) (max_over_time(renclave_rules_version[1d]))
+        expr: renclave_rules_version < on (job, namespace) group_left max by (job, namespace) (max_over_time(renclave_rules_version[1d]))
         for: 2m
         labels: {severity: critical}
         annotations: {summary: "This instance lacks the newest rules. Run renclave rules load."}
       - alert: RenclaveRefusals
-        expr: sum by (instance) (increase(renclave_rule_refusals_total{reason="not_permitted"}[10m])) > 2
+        expr: sum by (instance) (increase(renclave_refusals_total{reason="not_permitted"}[10m])) >= 3
         for: 0m
         labels: {severity: warning}
         annotations: {summary: "A caller keeps asking for what no rule permits. Run renclave audit show."}

@@ -64,8 +64,8 @@ extension PrometheusRegistry {
                 state.sampleNames.formUnion(sampleNames)
                 state.families[name] = Family(kind: kind)
             }
-            guard let family = state.families[name], family.kind == kind else { return make() }
-            if let known = family.series[labels] { return known as? Series ?? make() }
+            guard state.families[name]?.kind == kind else { return make() }
+            if let known = state.families[name]?.series[labels] { return known as? Series ?? make() }
             let made = make()
             state.families[name]?.series[labels] = made
             return made

@@ -1,26 +1,42 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Metrics
 import NIOCore
 import Protocol
 import Synchronization
 
 /// The metrics of signatures and rules. The names in their labels come from approved rules, never from a request.
+///
+/// Prometheus's `rate()` and `increase()` miss the first events of a series that does not start at 0. The gateway
+/// learns of a caller or a rule only with its first event, so each event also counts in a series without these labels.
 final class RulesMetrics: Sendable {
     private static let signatures = "renclave_signatures_total"
     private static let refusals = "renclave_rule_refusals_total"
+    private static let chainSignatures = "renclave_chain_signatures_total"
+    private static let reasonRefusals = "renclave_refusals_total"
 
     private let registry: PrometheusRegistry
     /// By caller and chain.
     private let counters = Mutex<[String: [String: Counter]]>([:])
+    private let byChain: [String: Counter]
+    private let byReason: [String: Counter]
     /// Up to 4096 operations that lacked approvals, and when their time is over.
     private let waiting = Mutex<[[UInt8]: NIODeadline]>([:])
 
     init(registry: PrometheusRegistry) {
+        func series(of name: String, by label: String, _ values: [String]) -> [String: Counter] {
+            let counters = values.map { ($0, Counter(label: name, dimensions: [(label, $0)], factory: registry)) }
+            return Dictionary(uniqueKeysWithValues: counters)
+        }
         self.registry = registry
+        byChain = series(of: Self.chainSignatures, by: "chain", Chain.allCases.map(\.rawValue))
+        byReason = series(of: Self.reasonRefusals, by: "reason", Reason.allCases.map(\.rawValue))
         registry.describe(Self.signatures, help: "Signatures, by caller and chain.")
         registry.describe(Self.refusals, help: "Refused calls of known callers, by the closest rule and the reason.")
+        registry.describe(Self.chainSignatures, help: "Signatures, by chain.")
+        registry.describe(Self.reasonRefusals, help: "Refused calls of known callers, by the reason.")
         registry.gauge(
             "renclave_approvals_waiting", help: "Operations that lacked approvals here, and were not done here since."
         ) { [self] in
@@ -38,8 +54,10 @@ final class RulesMetrics: Sendable {
             let labels = [("caller", caller), ("rule", decision.rule ?? ""), ("reason", refusal.reason)]
             if decision.caller != nil {
                 Counter(label: Self.refusals, dimensions: labels, factory: registry).increment()
+                byReason[refusal.reason]?.increment()
             }
         } else if let chain = decision.chain {
+            byChain[chain]?.increment()
             counters.withLock { counters in
                 if let known = counters[caller]?[chain] { return known }
                 let counter = Counter(

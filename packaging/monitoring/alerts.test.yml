@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+#
+# Tests of the alerts, for: promtool test rules alerts.test.yml
+# Each lists exactly the alerts that fire, shortly before and after their time is over.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: a gateway that does not answer, but no target of another job
+    interval: 1m
+    input_series:
+      - {series: 'up{job="renclave", instance="a"}', values: 1 0x5}
+      - {series: 'up{job="renclave", instance="b"}', values: 1x6}
+      - {series: 'up{job="other", instance="c"}', values: 0x6}
+    promql_expr_test:
+      - {expr: &firing 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 2m}
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="RenclaveDown", instance="a"}', value: 1}]}
+
+  - name: gateways under another job name
+    interval: 1m
+    input_series:
+      - {series: 'up{job="vault/renclave", instance="a"}', values: 1x5}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="RenclaveDown"}', value: 1}]}
+
+  - name: an enclave without its key, but not one that restarts and joins
+    interval: 1m
+    input_series:
+      - &up {series: 'up{job="renclave", instance="a"}', values: 1x1500}
+      - {series: 'renclave_quorum_key_loaded{instance="a"}', values: 1 0x9}
+      - {series: 'renclave_quorum_key_loaded{instance="b"}', values: 1 0 0 1x7}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m}
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="RenclaveKeyMissing", instance="a"}', value: 1}]
+
+  - name: an audit log that cannot be written, and one that lags
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_audit_writable{instance="a"}', values: 1 0x3}
+      - {series: 'renclave_audit_writable{instance="b"}', values: 1x4}
+      - {series: 'renclave_audit_lag_seconds{instance="a"}', values: 0 1 61 121}
+      - {series: 'renclave_audit_lag_seconds{instance="b"}', values: 0 31 91 151}
+      - {series: 'renclave_audit_lag_seconds{instance="c"}', values: 30x4}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="RenclaveAccountStuck", instance="a"}', value: 1}
+          - {labels: '{alertname="RenclaveAccountStuck", instance="b"}', value: 1}
+
+  - name: a gateway without a lock
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_gateway_unprotected{instance="a"}', values: 1x6}
+      - {series: 'renclave_gateway_unprotected{instance="b"}', values: 0x6}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="RenclaveUnprotected", instance="a"}', value: 1}]
+
+  - name: rules that end in 13 days or have ended, but not rules that end in 15 days, nor no rules
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_rules_valid_until_seconds{instance="a"}', values: 1123200x61}
+      - {series: 'renclave_rules_valid_until_seconds{instance="b"}', values: 1x61}
+      - {series: 'renclave_rules_valid_until_seconds{instance="c"}', values: 1296000x61}
+      - {series: 'renclave_rules_valid_until_seconds{instance="d"}', values: 0x61}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 59m}
+      - expr: *firing
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="RenclaveRulesEnd", instance="a"}', value: 1}
+          - {labels: '{alertname="RenclaveRulesEnd", instance="b"}', value: 1}
+
+  - name: an instance with older rules than its fleet or than before, but not the fleet of another namespace
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_rules_version{job="renclave", instance="a"}', values: 7x5}
+      - {series: 'renclave_rules_version{job="renclave", instance="b"}', values: 7 8x4}
+      - {series: 'renclave_rules_version{job="renclave", namespace="restarted", instance="c"}', values: 3 0x4}
+      - {series: 'renclave_rules_version{job="renclave", namespace="other", instance="d"}', values: 1x5}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m}
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="RenclaveRulesBehind", instance="a"}', value: 1}
+          - {labels: '{alertname="RenclaveRulesBehind", instance="c"}', value: 1}
+
+  - name: a first burst of three refusals, for ten minutes, but not two refusals, nor other reasons
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_refusals_total{instance="a", reason="not_permitted"}', values: 0x10 3x15}
+      - {series: 'renclave_refusals_total{instance="b", reason="not_permitted"}', values: 0x10 2x15}
+      - {series: 'renclave_refusals_total{instance="b", reason="approval_required"}', values: 0x10 9x15}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="RenclaveRefusals", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 22m}
+
+  - name: an operation that waits for a day, but not one that is approved before
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_approvals_waiting{instance="a"}', values: 1x1441}
+      - {series: 'renclave_approvals_waiting{instance="b"}', values: 1x1400 0x40}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 23h59m}
+      - expr: *firing
+        eval_time: 1d
+        exp_samples: [{labels: '{alertname="RenclaveApprovalsWait", instance="a"}', value: 1}]
