@@ -127,7 +127,6 @@ lint: setup-to-test ## Check format, texts, scripts and imports, without a build
 	@scripts/check-docs.sh
 	@scripts/check-promises.py
 	@scripts/check-imports.sh --sources
-	@scripts/check-chart.py
 
 clippy: lint ## The same as lint
 

@@ -1,19 +1,75 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Check the objects of a release: each one against packaging/helm/kinds.schema.json, and how they fit together."""
+"""Render the Helm chart with helm, and check the objects of a release.
+
+Each object must match packaging/helm/kinds.schema.json, and they must fit together.
+"""
 
 import json
 import pathlib
 import re
+import subprocess
+import tempfile
 
 import jsonschema
+import yaml
+from instances import ROOT, find_tool
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+CHART = ROOT / "packaging/helm/renclave"
+HELM = find_tool("helm")
+NO_HELM = 'helm is missing; install it, or micromamba, and run "make setup"'
 KINDS = json.loads((ROOT / "packaging/helm/kinds.schema.json").read_text())
 SETTINGS = set(re.findall(r'"([A-Z_]+)"', (ROOT / "Sources/Settings/SettingNames.swift").read_text()))
+JOB = re.search(r'up\{job="(.*?)"', (ROOT / "packaging/monitoring/alerts.yml").read_text())[1]
 PROBES = {"startupProbe", "livenessProbe", "readinessProbe"}
 # The longest time in seconds that either process takes to stop.
 STOPPING = 5
+
+
+class ChartError(Exception):
+    """What helm refuses, or YAML that the chart should not have made."""
+
+
+class Reader(yaml.CSafeLoader):
+    """Refuses what YAML versions read differently: repeated keys, and values like on, 0444 and 12:30."""
+
+    def construct_mapping(self, node, deep=False):
+        mapping = super().construct_mapping(node, deep)
+        if len(mapping) < len(node.value):
+            raise ChartError(f"a key occurs twice:{node.start_mark}")
+        return mapping
+
+    def construct_scalar(self, node):
+        if not node.style and not node.value:
+            raise ChartError(f"a value is missing:{node.start_mark}")
+        if not node.style and node.tag != self.DEFAULT_SCALAR_TAG:
+            try:
+                json.loads(node.value)
+            except ValueError:
+                raise ChartError(f"{node.value} needs quotation marks:{node.start_mark}") from None
+        return super().construct_scalar(node)
+
+
+def helm(*arguments: str | pathlib.Path, values: dict, server: str | None = None) -> str:
+    """Run helm with these values. It knows no cluster but the server at this URL, and none of the user's settings."""
+    with tempfile.TemporaryDirectory() as home:
+        options = ["--kube-apiserver", server] if server else []
+        ran = subprocess.run([HELM, *arguments, *options, "--values", "-"], input=json.dumps(values),
+                             env={"HOME": home}, capture_output=True, text=True, check=False)
+    if ran.returncode != 0:
+        raise ChartError(f"helm refuses: {ran.stdout}{ran.stderr}")
+    return ran.stdout
+
+
+def render(values: dict, name: str = "tee", namespace: str = "vault", chart: pathlib.Path = CHART,
+           upgraded_on: str | None = None) -> list[dict]:
+    """The objects of a first installation, or of an upgrade on the API server at this URL."""
+    upgrade = ["--is-upgrade", "--dry-run=server", "--disable-openapi-validation"] if upgraded_on else []
+    text = helm("template", name, chart, "--namespace", namespace, *upgrade, values=values, server=upgraded_on)
+    try:
+        return [one for one in yaml.load_all(text, Reader) if one]
+    except yaml.YAMLError as error:
+        raise ChartError(str(error)) from error
 
 
 def problems(objects, namespace):
@@ -49,6 +105,16 @@ def rules(release, namespace):
     yield "the service account exists", release.pod["serviceAccountName"] in accounts or not accounts
     yield from rules_of_pods(release)
     yield from rules_of_networks(release, namespace)
+    for monitor in release.of("PodMonitor"):
+        yield "Prometheus gives the gateways the job that the alerts expect", job(release, monitor["spec"]) == JOB
+
+
+def job(release: Release, monitor: dict) -> str | None:
+    """The job that the Prometheus operator gives the pods; None for its default, which no alert can know."""
+    endpoint, = monitor["podMetricsEndpoints"]
+    replaced = [rule["replacement"] for rule in endpoint.get("relabelings", []) if rule["targetLabel"] == "job"]
+    return replaced[-1] if replaced else release.set["spec"]["template"]["metadata"]["labels"].get(
+        monitor.get("jobLabel"))
 
 
 def rules_of_pods(release):

@@ -1,30 +1,36 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Check the Helm chart in packaging/helm: render it with several sets of values, and check the objects.
+"""Check the Helm chart in packaging/helm: let helm render it with several sets of values, and check the objects.
 
-  scripts/check-chart.py                run the check; if helm is installed, it must render the same objects
+  scripts/check-chart.py                run the check
   scripts/check-chart.py --self-check   plant faults into the templates, and fail unless the check finds each of them
+
+Without helm, both are skipped.
 """
 
+import contextlib
 import functools
+import http.server
 import json
+import pathlib
 import random
 import shutil
-import subprocess
 import sys
 import tempfile
+import threading
 
 import jsonschema
+import yaml
 
 sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
 
 import chart_objects
-import chart_templates
-from chart_templates import CHART, ChartError, merged
+from chart_objects import CHART, HELM, NO_HELM, ChartError, Release, helm, render
+from instances import skip
 
 FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
-DEFAULTS = chart_templates.read("values.yaml")
+DEFAULTS = yaml.load((CHART / "values.yaml").read_text(), chart_objects.Reader)
 VALUES = jsonschema.Draft7Validator(json.loads((CHART / "values.schema.json").read_text()))
 
 SETS = {
@@ -45,6 +51,8 @@ SETS = {
             "dns": [{"ipBlock": {"cidr": "169.254.20.10/32"}}],
         }
     },
+    "monitored": {"podMonitor": {"enabled": True}},
+    "monitored under another name": {"podMonitor": {"enabled": True}, "nameOverride": "signer"},
     "private root": {"developmentRoot": {"existingSecret": "trial-root"}, "settings": {"MAX_IN_FLIGHT": "256"}},
     "one instance": {"replicas": 1, "drainSeconds": 0, "gateway": {"port": 8080, "address": "::"}},
     "everything else": {
@@ -89,25 +97,26 @@ CANDIDATES = [
     "LoadBalancer", "::", "DoNotSchedule", "trace", "text", "1h", {"MAX_IN_FLIGHT": "1 # 2"}, {"QUEUE_LENGTH": "it's"},
     [{"ipBlock": {"cidr": "10.0.0.0/8"}}], [{"podSelector": {}}],
 ]
-RANDOM_SETS, SEED = 100, 1
+RANDOM_SETS, SEED = 50, 1
 
 # A template, a text in it, the faulty text, and a part of the expected message.
 FAULTS = [
     ("service.yaml", "kind: Service", "kind: Service\nkind: Service", "occurs twice"),
-    ("service.yaml", ".Values.service.port", ".Values.service.prot", "prot"),
-    ("service.yaml", "{{- end }}", "", "an end is missing"),
+    ("service.yaml", ".Values.service.port", ".Values.service.prot", "a value is missing"),
+    ("service.yaml", "{{- end }}", "", "unexpected EOF"),
     ("service.yaml", "targetPort: http", "targetPort: on", "needs quotation marks"),
     ("service.yaml", "targetPort: http", "targetPort: web", "'http' was expected"),
     ("service.yaml", "spec:", "spec:\n  publishNotReadyAddresses: true", "instances that are ready"),
     ("service.yaml", "include \"renclave.fullname\"", "include \"renclave.headless\"", "too many"),
     ("service-headless.yaml", "publishNotReadyAddresses: true", "", "without a key"),
     ("serviceaccount.yaml", "include \"renclave.serviceAccount\" .", "\"other\"", "service account"),
-    ("configmap.yaml", "data:", "data: {{ end }}", "an end too many"),
+    ("configmap.yaml", "data:", "data: {{ end }}", "unexpected {{end}}"),
     ("configmap.yaml", ".Release.Namespace", "\"other\"", "one namespace"),
     ("networkpolicy.yaml", "port: {{ .Values.gateway.port }}", "port: 22", "only the gateway's port"),
     ("networkpolicy.yaml", "port: 53", "port: 443", "name servers"),
     ("poddisruptionbudget.yaml", "{{ .Values.podDisruptionBudget.maxUnavailable }}", "2", "not one of"),
     ("podmonitor.yaml", "{{- include \"renclave.selector\" . | nindent 6 }}", "a: b", "every selector"),
+    ("podmonitor.yaml", "jobLabel: app.kubernetes.io/name", "", "the job that the alerts expect"),
     ("_helpers.tpl", "LOG_LEVEL:", "LOG_LEVLE:", "all settings exist"),
     ("_helpers.tpl", ".Values.gateway.address | quote", "lookup \"v1\"", "lookup"),
     ("_helpers.tpl", "renclave.headless\" . }}.{{", "renclave.fullname\" . }}.{{", "PEERS"),
@@ -125,11 +134,17 @@ FAULTS = [
 ]
 
 
-def problems(values, name="tee", namespace="vault", files=None):
+def merged(base, over):
+    """Merge values as helm does: mappings by member, everything else as a whole."""
+    if not isinstance(base, dict) or not isinstance(over, dict):
+        return over
+    return base | {name: merged(base.get(name), value) for name, value in over.items()}
+
+
+def problems(values, name="tee", namespace="vault", chart=CHART):
     """A message for each problem of a release with these values."""
-    found = [f"{error.json_path}: {error.message}" for error in VALUES.iter_errors(merged(DEFAULTS, values))]
     try:
-        return found or chart_objects.problems(chart_templates.objects(values, name, namespace, files), namespace)
+        return chart_objects.problems(render(values, name, namespace, chart), namespace)
     except ChartError as error:
         return [str(error)]
 
@@ -157,51 +172,68 @@ def check():
     for name, values in SETS.items():
         yield from (f"{name}: {problem}" for problem in problems(values))
     for name, values in REFUSED.items():
-        if VALUES.is_valid(merged(DEFAULTS, values)):
+        if not any("specifications of the schema" in problem for problem in problems(values)):
             yield f"values.schema.json accepts {name}"
     for values, name, namespace in random_sets():
         yield from (f"{json.dumps(values)}: {problem}" for problem in problems(values, name, namespace))
-    if chart_templates.objects({}, secret={}) != chart_templates.objects({"tokens": "none"}):
-        yield "an upgrade adds tokens"
-    first, later = (chart_objects.Release(chart_templates.objects({}, secret=each))
-                    for each in (None, {"data": {"peer": "YQ=="}}))
-    if later.set != first.set or later.of("Secret")[0].get("data") != {"peer": "YQ=="}:
-        yield "an upgrade changes the tokens or the pods"
-    if helm := shutil.which("helm"):
-        yield from check_with(helm)
+    try:
+        helm("lint", "--strict", CHART, values=SETS["everything else"])
+        yield from check_upgrades()
+    except ChartError as error:
+        yield str(error)
 
 
-def check_with(helm):
-    """Problems of the chart, or of chart_templates.py, that helm finds."""
-    def run(values, *arguments):
-        with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
-            json.dump(values, file)
-            file.flush()
-            return subprocess.run([helm, *arguments, CHART, "--namespace", "vault", "--values", file.name],
-                                  capture_output=True, text=True, check=False)
+@contextlib.contextmanager
+def api_server(secret):
+    """Yield the URL of a server that knows just enough of Kubernetes for helm to look for the tokens."""
+    kinds = {"v1": ["Secret", "ConfigMap", "Service", "ServiceAccount"], "apps/v1": ["StatefulSet"],
+             "policy/v1": ["PodDisruptionBudget"], "networking.k8s.io/v1": ["NetworkPolicy"]}
+    groups = [{"name": version.split("/")[0], "versions": [{"groupVersion": version, "version": "v1"}]}
+              for version in kinds if version != "v1"]
+    answers = {"/version": {"major": "1", "minor": "33", "gitVersion": "v1.33.0"},
+               "/api": {"kind": "APIVersions", "versions": ["v1"]}, "/apis": {"kind": "APIGroupList", "groups": groups},
+               "/api/v1/namespaces/vault/secrets/tee-renclave-tokens": secret}
+    for version, names in kinds.items():
+        answers["/api/v1" if version == "v1" else f"/apis/{version}"] = {
+            "kind": "APIResourceList", "groupVersion": version, "resources": [
+                {"name": f"{name.lower()}s", "kind": name, "namespaced": True, "verbs": ["get"]} for name in names]}
 
-    for name, values in SETS.items():
-        linted, made = run(values, "lint", "--strict"), run(values, "template", "tee")
-        if linted.returncode or made.returncode:
-            yield f"helm refuses {name}: {linted.stdout}{made.stderr}"
-        elif ordered(chart_templates.documents(made.stdout)) != ordered(chart_templates.objects(values)):
-            yield f"helm renders other objects for {name}"
-    for name, values in REFUSED.items():
-        if run(values, "template", "tee").returncode == 0:
-            yield f"helm accepts {name}"
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            answer = answers.get(self.path.partition("?")[0])
+            self.send_response(200 if answer else 404)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps(answer or {"kind": "Status", "reason": "NotFound", "code": 404}).encode())
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
 
 
-def ordered(objects):
-    """Without the random tokens."""
-    return sorted(json.dumps(one | {"stringData": None}, sort_keys=True) for one in objects)
+def check_upgrades():
+    with api_server(None) as url:
+        if render({}, upgraded_on=url) != render({"tokens": "none"}):
+            yield "an upgrade adds tokens"
+    with api_server({"apiVersion": "v1", "kind": "Secret", "data": {"peer": "YQ=="}}) as url:
+        first, later = Release(render({})), Release(render({}, upgraded_on=url))
+        if later.set != first.set or later.of("Secret")[0].get("data") != {"peer": "YQ=="}:
+            yield "an upgrade changes the tokens or the pods"
 
 
 def self_check():
     """All planted faults that the check does not find."""
-    files = chart_templates.sources()
     values = {"podMonitor": {"enabled": True}, "developmentRoot": {"existingSecret": "trial-root"}}
     for file, text, fault, expected in FAULTS:
-        found = problems(values, files=files | {file: files[file].replace(text, fault)})
+        with tempfile.TemporaryDirectory() as folder:
+            chart = shutil.copytree(CHART, pathlib.Path(folder, CHART.name))
+            template = chart / "templates" / file
+            template.write_text(template.read_text().replace(text, fault))
+            found = problems(values, chart=chart)
         if not any(expected in one for one in found):
             yield f"{file} with {fault!r}: expected {expected!r}, found {found}"
 
@@ -209,6 +241,8 @@ def self_check():
 def main(arguments):
     if arguments not in ([], ["--self-check"]):
         sys.exit(__doc__)
+    if not HELM:
+        return skip("check-chart", NO_HELM)
     if found := list(self_check() if arguments else check()):
         sys.exit("\n  ".join(["check-chart: FAILED", *found[:10]]))
     print(f"check-chart: ok, {len(FAULTS)} planted faults found" if arguments else

@@ -7,9 +7,10 @@
 
 A pod is a network namespace with an address on a common bridge. Its containers run in bubblewrap, with the chart's
 volumes, settings, users and groups, and with this machine's programs. This does not test seccomp, limits or images.
-Needs root and namespaces; without them the test is skipped.
+Needs helm, root and namespaces; without them the test is skipped.
 """
 
+import functools
 import json
 import os
 import pathlib
@@ -20,15 +21,18 @@ import time
 
 sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
 
-import chart_templates
-from chart_objects import Release
-from instances import ENVIRONMENT, Failure, Quorum
+from chart_objects import HELM, NO_HELM, Release, render
+from instances import ENVIRONMENT, Failure, Quorum, skip
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PATIENCE_SECONDS = 60
 # The image's environment. The settings must override it.
 IMAGE = {"PATH": "/app/bin:/usr/bin:/bin", "HOST_ADDRESS": "127.0.0.1", "HOST_PORT": "3000,8080"}
-TOKENS = Release(chart_templates.objects({})).of("Secret")[0]["stringData"]
+
+
+@functools.cache
+def tokens():
+    return Release(render({})).of("Secret")[0]["stringData"]
 
 
 def expect(what, holds, got=""):
@@ -71,7 +75,7 @@ class Pod:
     """One pod of the set, which runs from the start."""
 
     def __init__(self, values, ordinal, executables, folder):
-        self.release = Release(chart_templates.objects(values))
+        self.release = Release(render(values))
         self.ordinal = ordinal
         self.executables = executables
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"pod{ordinal}-", dir=folder))
@@ -124,7 +128,7 @@ class Pod:
         return bool(self.ask(self.release.gateway[probe]["httpGet"]["path"]))
 
     def information(self):
-        return json.loads(self.ask("/enclave/info", "--oauth2-bearer", TOKENS["monitor"]) or "{}")
+        return json.loads(self.ask("/enclave/info", "--oauth2-bearer", tokens()["monitor"]) or "{}")
 
 
 def end(process, signal):
@@ -144,9 +148,9 @@ def test_socket(pod):
 
 def test(executables, folder):
     connect_pods(3)
-    for name, content in TOKENS.items():
+    for name, content in tokens().items():
         (folder / name).write_text(content)
-    ENVIRONMENT["RENCLAVE_TOKEN"] = TOKENS["operator"]
+    ENVIRONMENT["RENCLAVE_TOKEN"] = tokens()["operator"]
     values = {"replicas": 3, "drainSeconds": 1}
     pods = [Pod(values, ordinal, executables, folder) for ordinal in range(3)]
 
@@ -197,6 +201,8 @@ def test_private_root(executables, folder, public):
 
 
 def main():
+    if not HELM:
+        return skip("test-chart-pods", NO_HELM)
     executables = sys.argv[1] if sys.argv[1:] else os.environ.get("RENCLAVE_BIN_DIR") or str(ROOT / ".build/debug")
     separate = ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
     if os.environ.get("RENCLAVE_CHART_PODS") != "inside":

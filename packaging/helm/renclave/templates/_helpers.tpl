@@ -1,8 +1,6 @@
 {{- /*
 SPDX-License-Identifier: MIT
 Copyright (c) the renclave authors
-
-scripts/chart_templates.py renders these templates without helm. It supports only the functions that are used here.
 */ -}}
 
 {{- define "renclave.name" -}}

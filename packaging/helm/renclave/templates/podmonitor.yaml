@@ -14,6 +14,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
+  # The alerts expect the job "renclave". Without this, it is NAMESPACE/NAME.
+  jobLabel: app.kubernetes.io/name
   selector:
     matchLabels:
       {{- include "renclave.selector" . | nindent 6 }}
@@ -21,6 +23,11 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.podMonitor.interval | quote }}
+      {{- if .Values.nameOverride }}
+      relabelings:
+        - targetLabel: job
+          replacement: renclave
+      {{- end }}
       {{- if include "renclave.locked" . }}
       authorization:
         credentials:
