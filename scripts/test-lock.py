@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """Test the gateway's tokens, rate limits and TLS with real processes."""
 
+import contextlib
 import json
 import pathlib
 import re
@@ -11,7 +12,7 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
-from instances import PATIENCE, ROOT, ask, free_port, make_certificate, wait_until
+from instances import PATIENCE, ROOT, Failure, ask, free_port, make_certificate, wait_until
 from rules_trial import SMALL, Members, payment
 from wallet_trial import Trial, check
 
@@ -120,6 +121,65 @@ def test_tls(trial, members, instance):
     wait_until("the new certificate is served", lambda: answers(instance, "two"), 0.05)
 
 
+def tls_files(trial, prefix, name):
+    return {f"{prefix}_CERT_FILE": f"{trial.folder / name}.crt", f"{prefix}_KEY_FILE": f"{trial.folder / name}.key"}
+
+
+@contextlib.contextmanager
+def saying(trial, name, words, **settings):
+    """Run an instance, from the moment at which it logs these words."""
+    instance, log = trial.instance(name, **settings), trial.folder / f"{name}.log"
+    instance.is_ready = lambda: words in log.read_text()
+    try:
+        with instance.running():
+            yield instance
+    except Failure as failure:
+        raise Failure(f"{failure}; {name} should say: {words}\n{log.read_text()[-1500:]}") from None
+
+
+def test_peer_certificates(trial, _members, _instance):
+    """a gateway shows its peers a certificate of its own, of each documented key type, and names each fault of TLS"""
+    clients = {"rsa": "rsa:2048", "p256": "P-256", "p384": "P-384"}
+    issuer = trial.folder / "authority"
+    make_certificate(issuer)
+    make_certificate(trial.folder / "public", usage="serverAuth", issuer=issuer)
+    make_certificate(trial.folder / "other", hosts="DNS:other.test", issuer=issuer)
+    for name, key in (clients | {"ed": "ed25519", "p521": "P-521"}).items():
+        make_certificate(trial.folder / name, key, issuer=issuer)
+    make_certificate(trial.folder / "stranger")
+    authorities, public = f"{issuer}.crt", tls_files(trial, "TLS", "public")
+    trust = {"PEER_CA_FILE": authorities}
+    # A peer without a quorum key: an instance that learns this has spoken with it.
+    spoken = "it holds no quorum key"
+    refused = "TLS failed: it does not accept this gateway's certificate"
+    with saying(trial, "peer", "renclave-host listening", TLS_CLIENT_CA_FILE=authorities, **public) as peer, \
+            saying(trial, "other", "renclave-host listening", **tls_files(trial, "TLS", "other")) as other, \
+            trial.instance("plain").running() as plain:
+        url = f"https://127.0.0.1:{peer.port}"
+        for name, at, words, settings in [
+            *((name, url, spoken, public | trust | tls_files(trial, "PEER", name)) for name in clients),
+            ("server-only", url, refused, public | trust),
+            ("none", url, refused, trust),
+            ("stranger", url, refused, trust | tls_files(trial, "PEER", "stranger")),
+            *((name, url, "need a key of RSA, P-256 or P-384", trust | tls_files(trial, "PEER", name))
+              for name in ("ed", "p521")),
+            ("untrusted", url, "has no authority in PEER_CA_FILE", {"PEER_CA_FILE": f"{trial.folder}/stranger.crt"}),
+            ("other-name", f"https://127.0.0.1:{other.port}", "does not have the name or address in PEERS", trust),
+            ("not-tls", plain.url.replace("http", "https"), "it does not speak TLS", trust),
+        ]:
+            with saying(trial, name, words, PEERS=at, **settings):
+                pass
+    for name in clients:
+        with saying(trial, f"{name}-server", "renclave-host listening", **tls_files(trial, "TLS", name)) as server, \
+                saying(trial, f"{name}-client", spoken, PEERS=f"https://127.0.0.1:{server.port}", **trust):
+            pass
+    for settings, words in [
+        ("PEER_CERT_FILE=p256.crt", "PEER_KEY_FILE is not set"),
+        ("PEER_CERT_FILE=p256.crt PEER_KEY_FILE=p384.key", "is not the key of the first certificate in PEER_CERT_FILE"),
+    ]:
+        assert words in trial.run("", f"{settings} HOST_PORT={free_port()} timeout {PATIENCE} renclave-host", 2).stderr
+
+
 def test_half_closed(trial, _members, _instance):
     """with TLS, a client that stops sending gets the answers to its complete requests, and a clean end"""
     instance = trial.instance("half")
@@ -171,8 +231,8 @@ def main():
         for role in ROLES:
             trial.run("", f"renclave token create {role} --role {role} --file tokens >{role}.token")
         restart(instance, API_TOKENS_FILE=trial.folder / "tokens")
-        for test in (test_roles, test_callers, test_changes, test_tls, test_half_closed, test_unprotected,
-                     test_installations):
+        for test in (test_roles, test_callers, test_changes, test_tls, test_peer_certificates, test_half_closed,
+                     test_unprotected, test_installations):
             check(test, trial, members, instance)
 
 

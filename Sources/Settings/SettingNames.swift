@@ -35,6 +35,8 @@ package enum SettingNames {
         "NETWORK_TEST_URL",
         "PEERS",
         "PEER_CA_FILE",
+        "PEER_CERT_FILE",
+        "PEER_KEY_FILE",
         "PEER_TOKEN_FILE",
         "QUEUE_LENGTH",
         "RATE_LIMIT_PER_MINUTE",

@@ -73,6 +73,12 @@ struct HostFlags: ParsableCommand {
     @Option(help: ArgumentHelp(LockSettings.peerAuthority.help, valueName: "file"))
     var peerCaFile: String?
 
+    @Option(help: ArgumentHelp(LockSettings.peerCertificate.help, valueName: "file"))
+    var peerCertFile: String?
+
+    @Option(help: ArgumentHelp(LockSettings.peerKey.help, valueName: "file"))
+    var peerKeyFile: String?
+
     @Option(help: ArgumentHelp(LockSettings.peerToken.help, valueName: "file"))
     var peerTokenFile: String?
 
@@ -142,6 +148,8 @@ struct HostFlags: ParsableCommand {
             LockSettings.tokens.name: apiTokensFile,
             LockSettings.audit.name: auditFile,
             LockSettings.peerAuthority.name: peerCaFile,
+            LockSettings.peerCertificate.name: peerCertFile,
+            LockSettings.peerKey.name: peerKeyFile,
             LockSettings.peerToken.name: peerTokenFile,
             LockSettings.rateLimit.name: rateLimitPerMinute,
             LockSettings.certificate.name: tlsCertFile,

@@ -97,7 +97,7 @@ struct GatewaySettingsTests {
             GatewaySettings.drainTime.name, LockSettings.tokens.name, LockSettings.certificate.name,
             LockSettings.key.name, LockSettings.clientAuthority.name, LockSettings.peerToken.name,
             LockSettings.peerAuthority.name, LockSettings.audit.name, LockSettings.rateLimit.name,
-            LogLevelSetting.logLevel.name,
+            LockSettings.peerCertificate.name, LockSettings.peerKey.name, LogLevelSetting.logLevel.name,
             LogLevelSetting.rustLog.name, LogFormat.setting.name, NetworkSettings.interface.name,
             NetworkSettings.guest.name, NetworkSettings.gateway.name, NetworkSettings.nameServers.name,
             NetworkSettings.testAddress.name, NetworkSettings.testHostName.name, NetworkSettings.testPage.name,

@@ -20,6 +20,10 @@ struct JoinFailure: Error, Equatable, Sendable {
     enum Cause: Error, Equatable, Sendable {
         /// There is no connection to the peer, or it broke.
         case unreachable
+        /// TLS with the peer failed.
+        case tls(TLSFault)
+        /// This gateway's token, certificate or authorities for peers cannot be used.
+        case ownFile(FileProblem)
         /// The peer did not answer in time.
         case timedOut
         /// The peer's answer is invalid or too large.
@@ -52,6 +56,8 @@ extension JoinFailure.Cause: CustomStringConvertible {
     var description: String {
         switch self {
         case .unreachable: "it cannot be reached"
+        case .tls(let fault): "TLS failed: \(fault)"
+        case .ownFile(let problem): "this gateway's \(problem)"
         case .timedOut: "it did not answer in time"
         case .badAnswer: "its answer cannot be read"
         case .refused(let status, let reason): "it refused with \(status)\(reason.map { " \($0)" } ?? "")"

@@ -133,7 +133,8 @@ struct PeerClient: Sendable {
         // The connection ended before the answer did.
         case let error as HTTPParserError where error == .invalidEOFState: .unreachable
         case is NIOTooManyBytesError, is HTTPParserError: .badAnswer
-        default: .unreachable
+        case let problem as FileProblem: .ownFile(problem)
+        default: TLSFault(error).map { .tls($0) } ?? .unreachable
         }
     }
 

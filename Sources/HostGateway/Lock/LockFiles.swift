@@ -80,40 +80,62 @@ struct Tokens: Sendable {
     }
 }
 
-/// The bytes of the gateway's files for TLS.
-struct TLSFiles: Equatable, Sendable {
+/// The bytes of a certificate chain and of its key, and the settings that name their files.
+private struct IdentityFiles: Equatable, Sendable {
     private let certificate: [UInt8]
     private let key: [UInt8]
+    private let isForPeers: Bool
+
+    private static func settings(isForPeers: Bool) -> (certificate: Setting<String>, key: Setting<String>) {
+        isForPeers ? (LockSettings.peerCertificate, LockSettings.peerKey) : (LockSettings.certificate, LockSettings.key)
+    }
+
+    init(_ paths: (certificate: String, key: String), isForPeers: Bool) throws(FileProblem) {
+        let settings = Self.settings(isForPeers: isForPeers)
+        certificate = try settings.certificate.read(paths.certificate)
+        key = try settings.key.read(paths.key)
+        self.isForPeers = isForPeers
+    }
+
+    func identity() throws(FileProblem) -> ([NIOSSLCertificateSource], NIOSSLPrivateKeySource) {
+        let settings = Self.settings(isForPeers: isForPeers)
+        guard !key.isEmpty, let key = try? NIOSSLPrivateKey(bytes: key, format: .pem) else {
+            throw FileProblem(settings.key, "has no private key in PEM without a passphrase")
+        }
+        return (try settings.certificate.certificates(certificate).map { .certificate($0) }, .privateKey(key))
+    }
+
+    /// Creates the context of a configuration with this identity, which shows whether key and certificate fit.
+    func context(_ configuration: TLSConfiguration) throws(FileProblem) -> NIOSSLContext {
+        guard let context = try? NIOSSLContext(configuration: configuration) else {
+            let settings = Self.settings(isForPeers: isForPeers)
+            throw FileProblem(settings.key, "is not the key of the first certificate in \(settings.certificate.name)")
+        }
+        return context
+    }
+}
+
+/// The bytes of the gateway's files for TLS.
+struct TLSFiles: Equatable, Sendable {
+    private let own: IdentityFiles
     private let clientAuthorities: [UInt8]?
 
     /// nil without TLS.
     init?(_ settings: LockSettings) throws(FileProblem) {
         guard let paths = settings.tls else { return nil }
-        (certificate, key) = (
-            try LockSettings.certificate.read(paths.certificate), try LockSettings.key.read(paths.key)
-        )
+        own = try IdentityFiles(paths, isForPeers: false)
         clientAuthorities = try settings.clientAuthorityFile.map(LockSettings.clientAuthority.read)
     }
 
-    func identity() throws(FileProblem) -> ([NIOSSLCertificateSource], NIOSSLPrivateKeySource) {
-        guard !key.isEmpty, let key = try? NIOSSLPrivateKey(bytes: key, format: .pem) else {
-            throw FileProblem(LockSettings.key, "has no private key in PEM without a passphrase")
-        }
-        return (try LockSettings.certificate.certificates(certificate).map { .certificate($0) }, .privateKey(key))
-    }
-
     func server() throws(FileProblem) -> NIOSSLContext {
-        let (chain, key) = try identity()
+        let (chain, key) = try own.identity()
         var configuration = TLSConfiguration.makeServerConfiguration(certificateChain: chain, privateKey: key)
         configuration.minimumTLSVersion = .tlsv12
         configuration.cipherSuites = "ECDHE+AESGCM:ECDHE+CHACHA20"
         configuration.trustRoots = .certificates(
             try clientAuthorities.map(LockSettings.clientAuthority.certificates) ?? [])
         if clientAuthorities != nil { configuration.certificateVerification = .noHostnameVerification }
-        guard let context = try? NIOSSLContext(configuration: configuration) else {
-            throw FileProblem(LockSettings.key, "is not the key of the first certificate in TLS_CERT_FILE")
-        }
-        return context
+        return try own.context(configuration)
     }
 }
 
@@ -137,8 +159,13 @@ extension PeerCredentials {
             tls.trustRoots = .certificates(
                 try LockSettings.peerAuthority.certificates(LockSettings.peerAuthority.read(path)))
         }
-        if let (chain, key) = try TLSFiles(settings)?.identity() {
-            (tls.certificateChain, tls.privateKey) = (chain, key)
-        }
+        guard let paths = settings.peerIdentity ?? settings.tls else { return }
+        let files = try IdentityFiles(paths, isForPeers: settings.peerIdentity != nil)
+        let (chain, key) = try files.identity()
+        // A server's configuration, because that of a client would read all of the system's authorities.
+        var trial = TLSConfiguration.makeServerConfiguration(certificateChain: chain, privateKey: key)
+        trial.trustRoots = .certificates([])
+        _ = try files.context(trial)
+        (tls.certificateChain, tls.privateKey) = (chain, key)
     }
 }

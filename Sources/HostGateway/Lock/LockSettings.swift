@@ -10,6 +10,7 @@ package struct LockSettings: Sendable {
     let clientAuthorityFile: String?
     let peerTokenFile: String?
     let peerAuthorityFile: String?
+    let peerIdentity: (certificate: String, key: String)?
     let callsPerMinute: Int?
     let auditFile: String?
 
@@ -21,6 +22,9 @@ package struct LockSettings: Sendable {
         tls = certificate ?? key ?? clientAuthorityFile == nil ? nil : (certificate ?? "", key ?? "")
         peerTokenFile = try reader.optionalValue(Self.peerToken)
         peerAuthorityFile = try reader.optionalValue(Self.peerAuthority)
+        let peerCertificate = try reader.optionalValue(Self.peerCertificate)
+        let peerKey = try reader.optionalValue(Self.peerKey)
+        peerIdentity = peerCertificate == nil && peerKey == nil ? nil : (peerCertificate ?? "", peerKey ?? "")
         callsPerMinute = try reader.optionalValue(Self.rateLimit)
         auditFile = try reader.optionalValue(Self.audit)
     }
@@ -45,6 +49,12 @@ package struct LockSettings: Sendable {
     /// `PEER_CA_FILE`.
     package static let peerAuthority = file(
         "PEER_CA_FILE", "Authorities in PEM for PEERS with https; by default the system's")
+    /// `PEER_CERT_FILE`.
+    package static let peerCertificate = file(
+        "PEER_CERT_FILE", "The certificate chain in PEM that this gateway shows to PEERS; by default TLS_CERT_FILE")
+    /// `PEER_KEY_FILE`.
+    package static let peerKey = file(
+        "PEER_KEY_FILE", "The private key for PEER_CERT_FILE in PEM, without a passphrase")
     /// `AUDIT_FILE`.
     package static let audit = file(
         "AUDIT_FILE", "Where to append the enclave's account; production signs only with it")

@@ -13,7 +13,7 @@ struct JoinFailureTests {
         (.unreachable, .peerLost), (.timedOut, .peerLost), (.badAnswer, .badAnswer),
         (.refused(status: 500, reason: nil), .peerRefused), (.ownInstance, .noReadyPeer), (.notReady, .noReadyPeer),
         (.otherKey, .otherKey), (.enclaveRefused(.badSignature), .enclaveRefused),
-        (.manifestFixed, .enclaveRefused), (.interrupted, .interrupted),
+        (.manifestFixed, .enclaveRefused), (.interrupted, .interrupted), (.tls(.untrusted), .peerLost),
     ]
 
     @Test("each cause has its outcome in the metrics, and its own words")
