@@ -33,8 +33,11 @@ package enum EnclaveProcess {
         var host: HostMachine?
         do throws(StartFailure) {
             let flags = CommandLineFlags.parse(EnclaveFlags.self)
-            let settings = try readSettings(flags, environment)
-            if case .port = settings.socket, flags?.question == nil { host = HostMachine() }
+            let reader = try readerOfSettings(flags, environment)
+            // Before the other settings, so that the gateway learns of a mistake in them.
+            let socket = (try? reader.optionalValue(EnclaveAddress.ofEnclave)) ?? .standard
+            if flags?.question == nil { host = HostMachine(of: socket, policy) }
+            let settings = try readSettings(reader)
             try refuseSteering(policy, environment)
             try refuseOtherRoots(policy, settings)
             let stopSignals = renclave_open_stop_signals()
@@ -48,8 +51,9 @@ package enum EnclaveProcess {
             }
             try serve(settings, effective, vouching, group: group, host: host, stopSignals: stopSignals)
         } catch {
-            StandardError.write("\(programName): \(error.message)\n")
-            host?.sayGoodbye()
+            let lastWords = "\(programName): \(error.message)\n"
+            StandardError.write(lastWords)
+            host?.sayGoodbye(lastWords)
             exit(error.status.rawValue)
         }
         exit(ExitStatus.success.rawValue)
@@ -59,16 +63,23 @@ package enum EnclaveProcess {
         CommandLine.arguments.first.map { String($0.split(separator: "/").last ?? "") } ?? "renclave-enclave"
     }
 
-    private static func readSettings(
+    private static func readerOfSettings(
         _ flags: EnclaveFlags?,
         _ environment: [String: String]
-    ) throws(StartFailure) -> EnclaveSettings {
+    ) throws(StartFailure) -> SettingsReader {
         do {
-            let reader = try SettingsReader(
+            return try SettingsReader(
                 flags: flags?.bySettingName ?? [:],
                 environment: environment,
                 knownNames: SettingNames.all
             )
+        } catch {
+            throw StartFailure("\(error)", .misuse)
+        }
+    }
+
+    private static func readSettings(_ reader: SettingsReader) throws(StartFailure) -> EnclaveSettings {
+        do {
             return try EnclaveSettings(from: reader)
         } catch {
             throw StartFailure("\(error)", .misuse)
@@ -138,6 +149,7 @@ package enum EnclaveProcess {
             let sandbox = Sandbox.restrictFiles(removable: entrance.directory)
             let server = try makeServer(parts.enclave(policy, sandbox), entrance, settings, logger)
             try confine(sandbox, policy, logger)
+            try host?.serveLog()
             announce(settings, policy, logger)
             server.run(stopSignals: stopSignals)
         } catch {

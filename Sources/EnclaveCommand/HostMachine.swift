@@ -2,56 +2,65 @@
 // Copyright (c) the renclave authors
 
 import CLinux
+import EnclaveCore
 import Glibc
+import ProcessStart
+import Protocol
+import Settings
 
 /// The host of the virtual machine in which an enclave is alone.
 ///
-/// Nobody sees the console of a Nitro enclave that is not in debug mode. So standard error goes to the host, on a
-/// connection that exists before the sandbox forbids new ones.
+/// Nobody sees the console of a Nitro enclave that is not in debug mode. So standard error goes to the gateway.
 struct HostMachine {
     /// The parent instance of a Nitro enclave, and the host of any other virtual machine.
     private static let contexts: (nitro: UInt32, other: UInt32) = (3, 2)
     /// `nitro-cli` waits here for a byte, and ends an enclave that does not send it.
     private static let heartbeatPort: UInt32 = 9000
     private static let heartbeat: UInt8 = 0xB7
-    /// Where the gateway listens for what the enclave says.
-    private static let reportPort: UInt32 = 9001
-    private static let milliseconds: Int32 = 500
+    private static let heartbeatMilliseconds: Int32 = 5000
+    /// How long a failed enclave waits for a gateway, if its machine outlives it.
+    private static let goodbyeMilliseconds: Int32 = 1000
 
     /// The host's context identifier.
     let context: UInt32
+    /// nil if the machine has no vsock; standard error then stays as it is.
+    private let log: LogRelay?
 
-    /// Sends the heartbeat, which only the parent of a Nitro enclave answers, and connects standard error if the host
-    /// listens.
-    init() {
-        // Elsewhere than on Nitro, the heartbeat waits for its whole time limit. A machine without
-        // a security module saves that if its host listens.
-        if unsafe access("/dev/nsm", F_OK) != 0, Self.report(to: Self.contexts.other) {
-            context = Self.contexts.other
-            return
-        }
-        let connection = renclave_connect_vsock(Self.contexts.nitro, Self.heartbeatPort, Self.milliseconds)
-        context = connection >= 0 ? Self.contexts.nitro : Self.contexts.other
-        if connection >= 0 {
-            var byte = Self.heartbeat
-            if unsafe write(connection, &byte, 1) == 1 { unsafe _ = read(connection, &byte, 1) }
-            close(connection)
-        }
-        _ = Self.report(to: context)
+    /// Sends the heartbeat, and keeps all that is written to standard error for the gateway. nil for a Unix socket.
+    init?(of socket: EnclaveAddress, _ policy: EnclavePolicy) {
+        guard case .port(let logPort) = socket.log else { return nil }
+        // Elsewhere than on Nitro, the heartbeat waits for its whole time limit. Production sends it even without a
+        // security module, so that it can report that.
+        let mayBeNitro = unsafe access("/dev/nsm", F_OK) == 0 || policy.mode != .development
+        context = mayBeNitro && Self.sendHeartbeat() ? Self.contexts.nitro : Self.contexts.other
+        log = try? LogRelay(entrance: VsockEntrance(port: logPort, host: context))
+        if let log { dup2(log.input, STDERR_FILENO) }
     }
 
-    private static func report(to context: UInt32) -> Bool {
-        let report = renclave_connect_vsock(context, reportPort, milliseconds)
-        guard report >= 0 else { return false }
-        dup2(report, STDERR_FILENO)
-        close(report)
+    /// - Returns: whether the parent of a Nitro enclave listens.
+    private static func sendHeartbeat() -> Bool {
+        let connection = renclave_connect_vsock(contexts.nitro, heartbeatPort, heartbeatMilliseconds)
+        guard connection >= 0 else { return false }
+        var byte = heartbeat
+        if unsafe write(connection, &byte, 1) == 1 { unsafe _ = read(connection, &byte, 1) }
+        close(connection)
         return true
     }
 
-    /// Waits until the host has read the last words, because the machine ends with this process.
-    func sayGoodbye() {
-        guard shutdown(STDERR_FILENO, Int32(SHUT_WR)) == 0 else { return }
-        var byte: UInt8 = 0
-        unsafe _ = read(STDERR_FILENO, &byte, 1)
+    /// Lets gateways read the log. This is the last step of the start that can fail.
+    func serveLog() throws(StartFailure) {
+        do {
+            try log?.start()
+        } catch {
+            throw StartFailure("a thread could not be started", .internalFailure)
+        }
+    }
+
+    /// Repeats the last words on the console, and waits until a gateway has read them. A machine ends with its first
+    /// process, so that one waits without a limit. It holds no key.
+    func sayGoodbye(_ lastWords: String) {
+        guard let log else { return }
+        unsafe _ = write(STDOUT_FILENO, lastWords, lastWords.utf8.count)
+        log.finish(waiting: getpid() == 1 ? nil : Self.goodbyeMilliseconds)
     }
 }

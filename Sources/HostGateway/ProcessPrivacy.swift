@@ -9,8 +9,7 @@ package enum ProcessPrivacy {
     /// Forbids core files and memory dumps, and filters system calls if the kernel can.
     ///
     /// - Returns: false if the kernel refused.
-    package static func apply(_ settings: GatewaySettings) -> Bool {
-        EnclaveReports.clear(settings.socket)
+    package static func apply() -> Bool {
         renclave_default_crash_signals()
         let isPrivate =
             renclave_forbid_core_files() == 0 && renclave_set_undumpable() == 0 && renclave_is_dumpable() == 0

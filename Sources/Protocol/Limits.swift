@@ -21,6 +21,10 @@ package enum Limits {
     /// in it.
     package static let receiveBufferBytes = 131_072
 
+    /// Bytes of one write to vsock. Linux spreads a packet above about 32,400 bytes over several buffers, and such
+    /// packets are reported to arrive damaged on Nitro.
+    package static let vsockWriteBytes = 28 * 1024
+
     /// Connections that the enclave serves at once; a gateway needs one for each of its event loops.
     package static let connections = 16
 

@@ -23,6 +23,23 @@ package enum EnclaveAddress: Equatable, Sendable, CustomStringConvertible {
         }
     }
 
+    /// Whether the enclave is in a virtual machine.
+    package var isVsock: Bool {
+        if case .unix = self { false } else { true }
+    }
+
+    /// Where an enclave in a virtual machine serves its log; nil for a Unix socket.
+    package var log: EnclaveAddress? {
+        switch self {
+        case .unix: nil
+        case .port(let port): .port(Self.logPort(beside: port))
+        case .vsock(let context, let port): .vsock(context: context, port: Self.logPort(beside: port))
+        case .monitor(let path, let port): .monitor(path: path, port: Self.logPort(beside: port))
+        }
+    }
+
+    private static func logPort(beside port: UInt32) -> UInt32 { port == 9001 ? 9002 : 9001 }
+
     /// The setting of the enclave.
     package static let ofEnclave = setting(
         summary: "Where the enclave listens for the gateway: a Unix socket or, in a virtual machine, a vsock port",

@@ -31,7 +31,7 @@ enum RenclaveHost {
         } catch {
             end("\(error)", .misuse)
         }
-        guard ProcessPrivacy.apply(settings) else {
+        guard ProcessPrivacy.apply() else {
             end(
                 "the kernel refuses to disable core files, or to filter system calls",
                 .protectionMissing)

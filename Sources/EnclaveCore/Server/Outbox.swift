@@ -55,9 +55,8 @@ final class Outbox: Sendable {
                 while offset < bytes.count {
                     guard ContinuousClock.now < deadline else { return false }
                     guard let base = bytes.baseAddress else { return false }
-                    let written = unsafe Glibc.send(
-                        descriptor, base + offset, bytes.count - offset, Int32(MSG_NOSIGNAL)
-                    )
+                    let count = min(bytes.count - offset, Limits.vsockWriteBytes)
+                    let written = unsafe Glibc.send(descriptor, base + offset, count, Int32(MSG_NOSIGNAL))
                     if written < 0 {
                         if errno == EINTR { continue }
                         return false

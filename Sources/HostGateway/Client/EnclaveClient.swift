@@ -151,7 +151,7 @@ final class EnclaveClient: Service {
                 if reports { isUp(again: hasBeenUp) }
                 hasBeenUp = true
                 interval = Self.retryIntervals.lowerBound
-                await Self.closed(channel)
+                await channel.closed()
                 if reports, !Task.isCancelled { isDown() }
             } catch {
                 let mayBeStarting = error == .noEnclave && .now < began + Self.startingTime
@@ -175,14 +175,6 @@ final class EnclaveClient: Service {
     private func isDown() {
         metrics.isConnected(false)
         logger.warning("the connection to the enclave was lost", metadata: ["socket": "\(address)"])
-    }
-
-    private static func closed(_ channel: any Channel) async {
-        await withTaskCancellationHandler {
-            try? await channel.closeFuture.get()
-        } onCancel: {
-            channel.close(promise: nil)
-        }
     }
 }
 

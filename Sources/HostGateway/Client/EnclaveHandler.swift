@@ -4,6 +4,7 @@
 import CLinux
 import NIOCore
 import Protocol
+import Settings
 
 /// The channel handler of an ``EnclaveLink``: checks the user of the listening process, does the handshake, and passes
 /// answers on.
@@ -19,23 +20,27 @@ final class EnclaveHandler: ChannelInboundHandler {
     private static let tick = TimeAmount.milliseconds(50)
 
     private let link: EnclaveLink
-    /// nil if the enclave is in another machine.
-    private let expectedUser: UInt32?
+    private let address: EnclaveAddress
+    /// Applies only to an enclave on this machine.
+    private let expectedUser: UInt32
     private let ready: EventLoopPromise<Void>
     private var isGreeted = false
     private var splitter = FrameSplitter(limit: EnclaveHandler.frameLimit)
     private var ticks: RepeatedTask?
 
-    init(link: EnclaveLink, expectedUser: UInt32?, ready: EventLoopPromise<Void>) {
+    init(link: EnclaveLink, address: EnclaveAddress, expectedUser: UInt32, ready: EventLoopPromise<Void>) {
         self.link = link
+        self.address = address
         self.expectedUser = expectedUser
         self.ready = ready
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        if let expectedUser {
+        if address.isVsock {
+            greet(context)
+        } else {
             let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-            peerUser(of: context.channel).whenComplete { result in
+            peerUser(of: context.channel).whenComplete { [expectedUser] result in
                 let (handler, context) = bound.value
                 guard case .success(let peer) = result else { return handler.fail(context, .other) }
                 guard peer.uid == expectedUser else {
@@ -43,8 +48,6 @@ final class EnclaveHandler: ChannelInboundHandler {
                 }
                 handler.greet(context)
             }
-        } else {
-            greet(context)
         }
         let timeout = TimeAmount.milliseconds(Int64(Limits.handshakeMilliseconds))
         context.eventLoop.assumeIsolated().scheduleTask(in: timeout) {
@@ -94,7 +97,7 @@ final class EnclaveHandler: ChannelInboundHandler {
         }
         isGreeted = true
         splitter.version = welcome.version
-        link.didConnect(context.channel, welcome: welcome)
+        link.didConnect(context.channel, to: address, welcome: welcome)
         ticks = context.eventLoop.scheduleRepeatedTask(initialDelay: Self.tick, delay: Self.tick) { [link] _ in
             link.expire()
         }

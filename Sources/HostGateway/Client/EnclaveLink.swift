@@ -3,7 +3,6 @@
 
 import Logging
 import NIOCore
-import NIOPosix
 import Protocol
 import Settings
 import Synchronization
@@ -17,6 +16,8 @@ final class EnclaveLink: Sendable {
     private final class State {
         /// The channel, once the handshake is done.
         var channel: (any Channel)?
+        /// nil for a Unix socket to an enclave on this machine.
+        var vsock: VsockWriter?
         var frameLimit = 0
         /// The protocol version that the gateway and the enclave share.
         var version = Version.spoken.upperBound
@@ -31,7 +32,7 @@ final class EnclaveLink: Sendable {
         /// Whether so many bytes wait for an enclave that does not read that further frames are refused.
         var isFull: Bool {
             let unsent = channel.map { $0.isWritable ? 0 : $0.unsentBytes } ?? 0
-            return unsent + calls.outgoingBytes > 8 * 1024 * 1024
+            return unsent + (vsock?.waitingBytes ?? 0) + calls.outgoingBytes > 8 * 1024 * 1024
         }
     }
 
@@ -126,13 +127,15 @@ final class EnclaveLink: Sendable {
         let state = state.value
         let bytes = state.calls.takeOutgoing()
         guard let channel = state.channel, bytes.readableBytes > 0 else { return }
+        if let vsock = state.vsock { return vsock.write(bytes) }
         channel.pipeline.syncOperations.writeAndFlush(NIOAny(bytes), promise: nil)
     }
 
     // MARK: What the handler reports, on the event loop
 
-    func didConnect(_ channel: any Channel, welcome: Welcome) {
+    func didConnect(_ channel: any Channel, to address: EnclaveAddress, welcome: Welcome) {
         state.value.channel = channel
+        state.value.vsock = address.isVsock ? VsockWriter(channel) : nil
         state.value.frameLimit = Int(welcome.frameLimit)
         state.value.version = welcome.version
         isConnected.store(true, ordering: .releasing)
@@ -141,6 +144,7 @@ final class EnclaveLink: Sendable {
     func didDisconnect() {
         isConnected.store(false, ordering: .releasing)
         state.value.channel = nil
+        state.value.vsock = nil
         for pending in state.value.calls.takeAll() { complete(pending, .failure(EnclaveCallError.unavailable)) }
     }
 
@@ -169,43 +173,8 @@ final class EnclaveLink: Sendable {
         to address: EnclaveAddress,
         as expectedUser: UInt32
     ) async throws(EnclaveConnectError) -> any Channel {
-        let ready = eventLoop.makePromise(of: Void.self)
-        let handshake = TimeAmount.milliseconds(Int64(Limits.handshakeMilliseconds))
-        do {
-            let bootstrap = ClientBootstrap(group: eventLoop)
-                .connectTimeout(handshake)
-                .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 32 * 1024))
-                .channelInitializer { channel in
-                    channel.eventLoop.makeCompletedFuture {
-                        if case .monitor(_, let port) = address {
-                            try channel.pipeline.syncOperations.addHandler(MonitorHandler(port: port, ready: ready))
-                        }
-                        let user: UInt32? = if case .unix = address { expectedUser } else { nil }
-                        try channel.pipeline.syncOperations.addHandler(
-                            EnclaveHandler(link: self, expectedUser: user, ready: ready)
-                        )
-                    }
-                }
-            let channel = try await Self.connect(bootstrap, to: address).get()
-            try await ready.futureResult.get()
-            return channel
-        } catch {
-            ready.fail(error)
-            throw EnclaveConnectError(error)
-        }
-    }
-
-    private static func connect(
-        _ bootstrap: ClientBootstrap,
-        to address: EnclaveAddress
-    ) -> EventLoopFuture<any Channel> {
-        switch address {
-        case .unix(let path), .monitor(let path, _):
-            bootstrap.connect(unixDomainSocketPath: path)
-        case .vsock(let context, let port):
-            bootstrap.connect(to: VsockAddress(cid: .init(rawValue: context), port: .init(rawValue: port)))
-        case .port(let port):
-            bootstrap.connect(to: VsockAddress(cid: .host, port: .init(rawValue: port)))
+        try await address.connect(on: eventLoop) { ready in
+            EnclaveHandler(link: self, address: address, expectedUser: expectedUser, ready: ready)
         }
     }
 }

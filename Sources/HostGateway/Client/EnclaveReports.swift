@@ -1,29 +1,26 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Glibc
 import Logging
 import NIOCore
-import NIOPosix
 import ServiceLifecycle
 import Settings
 import Synchronization
 
 /// What an enclave in a virtual machine writes to its standard error, which nobody else sees: its log, and why it
-/// ended.
+/// ended. The enclave keeps the lines until a gateway connects.
 final class EnclaveReports: Service {
-    /// Where the enclave finds the gateway.
-    private static let port: UInt32 = 9001
     /// Longer lines are cut.
     static let mostBytes = 2048
+    private static let retryInterval = Duration.milliseconds(200)
 
-    private let address: EnclaveAddress
+    private let address: EnclaveAddress?
     private let eventLoopGroup: any EventLoopGroup
     private let logger: Logger
     private let last = Mutex<String?>(nil)
 
     init(from address: EnclaveAddress, eventLoopGroup: any EventLoopGroup, logger: Logger) {
-        self.address = address
+        self.address = address.log
         self.eventLoopGroup = eventLoopGroup
         self.logger = logger
     }
@@ -31,35 +28,19 @@ final class EnclaveReports: Service {
     /// The last line; nil if the enclave is on this machine, or has said nothing.
     var lastWords: String? { last.withLock { $0 } }
 
-    /// Removes the socket that an earlier gateway left. Afterwards, the gateway can remove no files.
-    static func clear(_ address: EnclaveAddress) {
-        if case .monitor(let path, _) = address { unsafe _ = unlink("\(path)_\(port)") }
-    }
-
     func run() async {
-        let bootstrap = ServerBootstrap(group: eventLoopGroup).childChannelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture {
-                try channel.pipeline.syncOperations.addHandler(ReportHandler { self.hear($0) })
-            }
+        guard let address else {
+            try? await gracefulShutdown()
+            return
         }
-        let listener: (any Channel)?
-        do {
-            listener = try await bind(bootstrap)?.get()
-        } catch {
-            logger.warning("the enclave's log cannot be received", metadata: ["cause": "\(EnclaveConnectError(error))"])
-            listener = nil
-        }
-        try? await gracefulShutdown()
-        try? await listener?.close()
-    }
-
-    private func bind(_ bootstrap: ServerBootstrap) -> EventLoopFuture<any Channel>? {
-        switch address {
-        case .unix, .port: nil
-        case .vsock: bootstrap.bind(to: VsockAddress(cid: .any, port: .init(rawValue: Self.port)))
-        // What vhost-device-vsock and Firecracker connect a guest to that calls this port of its host.
-        case .monitor(let path, _):
-            bootstrap.bind(unixDomainSocketPath: "\(path)_\(Self.port)")
+        await cancelWhenGracefulShutdown { [self] in
+            repeat {
+                // The link to the enclave logs why a machine cannot be reached.
+                let channel = try? await address.connect(on: eventLoopGroup.next()) { ready in
+                    ReportHandler(ready: ready) { self.hear($0) }
+                }
+                await channel?.closed()
+            } while (try? await Task.sleep(for: Self.retryInterval)) != nil
         }
     }
 
@@ -69,15 +50,23 @@ final class EnclaveReports: Service {
     }
 }
 
-/// Splits what arrives into lines.
+/// Asks for the log, and splits what arrives into lines.
 private final class ReportHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
 
+    private let ready: EventLoopPromise<Void>
     private let hear: @Sendable (String) -> Void
     private var line: [UInt8] = []
 
-    init(hear: @escaping @Sendable (String) -> Void) {
+    init(ready: EventLoopPromise<Void>, hear: @escaping @Sendable (String) -> Void) {
+        self.ready = ready
         self.hear = hear
+    }
+
+    func channelActive(context: ChannelHandlerContext) {
+        context.writeAndFlush(wrapOutboundOut(ByteBuffer(string: "\n")), promise: nil)
+        ready.succeed()
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
