@@ -109,8 +109,12 @@ image: setup-to-build ## Build the image for AWS Nitro, and its measurements (EN
 	@scripts/build-kernel.sh .build/image/kernel
 	@scripts/image.py .build/image/kernel "$(or $(ENCLAVE),$(RELEASE_DIR)/renclave-enclave)" .build/image $(ARGS)
 
-test-nitro: image ## Test that image, and production's rules, in QEMU's emulation of a Nitro enclave
-	@scripts/build.sh renclave-host renclave renclave-enclave-rehearsal
+archive: build ## Pack the gateway, the tools and the units for a Nitro enclave's parent, in .build/archive
+	@scripts/build-archive.sh
+
+test-nitro: image archive ## Test image and archive, and production's rules, in QEMU's emulation of a Nitro enclave
+	@scripts/setup.sh --check --nitro || scripts/setup.sh --nitro
+	@scripts/build.sh renclave-enclave-rehearsal
 	@scripts/build-qemu.sh .build/machine/qemu-nitro
 	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" scripts/test-nitro.py
 

@@ -45,10 +45,24 @@ sha256sum --quiet --check <<<"$checksum  $source" 2>/dev/null || fail "$source i
 
 printf 'Building the kernel. This takes about ten minutes; the log is %s.log\n' "$kernel"
 dpkg-deb --fsys-tarfile "$source" | tar -xO "./usr/src/$package.tar.xz" | tar -xJ -C "$folder" --strip-components=1
+
+# edit <file> <text> <replacement>: fails if another version of the kernel does not have the text exactly once.
+edit() {
+    local content
+    [[ $(grep -cF "$2" "$1") == 1 ]] || fail "$1 does not have this exactly once: $2"
+    content=$(<"$1")
+    printf '%s\n' "${content/"$2"/"$3"}" >"$1"
+}
+
 build() {
     cd "$folder"
     # This version compiles a file of TCP even without IP, and then cannot link it.
-    sed -i 's/ request_sock\.o//' net/core/Makefile
+    edit net/core/Makefile ' request_sock.o' ''
+    # The driver stops receiving while its replies wait. On Nitro the other end is the same driver, so both can stop.
+    edit net/vmw_vsock/virtio_transport.c 'if (!virtio_transport_more_replies(vsock)) {' \
+        'if (false && !virtio_transport_more_replies(vsock)) {'
+    # If the keyboard controller does not restart the machine, a triple fault does. The firmware's way can hang.
+    edit arch/x86/kernel/reboot.c $'\t\t\t\treboot_type = BOOT_EFI;' $'\t\t\t\treboot_type = BOOT_TRIPLE;'
     make tinyconfig
     scripts/kconfig/merge_config.sh -m .config "$options"
     make olddefconfig

@@ -7,6 +7,7 @@
 #   scripts/build.sh PRODUCT…
 #
 #   RENCLAVE_SYMBOLS=1    keeps the names of functions, for profilers
+#   RENCLAVE_PORTABLE=1   links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
 #
 # It hides the linker's warnings about functions of the C library that would load more libraries at run time, even in a
 # static executable. They are linked in but never called: the enclave resolves no host names, and reads the files of
@@ -25,8 +26,17 @@ order=$PWD/packaging/link-order.txt
 flags+=(-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link)
 flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
 flags+=(-Xlinker "--symbol-ordering-file=$order" -Xlinker --no-warn-symbol-ordering)
-# Saves 2 MB in the gateway, if the C library can read it.
-if printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
+if [[ -n ${RENCLAVE_PORTABLE:-} ]]; then
+    # The linker takes a library from the first folder that has it, and this one has only static ones.
+    portable=$PWD/.build/portable
+    mkdir -p "$portable" || exit 1
+    for library in crypto secp256k1 sodium stdc++ utf8proc z; do
+        ln -sf "$(clang -print-file-name="lib$library.a")" "$portable" || exit 1
+    done
+    clang -O2 -fPIC -fno-builtin -c packaging/archive/hypot.c -o "$portable/hypot.o" || exit 1
+    flags+=(-Xlinker "-L$portable" -Xlinker "$portable/hypot.o" -Xlinker --wrap=hypot -Xlinker --wrap=hypotf)
+elif printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
+    # Saves 2 MB in the gateway, if the C library can read it.
     flags+=(-Xlinker -z -Xlinker pack-relative-relocs)
 fi
 terminal=0

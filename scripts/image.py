@@ -26,9 +26,8 @@ KERNEL, COMMAND_LINE, RAM_DISK, DESCRIPTION = 1, 2, 3, 5
 HEADER = ">4sHHQQHH32Q32QI"
 SECTION = ">HHQ"
 # If the kernel or the enclave fails, the machine restarts, which ends a Nitro enclave. Debug mode shows the console.
-# It restarts by a triple fault, which every hypervisor notices. The other ways need devices that QEMU's machines lack:
-# the kernel would then jump into the firmware, and the machine could hang there.
-WORDS = ["reboot=t", "panic=-1", "console=ttyS0", "quiet", "random.trust_cpu=on"]
+# It restarts by the keyboard controller, as AWS's kernel does; scripts/build-kernel.sh adds a triple fault after that.
+WORDS = ["reboot=k", "panic=-1", "console=ttyS0", "quiet", "random.trust_cpu=on"]
 PORT = 5000
 X86_64 = 62  # the machine in the header of an executable (ELF)
 SETTINGS = {"ENCLAVE_SOCKET": f"vsock:{PORT}", "ENCLAVE_USER": "10001"}
@@ -111,8 +110,9 @@ def image_of(kernel, executable, settings, files=None):
     disks = [compress(ram_disk({"dev": None, "proc": None})), compress(ram_disk({executable.name: program}))]
     if files:
         disks.append(compress(ram_disk(files, 0o600)))
+    # nitro-cli requires every member. It notices a missing one only at describe-enclaves, and then ends the enclave.
     description = {
-        "ImageName": executable.name, "ImageVersion": "1", "DockerInfo": {}, "BuildMetadata": {
+        "ImageName": executable.name, "ImageVersion": "1", "DockerInfo": {}, "CustomMetadata": {}, "BuildMetadata": {
             "BuildTime": "1970-01-01T00:00:00Z", "BuildTool": "renclave", "BuildToolVersion": "1",
             "OperatingSystem": "Linux", "KernelVersion": "6.12"}}
     return enclave_image(kernel, words, disks, description), registers(kernel, words, disks)

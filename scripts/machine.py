@@ -11,17 +11,19 @@ machine runs until SIGTERM or SIGINT, or until the enclave ends.
 This machine's own vsock is never used: vhost-device-vsock turns that of the guest into Unix sockets in FOLDER.
 """
 
+import contextlib
 import os
 import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 from image import PORT, SETTINGS, command_line, ram_disk
-from instances import ROOT, Failure, wait_until
+from instances import PATIENCE, ROOT, Failure, wait_until
 
 PARTS = ROOT / ".build/machine"
 MEGABYTES = 512
@@ -40,16 +42,34 @@ def missing():
     return None
 
 
-def disk_of(executable):
-    """Return a RAM disk for Debian's kernel, with the executable and the libraries that it loads."""
-    files = {"dev": None, "proc": None, executable.name: executable.read_bytes()}
+def files_of(executable: pathlib.Path) -> dict[str, bytes]:
+    """Return the executable and the libraries that it loads, by their paths in a RAM disk."""
     said = subprocess.run(["ldd", executable], capture_output=True, text=True, check=False).stdout
-    for library in re.findall(r"(/\S+) \(0x", said):
-        files[library] = pathlib.Path(library).read_bytes()
+    libraries = {library: pathlib.Path(library).read_bytes() for library in re.findall(r"(/\S+) \(0x", said)}
+    return {executable.name: executable.read_bytes()} | libraries
+
+
+def disk_of(executable, files=None):
+    """Return a RAM disk for Debian's kernel, with the executable, the libraries that it loads, and other files."""
+    files = {"dev": None, "proc": None} | files_of(executable) | (files or {})
     for module in MODULES:
         files[f"modules/{module}.ko"] = next(PARTS.glob(f"modules/**/{module}.ko")).read_bytes()
     files["modules/order"] = "".join(f"{module}.ko\n" for module in MODULES).encode()
     return ram_disk(files)
+
+
+def open_port(guest: pathlib.Path, port: int) -> socket.socket | None:
+    """Connect to a vsock port of a machine, through its Unix socket. None if nothing listens there."""
+    connection = socket.socket(socket.AF_UNIX)
+    connection.settimeout(1)  # a machine that still boots never answers
+    with contextlib.suppress(OSError):
+        connection.connect(str(guest))
+        connection.sendall(f"CONNECT {port}\n".encode())
+        if connection.makefile("rb", 0).readline().startswith(b"OK "):
+            connection.settimeout(PATIENCE)
+            return connection
+    connection.close()
+    return None
 
 
 def processor(emulated):
@@ -78,7 +98,9 @@ class Machine:
         self._disk = disk
         self._kernel = kernel
         self._processor, words = processor(emulated)
-        self._command_line = " ".join([*words, command_line(program, SETTINGS | (settings or {}))])
+        # These machines have no keyboard controller. Debian's kernel would then try the firmware, and could hang there.
+        restart = [] if kernel else ["reboot=t"]
+        self._command_line = " ".join([*words, command_line(program, SETTINGS | (settings or {})), *restart])
         self._processes = []
 
     def start(self):
@@ -89,6 +111,10 @@ class Machine:
         self._run("vsock.log", PARTS / "vhost-device-vsock", "--guest-cid", 4, "--socket", device,
                   "--uds-path", self.guest)
         wait_until("vhost-device-vsock is ready", lambda: device.exists() or self._processes[0].poll() is not None)
+        self.boot(device)
+
+    def boot(self, device: pathlib.Path) -> None:
+        """Boot it with the vsock device at this Unix socket."""
         self._run("qemu.log", *self.command(device))
 
     def command(self, device):
@@ -130,7 +156,8 @@ class Machine:
             return "the image is damaged"
         if panic := re.search(r"Kernel panic - not syncing: (.*)", console):
             return f"the kernel stopped: {panic[1].strip()}"
-        said = [line for log in ("vsock.log", "qemu.log") for line in (self.folder / log).read_text().splitlines()]
+        logs = filter(pathlib.Path.exists, (self.folder / "vsock.log", self.folder / "qemu.log"))
+        said = [line for log in logs for line in log.read_text().splitlines()]
         return said[-1] if said else "the machine was switched off"
 
     def close(self):

@@ -1,35 +1,51 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Test the image of `make image` in QEMU's emulation of a Nitro enclave.
+"""Test the image of `make image` in QEMU's emulation of a Nitro enclave, and the archive of `make archive`.
 
 The emulated security module must report the measurements that `make image` wrote. The production enclave must refuse
 to start, because this module does not sign.
 
 An enclave for tests signs the module's documents itself, under a root of its own. With it, all of production's rules
-are tested: a ceremony, an encrypted phrase, and a key that moves from one machine to another. Prints one line per
-check; the exit code is 0 if all passed.
+are tested: a ceremony, an encrypted phrase, and a key that moves from one machine to another. A second machine plays
+the parent instance, with a gateway that uses vsock itself. Prints one line per check; the exit code is 0 if all passed.
 """
 
 import contextlib
 import hashlib
+import http.client
 import json
 import pathlib
 import re
+import shutil
 import socket
 import ssl
 import subprocess
 import sys
 import tempfile
+import zlib
 
 sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
 import image
-from instances import ENVIRONMENT, ROOT, Server, ask, find_executables, wait_until
-from machine import BOOT_SECONDS, MEGABYTES, PARTS, Machine
+from instances import ENVIRONMENT, ROOT, Instance, Server, ask, find_executables, skip, wait_until
+from machine import BOOT_SECONDS, MEGABYTES, PARTS, PORT, Machine, disk_of, files_of, open_port
 
 IMAGE = ROOT / ".build/image"
+GLIBC = ROOT / ".build/tools/glibc"
 REFUSAL = "the security module does not sign its documents"
 ROLE = "arn:aws:iam::123456789012:role/renclave"
+
+# The first program of the parent instance. It returns the heartbeat, as nitro-cli does, and then starts the gateway,
+# to which it passes vsock port 80.
+PARENT = b"""#!/busybox sh
+/busybox mount -t devtmpfs dev /dev
+/busybox mount -t proc proc /proc
+for module in $(/busybox cat /modules/order); do /busybox insmod /modules/$module; done
+/busybox ip link set lo up
+/socat -d -d -x VSOCK-LISTEN:9000 PIPE
+/socat VSOCK-LISTEN:80,fork TCP:127.0.0.1:3000 &
+exec /renclave-host
+"""
 
 
 class NitroMachine(Machine):
@@ -126,6 +142,14 @@ class People:
                         "--caller", "login.pem", "--manifest", "treasury.quorum", "--yes", "--json")
 
 
+def test_kernel(_folder):
+    packed = (IMAGE / "kernel").read_bytes()
+    kernel = zlib.decompressobj(31).decompress(packed[packed.index(b"\x1f\x8b\x08"):])
+    assert b"virtio_vsock" in kernel and not re.search(rb"atkbd|psmouse|i8042: ", kernel)
+    assert b"reboot=k " in (IMAGE / "renclave.eif").read_bytes()
+    print("ok   as AWS's kernel, this one has no PS/2 drivers, and restarts by the keyboard controller")
+
+
 def test_image(folder):
     expected = json.loads((IMAGE / "renclave.policy.json").read_text())["measurements"][0]
     machine = NitroMachine(folder, IMAGE / "renclave.eif")
@@ -194,9 +218,93 @@ def test_production(folder):
         print("ok   with approved rules it signs for a caller, and its account proves that")
 
 
+def unpack(folder):
+    """Unpack the archive. Return the folder that stands for /usr/local."""
+    archive, = (ROOT / ".build/archive").glob("*.tar.gz")
+    subprocess.run(["tar", "-xzf", archive, "-C", folder, "--one-top-level=local"], check=True)
+    return folder / "local"
+
+
+def test_archive(folder):
+    """Run the archive's executables in a root that has nothing but them, glibc 2.34 and libgcc."""
+    local = unpack(folder)
+    unit = local / "lib/systemd/system/renclave-host.service"
+    assert "\nExecStart=/usr/local/bin/renclave-host\n" in unit.read_text()
+    assert f"=vsock:16:{PORT}\n" in pathlib.Path(f"{unit}.d/nitro.conf").read_text()
+    if not GLIBC.exists():
+        return skip("the archive's run with glibc 2.34", "micromamba is missing")
+    libraries = shutil.copytree(GLIBC / "x86_64-conda-linux-gnu/sysroot/lib64", folder / "lib64",
+                                ignore=lambda _, names: [name for name in names if ".so." not in name])
+    shutil.copy(GLIBC / "lib/libgcc_s.so.1", libraries)
+    inside = ["bwrap", "--die-with-parent", "--proc", "/proc", "--dev", "/dev", "--ro-bind", libraries, "/lib64",
+              "--ro-bind", local, "/usr/local", "--ro-bind", "/etc/hosts", "/etc/hosts", "--bind", folder, folder,
+              "--chdir", folder]
+
+    def run(*command):
+        ran = subprocess.run([*inside, *command], env=ENVIRONMENT | {"HOME": str(folder)}, capture_output=True,
+                             text=True, check=False)
+        assert ran.returncode == 0, ran.stderr
+        return ran.stdout
+
+    assert "version 2.34" in run("/lib64/libc.so.6")
+    instance = Instance("archive", folder, local / "bin")
+    instance.commands["gateway"] = [*inside, "/usr/local/bin/renclave-host"]
+    with instance.running():
+        run("/usr/local/bin/genesis_key_generator", "--member-count", "3", "--threshold", "2", "--output", "request",
+            "--keys-dir", "keys", "--namespace-name", "archive")
+        run("/usr/local/bin/renclave", "boot", "genesis", "--url", f"http://localhost:{instance.port}", "--request",
+            "request", "--keys", "keys", "--output", "ceremony", "--insecure-development")
+        assert b"ApplicationReady" in ask(instance.port, "GET", "/enclave/info")[2]
+    print("ok   with glibc 2.34, the archive's tools and gateway create a quorum key and load it")
+
+
+def ask_parent(parent, method, path, body=None):
+    """Send a request to the gateway in the parent. Return the status, which is 0 without an answer, and the body."""
+    assert not parent.has_ended(), parent.cause()
+    with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+        connection.auto_open, connection.sock = False, open_port(parent.guest, 80)
+        try:
+            connection.request(method, path, body, {"Content-Type": "application/json"})
+            answer = connection.getresponse()
+            return answer.status, answer.read()
+        except (OSError, http.client.HTTPException):
+            return 0, b""
+
+
+def test_parent(folder):
+    """Boot the enclave with CID 16 beside a machine with CID 3, as on Nitro. One process joins their vsock devices."""
+    file, _ = signing_image(folder)
+    programs = files_of(pathlib.Path(shutil.which("socat"))) | files_of(unpack(folder) / "bin/renclave-host")
+    (folder / "disk").write_bytes(disk_of(pathlib.Path(shutil.which("busybox")), programs | {"start": PARENT}))
+    parent = Machine(folder / "parent", folder / "disk", "start", {"ENCLAVE_SOCKET": f"vsock:16:{PORT}"})
+    enclave = NitroMachine(folder / "enclave", file)
+    devices = []
+    for cid, machine in (3, parent), (16, enclave):
+        machine.folder.mkdir()
+        devices += ["--vm", f"guest-cid={cid},socket={machine.folder / 'device'},uds-path={machine.guest}"]
+    vsock = Server("vsock", folder, {"device": [PARTS / "vhost-device-vsock", *devices]}, {})
+    vsock.is_ready = lambda: all((machine.folder / "device").exists() for machine in (parent, enclave))
+
+    def console():
+        return parent.console.read_text(errors="replace") if parent.console.exists() else ""
+
+    with vsock.running(), contextlib.closing(parent), contextlib.closing(enclave):
+        parent.boot(parent.folder / "device")
+        wait_until("the parent listens", lambda: "listening on" in console(), 0.1, BOOT_SECONDS)
+        enclave.boot(enclave.folder / "device")
+        wait_until("the enclave answers", lambda: ask_parent(parent, "GET", "/readyz")[0] == 200, 0.1, BOOT_SECONDS)
+        assert re.search(r"(?m)^ b7\b", console()), "the parent got no heartbeat"
+        print("ok   the enclave sends its parent the heartbeat, and a gateway there reaches it at vsock:16:5000")
+        wait_until("the log arrives", lambda: "renclave-enclave-rehearsal listening" in console())
+        # Between two machines, vhost-device-vsock loses packets above 4 KiB. test-machine.py sends a large call.
+        status, body = ask_parent(parent, "POST", "/wallets", "{}")
+        assert (status, json.loads(body or "{}").get("reason")) == (409, "wrong_state"), body
+        print("ok   … gets its log, and its answer to a call")
+
+
 def main():
     with tempfile.TemporaryDirectory() as name:
-        for test in test_image, test_production:
+        for test in test_kernel, test_image, test_production, test_archive, test_parent:
             folder = pathlib.Path(name, test.__name__[5:])
             folder.mkdir()
             test(folder)
