@@ -214,3 +214,15 @@ def test_unlock_loads_the_rules_whichever_member_completes_the_key(company, last
     ran = company.unlock(company.first, alice if last == "bob" else bob, getattr(company, last))
     assert "Version 1 of the rules is in force" in ran.stderr
     assert company.pays(company.first, alice, bob)
+
+
+def test_an_instance_with_the_key_logs_a_peer_that_it_cannot_follow(folder, stack):
+    company = Company(folder, stack, size=2)
+    company.form_fleet()
+    second = company.instances[1]
+    second.stop("gateway")
+    (folder / "tokens").write_text(f"other operator {'00' * 32}\n")
+    second.settings["API_TOKENS_FILE"] = str(folder / "tokens")
+    second.start("gateway")
+    log = folder / "i0.log"
+    wait_until("it is logged", lambda: re.search("cannot follow.*token_required", log.read_text()), 0.05)

@@ -6,27 +6,57 @@ import Logging
 import NIOCore
 import Protocol
 import ServiceLifecycle
+import Synchronization
 
 /// Brings changes of members and newer rules from peers to this enclave, which checks their signatures itself. So what
 /// one instance learns reaches the whole fleet.
-struct FleetFollower: ServiceLifecycle.Service {
+final class FleetFollower: ServiceLifecycle.Service {
     private static let interval = Duration.seconds(2)
     private static let identifier = "rules"
 
     let peers: Peers
     let enclave: any JoiningEnclave
+    /// The faults of the last turn, so that one that lasts is logged once.
+    private let reported = Mutex<Set<String>>([])
+
+    init(peers: Peers, enclave: any JoiningEnclave) {
+        self.peers = peers
+        self.enclave = enclave
+    }
 
     func run() async {
         await cancelWhenGracefulShutdown {
-            while (try? await Task.sleep(for: Self.interval)) != nil { try? await follow() }
+            while (try? await Task.sleep(for: Self.interval)) != nil { try? await self.follow() }
         }
     }
 
     private func follow() async throws {
         let own = try await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier)
         guard own.phase == .applicationReady else { return }
-        // The joining service and the peer's own metrics report a peer that does not answer.
-        await peers.withEach(requestIdentifier: Self.identifier) { try? await take(from: $0, beyond: own) }
+        let before = reported.withLock { exchange(&$0, with: []) }
+        await peers.withEach(requestIdentifier: Self.identifier) { [self] peer in
+            do {
+                try await take(from: peer, beyond: own)
+            } catch let cause as JoinFailure.Cause {
+                report(cause, of: peer, unlessAmong: before)
+            } catch {
+                // This instance's enclave has gone, which its link logs.
+            }
+        }
+    }
+
+    /// A peer that is down has an alert of its own. A fault of TLS or tokens would silently keep old rules in force.
+    private func report(_ cause: JoinFailure.Cause, of peer: PeerClient, unlessAmong before: Set<String>) {
+        switch cause {
+        case .tls, .ownFile, .refused(401, _), .refused(403, _):
+            let fault = "\(peer.endpoint): \(cause)"
+            reported.withLock { _ = $0.insert(fault) }
+            guard !before.contains(fault) else { return }
+            peers.logger.warning(
+                "cannot follow the rules and members of a peer",
+                metadata: ["peer": "\(peer.endpoint)", "cause": "\(cause)"])
+        default: break
+        }
     }
 
     /// The members come first, because they may have approved the rules.
