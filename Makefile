@@ -17,7 +17,7 @@ PREFIX ?= /usr/local
 .PHONY: install uninstall deb test-deb
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
 .PHONY: test-documents test-openapi
-.PHONY: fuzz fmt lint clippy bench link-order clean
+.PHONY: fuzz fmt lint clippy bench clean
 
 help: ## List the targets (default)
 	@sed -n 's/^\([a-z-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
@@ -150,12 +150,6 @@ bench: build ## Compare the speed with other servers, and of ceremonies with the
 	@scripts/setup.sh --check --bench || scripts/setup.sh --bench
 	@RENCLAVE_BENCH=1 scripts/build.sh bare-hummingbird empty-gateway curve-floor
 	@.build/python/bin/python scripts/bench.py $(ARGS)
-
-link-order: setup-to-build ## Update the order of functions in release builds (needs x86-64)
-	@scripts/setup.sh --check --bench || scripts/setup.sh --bench
-	@RENCLAVE_SYMBOLS=1 scripts/build.sh $(PRODUCTS)
-	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" .build/python/bin/python scripts/link-order.py; \
-	code=$$?; scripts/build.sh $(PRODUCTS) && exit $$code
 
 clean: ## Remove all build output
 	@rm -rf .build

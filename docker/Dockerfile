@@ -134,7 +134,6 @@ RUN if [ -n "$RESOLVED" ]; then \
 FROM resolve AS build
 ARG SOURCE_DATE_EPOCH=0
 COPY scripts/build.sh scripts/
-COPY packaging/link-order.txt packaging/
 COPY Sources Sources
 COPY Tests Tests
 COPY Benchmarks Benchmarks

@@ -21,11 +21,9 @@ flags=(-c release --static-swift-stdlib -Xlinker --no-export-dynamic)
 flags+=(--explicit-target-dependency-import-check error)
 # Without this, each module puts a hash into the executable that differs in every build of the same code.
 flags+=(-Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen)
-# The linker drops unused functions, public ones too, and sorts the rest (docs/decisions/0011-link-order.md).
-order=$PWD/packaging/link-order.txt
+# With a section for each function, the linker drops the unused ones, public ones too.
 flags+=(-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link)
 flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
-flags+=(-Xlinker "--symbol-ordering-file=$order" -Xlinker --no-warn-symbol-ordering)
 if [[ -n ${RENCLAVE_PORTABLE:-} ]]; then
     # The linker takes a library from the first folder that has it, and this one has only static ones.
     portable=$PWD/.build/portable
@@ -36,7 +34,8 @@ if [[ -n ${RENCLAVE_PORTABLE:-} ]]; then
     clang -O2 -fPIC -fno-builtin -c packaging/archive/hypot.c -o "$portable/hypot.o" || exit 1
     flags+=(-Xlinker "-L$portable" -Xlinker "$portable/hypot.o" -Xlinker --wrap=hypot -Xlinker --wrap=hypotf)
 elif printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
-    # Saves 2 MB in the gateway, if the C library can read it.
+    # Saves 2 MB in the gateway (DT_RELR). Gateway and tools then need glibc 2.36, which the Debian packages name
+    # themselves, because dpkg-shlibdeps does not notice.
     flags+=(-Xlinker -z -Xlinker pack-relative-relocs)
 fi
 terminal=0
@@ -60,7 +59,5 @@ show() {
 }
 
 for product in "$@"; do
-    # Swift does not know that the executable depends on the list.
-    [[ ! $order -nt .build/release/$product ]] || rm -f ".build/release/$product"
     swift build "${flags[@]}" --product "$product" 2>&1 | show || exit 1
 done
