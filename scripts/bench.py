@@ -71,7 +71,6 @@ GOALS = (
     ("ready after start, ms", "≤ 60", "startup_ms"),
     ("errors of renclave: sockets, time-outs, no 2xx", "= 0", "errors"),
     ("CPU of a signature over a random seed and libsecp256k1's signature", "≤ 1.3", "sign_warm_ratio"),
-    ("the same, over a random seed and the enclave's faster signature", "reported", "sign_warm_own_ratio"),
     ("CPU of a signature with a cold wallet over libcrypto's PBKDF2", "≤ 1.2", "sign_cold_ratio"),
     ("the same, over the enclave's faster PBKDF2", "reported", "sign_cold_own_ratio"),
     ("signatures a second over node with libsecp256k1", "> 1.5", "sign_ratio_node"),

@@ -47,11 +47,9 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
         loads = {name: Load([server], route, json.dumps(body)) for name, (server, route, body) in ways.items()}
         runs = compare(loads, chosen.rounds, chosen.seconds, lambda: floor_now(quorum))
     print_runs(runs)
-    figures = {}
+    figures = {"sign_warm_ratio": Ratio(run["cpu_us_total"] / (seed["cpu_us_total"] + run["floor_us"]["k256_signature"])
+                                        for run, seed in zip(runs["warm"], runs["seed"]))}
     for own in ("", "own_"):
-        figures[f"sign_warm_{own}ratio"] = Ratio(
-            run["cpu_us_total"] / (seed["cpu_us_total"] + run["floor_us"][f"{own}k256_signature"])
-            for run, seed in zip(runs["warm"], runs["seed"]))
         figures[f"sign_cold_{own}ratio"] = Ratio(run["cpu_us_total"] / run["floor_us"][f"{own}pbkdf2"]
                                                  for run in runs["cold"])
     return figures | {

@@ -12,7 +12,7 @@ struct CurveFloor {
         let documents = try DocumentInputs()
         let wallets = WalletInputs()
         let operations: [String: (Int) throws -> Bool] = [
-            "k256_signature": wallets.signByLibrary, "own_k256_signature": wallets.sign,
+            "k256_signature": wallets.sign,
             "pbkdf2": wallets.stretchByLibrary, "own_pbkdf2": wallets.stretch, "derivation": wallets.derive,
             "key_generation": inputs.generateKey, "point_check": inputs.checkPoint, "agreement": inputs.agree,
             "signature": inputs.sign, "verification": inputs.verify, "p384_signature": documents.sign,

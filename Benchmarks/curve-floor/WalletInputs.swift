@@ -9,9 +9,10 @@ struct WalletInputs {
     private let key = SHA256.digest([1])
     private let digests = (0..<64).map { SHA256.digest([$0]) }
 
-    /// One signature on secp256k1.
-    func sign(_ number: Int) throws -> Bool {
-        try Secp256k1.sign(digest: digests[number % digests.count], scalar: key.span).count == 65
+    /// One signature by libsecp256k1 alone.
+    func sign(_ number: Int) -> Bool {
+        var signature = [UInt8](repeating: 0, count: 65)
+        return unsafe reference_k256_sign(digests[number % digests.count], key, &signature) == 1
     }
 
     /// BIP39's seed.
@@ -20,12 +21,6 @@ struct WalletInputs {
         var seed = [UInt8](repeating: 0, count: 64)
         var span = seed.mutableSpan
         return PBKDF2.derive(password: key.span, salt: salt.span, rounds: 2048, into: &span)
-    }
-
-    /// The same signature by libsecp256k1 alone.
-    func signByLibrary(_ number: Int) -> Bool {
-        var signature = [UInt8](repeating: 0, count: 65)
-        return unsafe reference_k256_sign(digests[number % digests.count], key, &signature) == 1
     }
 
     /// The same seed by libcrypto alone.

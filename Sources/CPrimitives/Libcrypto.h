@@ -32,9 +32,6 @@ extern struct renclave_constants renclave_constants;
 /// A number for a secret: in the locked heap, and marked for libcrypto's constant-time paths; NULL without memory.
 BIGNUM *renclave_secret_number(void);
 
-/// The first candidate for the nonce of RFC 6979, on any curve with an order of 256 bits that is above the digest.
-void renclave_first_nonce(const uint8_t scalar[32], const uint8_t digest[32], uint8_t nonce[32]);
-
 /// Forgets libcrypto's error queue, and gives the outcome back.
 enum renclave_outcome renclave_ended(enum renclave_outcome outcome);
 

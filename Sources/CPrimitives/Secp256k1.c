@@ -39,21 +39,12 @@ enum renclave_outcome renclave_k256_add(uint8_t scalar[32], const uint8_t other[
     return ended(started() && secp256k1_ec_seckey_tweak_add(context, scalar, other));
 }
 
-/// The library's nonce, but from libcrypto's SHA-256, which uses the processor's instructions for it. The rare cases
-/// stay with the library: a digest that may not be below the order, and a second attempt.
-static int make_nonce(
-    uint8_t *nonce, const uint8_t *digest, const uint8_t *scalar, const uint8_t *name, void *data, unsigned attempt) {
-    if (attempt > 0 || digest[0] == 0xff) {
-        return secp256k1_nonce_function_rfc6979(nonce, digest, scalar, name, data, attempt);
-    }
-    renclave_first_nonce(scalar, digest, nonce);
-    return 1;
-}
-
 enum renclave_outcome renclave_k256_sign(const uint8_t digest[32], const uint8_t scalar[32], uint8_t signature[65]) {
     secp256k1_ecdsa_recoverable_signature made;
     int parity = 0;
-    int done = started() && secp256k1_ecdsa_sign_recoverable(context, &made, digest, scalar, make_nonce, NULL) &&
+    int done = started() &&
+               secp256k1_ecdsa_sign_recoverable(
+                   context, &made, digest, scalar, secp256k1_nonce_function_rfc6979, NULL) &&
                secp256k1_ecdsa_recoverable_signature_serialize_compact(context, signature, &parity, &made);
     signature[64] = (uint8_t)parity;
     return ended(done);

@@ -63,13 +63,6 @@ static void begin(struct nonces *nonces, const uint8_t scalar[32], const uint8_t
     stir(nonces, 0x01, scalar, reduced);
 }
 
-void renclave_first_nonce(const uint8_t scalar[32], const uint8_t digest[32], uint8_t nonce[32]) {
-    struct nonces nonces;
-    begin(&nonces, scalar, digest);
-    authenticate(nonces.key, &(struct part){nonces.value, number_bytes}, 1, nonce);
-    OPENSSL_cleanse(&nonces, sizeof nonces);
-}
-
 /// Step h: the next number within 1 to n - 1.
 static int next(struct nonces *nonces, BIGNUM *nonce) {
     const struct part value = {nonces->value, number_bytes};
