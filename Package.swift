@@ -351,14 +351,6 @@ var fuzzTargets: [Target] = [
         dependencies: ["EnclaveCore", "FuzzKit", "Primitives", "Protocol", "SecretMemory", "SeedWords"]
     ),
     .executableTarget(name: "FuzzSealedSeed", dependencies: ["EnclaveCore", "FuzzKit", "Protocol", "SecretMemory"]),
-    .executableTarget(
-        name: "FuzzPlainRequest",
-        dependencies: [
-            "FuzzKit", "HostGateway", .product(name: "HTTPTypes", package: "swift-http-types"),
-            .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOEmbedded", package: "swift-nio"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
-        ]
-    ),
     .executableTarget(name: "FuzzSettings", dependencies: ["FuzzKit", "Settings"]),
     .executableTarget(name: "FuzzCanonicalJSON", dependencies: ["FuzzKit", "Quorum", "TextFormats"]),
     .executableTarget(name: "FuzzManifest", dependencies: ["FuzzKit", "Quorum", "TextFormats"]),

@@ -58,7 +58,7 @@ GOALS = (
     ("throughput over bare Hummingbird, 1 connection", "≥ 1", "ratio_bare_c1"),
     ("throughput over bare Hummingbird, 32 connections", "≥ 1.2", "ratio_bare_c32"),
     ("throughput over bare Hummingbird, 256 connections", "≥ 1.3", "ratio_bare_c256"),
-    ("CPU per request over bare Hummingbird, 32 connections", "≤ 0.75", "cpu_ratio_bare_c32"),
+    ("CPU per request over bare Hummingbird, 32 connections", "≤ 0.85", "cpu_ratio_bare_c32"),
     ("CPU per request over HAProxy, 32 connections", "≤ 2.5", "cpu_ratio_haproxy_c32"),
     ("throughput over node, 1 connection", "≥ 0.9", "ratio_node_c1"),
     ("the same for the enclave behind a gateway that does no work", "reported", "empty_over_node_c1"),

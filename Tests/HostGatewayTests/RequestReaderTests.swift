@@ -69,7 +69,7 @@ struct RequestReaderTests {
         #expect(client.channel.isActive)
     }
 
-    @Test("a body that looks like a plain request stays a body")
+    @Test("a body that looks like a request stays a body")
     func requestInBody() throws {
         let client = try Client()
         let inner = "GET /now HTTP/1.1\r\nHost: localhost\r\n\r\n"

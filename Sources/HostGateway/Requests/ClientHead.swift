@@ -33,34 +33,35 @@ final class ClientHead {
     /// Whether the client asks for another protocol. That is ignored (RFC 9110, section 7.8).
     let asksForUpgrade: Bool
 
-    convenience init(_ head: HTTPRequestHead) {
-        self.init(head.method, head.uri, head.version, Fields(head.headers))
-    }
-
-    init(_ verb: HTTPMethod, _ uri: String, _ version: HTTPVersion, _ fields: Fields) {
-        let isOld = version == .http1_0
-        let target = Self.withoutHost(uri)
+    init(_ head: HTTPRequestHead) {
+        let fields = Fields(head.headers)
+        let isOld = head.version == .http1_0
+        let target = Self.withoutHost(head.uri)
         let mark = target.utf8.firstIndex(of: UInt8(ascii: "?"))
         let options = fields.connection.map { $0.lowercased().split { $0 == "," || $0 == " " || $0 == "\t" } } ?? []
-        method = verb == .POST ? .post : HTTPRequest.Method(verb.rawValue) ?? .trace
+        method = head.method == .POST ? .post : HTTPRequest.Method(head.method.rawValue) ?? .trace
         path = mark.map { String(target[..<$0]) } ?? target
         query = mark.map { target[target.utf8.index(after: $0)...] } ?? ""
         authority = fields.hostCount > 1 ? nil : fields.host ?? (isOld ? "localhost" : nil)
         expectsContinue = !isOld && fields.expect?.lowercased() == "100-continue"
         asksForUpgrade = fields.upgrade != nil && options.contains("upgrade")
-        if verb == .CONNECT || options.contains("close") {
+        if head.method == .CONNECT || options.contains("close") {
             persistence = .closes
         } else {
             persistence = options.contains("keep-alive") ? .asksToStay : isOld ? .closes : .stays
         }
-        (self.fields, self.target) = (fields, target)
+        self.fields = fields
+        self.target = target
     }
 
     /// What follows this scheme in `Authorization`.
-    func credentials(_ scheme: StaticString) -> Substring? {
-        guard let value = fields.authorization, value.utf8Span.span.begins(with: scheme) else { return nil }
-        let rest = value.utf8.dropFirst(scheme.utf8CodeUnitCount)
-        return rest.first == 0x20 ? Substring(rest.drop { $0 == 0x20 }) : nil
+    ///
+    /// - Parameter scheme: in lower case.
+    func credentials(_ scheme: String) -> Substring? {
+        guard let value = fields.authorization?.utf8, let space = value.firstIndex(of: UInt8(ascii: " ")),
+            Substring(value[..<space]).lowercased() == scheme
+        else { return nil }
+        return Substring(value[space...].drop { $0 == UInt8(ascii: " ") })
     }
 
     /// The id of the trace in a valid `traceparent` (W3C Trace Context, section 3.2).
@@ -85,7 +86,7 @@ final class ClientHead {
 
 extension ClientHead {
     /// The values of header fields. Those of a repeated field are joined by commas (RFC 9110, section 5.3).
-    struct Fields: Equatable {
+    struct Fields {
         private(set) var hostCount = 0
         private(set) var host: String?
         private(set) var contentLength: Int?
@@ -103,35 +104,40 @@ extension ClientHead {
         private(set) var origins: [String] = []
         private(set) var isCrossSite = false
 
-        init() {}
-
         init(_ headers: HTTPHeaders) {
-            for (name, value) in headers { add(name.utf8Span.span, value.utf8Span.span) }
+            for (name, value) in headers { add(name.lowercased(), Self.trimmingEnd(value)) }
         }
 
-        mutating func add(_ name: Span<UInt8>, _ padded: Span<UInt8>) {
-            // The parser removes white space only before a value.
-            var end = padded.count
-            while end > 0, padded[end - 1] == 0x20 || padded[end - 1] == 0x09 { end -= 1 }
-            let value = padded.extracting(first: end)
-            switch name.count {
-            case 4 where name.is("host"): (host, hostCount) = (value.text, hostCount + 1)
-            case 6 where name.is("accept"): accept.join(value.text)
-            case 6 where name.is("origin"): origins.append(value.text)
-            case 6 where name.is("expect"): expect.join(value.text)
-            case 7 where name.is("upgrade"): upgrade.join(value.text)
-            case 10 where name.is("connection"): connection.join(value.text)
-            case 12 where name.is("content-type"): (contentType, contentTypeCount) = (value.text, contentTypeCount + 1)
-            case 12 where name.is("x-request-id"): requestIdentifier.join(value.text)
-            case 11 where name.is("traceparent"): traceParent.join(value.text)
-            case 13 where name.is("authorization"): authorization.join(value.text)
+        private mutating func add(_ name: String, _ value: String) {
+            switch name {
+            case "host":
+                host = value
+                hostCount += 1
+            case "content-type":
+                contentType = value
+                contentTypeCount += 1
             // The parser allows only one.
-            case 14 where name.is("content-length"): contentLength = Int(value.text)
-            case 14 where name.is("sec-fetch-site"): isCrossSite = isCrossSite || value.is("cross-site")
-            case 16 where name.is("content-encoding"): contentEncoding.join(value.text)
-            case 17 where name.is("transfer-encoding"): transferEncoding.join(value.text)
+            case "content-length": contentLength = Int(value)
+            case "authorization": authorization.join(value)
+            case "accept": accept.join(value)
+            case "connection": connection.join(value)
+            case "content-encoding": contentEncoding.join(value)
+            case "expect": expect.join(value)
+            case "origin": origins.append(value)
+            case "sec-fetch-site": isCrossSite = isCrossSite || value.lowercased() == "cross-site"
+            case "traceparent": traceParent.join(value)
+            case "transfer-encoding": transferEncoding.join(value)
+            case "upgrade": upgrade.join(value)
+            case "x-request-id": requestIdentifier.join(value)
             default: break
             }
+        }
+
+        /// The parser removes white space only before a value.
+        private static func trimmingEnd(_ value: String) -> String {
+            var bytes = value.utf8[...]
+            while bytes.last == UInt8(ascii: " ") || bytes.last == UInt8(ascii: "\t") { bytes = bytes.dropLast() }
+            return String(Substring(bytes))
         }
     }
 }

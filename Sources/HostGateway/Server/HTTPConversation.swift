@@ -30,7 +30,6 @@ final class HTTPConversation: ChannelDuplexHandler {
     let gateway: GatewayContext
     private let place: ConnectionLimit.Place
     private let answers: AnswerBatch
-    private var context: ChannelHandlerContext?
     var exchange: Exchange?
     /// The decoder stops after a request for another protocol, so the reader must replace it.
     var isDecoderSpent = false
@@ -62,9 +61,6 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     // MARK: From the client
 
-    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
-    func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
-
     func channelActive(context: ChannelHandlerContext) {
         client = context.remoteAddress?.ipAddress
         if place == .closed { close(context) } else { armTimer(context) }
@@ -82,14 +78,6 @@ final class HTTPConversation: ChannelDuplexHandler {
             if isUpgradeAsked { isDecoderSpent = true }
             arrive(context, .end)
         }
-    }
-
-    /// Takes a whole request, which has bypassed the decoder.
-    func receive(_ request: PlainRequest) {
-        guard let context else { return }
-        arrive(context, .head(request.head))
-        arrive(context, body: request.body)
-        arrive(context, .end)
     }
 
     private func arrive(_ context: ChannelHandlerContext, body: ByteBuffer) {

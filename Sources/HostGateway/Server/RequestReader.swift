@@ -4,11 +4,12 @@
 import NIOCore
 import NIOHTTP1
 
-/// Parses requests from a client's bytes, no faster than they are answered.
+/// Feeds a client's bytes to NIO's decoder, no faster than the requests are answered.
 ///
 /// While a request waits for its answer, nothing is parsed and at most one read is made from the socket; further
 /// pipelined requests wait at the client. Waiting bytes count towards the ``BodyBudget``. A parsed request needs many
-/// times the memory of its bytes, so bytes are parsed in small windows.
+/// times the memory of its bytes, so bytes are parsed in small windows. NIO's `ByteToMessageHandler` would parse all that
+/// has arrived, and nothing after a request for another protocol.
 final class RequestReader: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = HTTPServerRequestPart
@@ -19,8 +20,7 @@ final class RequestReader: ChannelDuplexHandler {
 
     private let conversation: HTTPConversation
     private let budget: BodyBudget
-    /// nil while all requests were plain. After that it gets all bytes, because only it knows where a request begins.
-    private var decoder: HTTPRequestDecoder?
+    private var decoder = RequestReader.makeDecoder()
     /// Bytes that have not been parsed completely.
     private var input = ByteBuffer()
     /// How many of the first bytes in `input` the decoder has already seen: an incomplete header field or target.
@@ -38,21 +38,22 @@ final class RequestReader: ChannelDuplexHandler {
         self.budget = budget
     }
 
-    private func newDecoder(_ context: ChannelHandlerContext) -> HTTPRequestDecoder {
+    private static func makeDecoder() -> HTTPRequestDecoder {
         var limits = NIOHTTPDecoderLimitConfiguration()
         limits.maxHeaderFieldSize = ConventionsConfiguration.headerBytes
         limits.maxHeaderListSize = ConventionsConfiguration.headerBytes
         limits.maxHeaderFieldCount = ConventionsConfiguration.headerFields
-        let decoder = HTTPRequestDecoder(limitConfiguration: limits)
-        decoder.decoderAdded(context: context)
-        self.decoder = decoder
-        return decoder
+        return HTTPRequestDecoder(limitConfiguration: limits)
     }
 
     // MARK: Events
 
+    func handlerAdded(context: ChannelHandlerContext) {
+        decoder.decoderAdded(context: context)
+    }
+
     func handlerRemoved(context: ChannelHandlerContext) {
-        decoder?.decoderRemoved(context: context)
+        decoder.decoderRemoved(context: context)
         input = ByteBuffer()
         account(context)
     }
@@ -97,11 +98,6 @@ final class RequestReader: ChannelDuplexHandler {
     }
 
     private func parseWindow(_ context: ChannelHandlerContext) {
-        if decoder == nil, let request = PlainRequest(input) {
-            input = ByteBuffer()
-            return conversation.receive(request)
-        }
-        let decoder = decoder ?? newDecoder(context)
         let available = input.readableBytes
         let count = min(available, seen + max(Self.windowBytes, conversation.expectedBytes))
         guard var window = input.getSlice(at: input.readerIndex, length: count) else { return }
@@ -116,7 +112,8 @@ final class RequestReader: ChannelDuplexHandler {
         input.moveReaderIndex(forwardBy: consumed)
         guard conversation.isDecoderSpent else { return }
         decoder.decoderRemoved(context: context)
-        _ = newDecoder(context)
+        decoder = Self.makeDecoder()
+        decoder.decoderAdded(context: context)
         conversation.isDecoderSpent = false
         seen = 0
     }
@@ -140,7 +137,7 @@ final class RequestReader: ChannelDuplexHandler {
         isInputClosed = false
         var rest = input
         input = ByteBuffer()
-        if !isBroken, let decoder {
+        if !isBroken {
             do {
                 _ = try decoder.decodeLast(context: context, buffer: &rest, seenEOF: true)
             } catch {

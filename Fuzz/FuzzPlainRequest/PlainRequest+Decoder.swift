@@ -1,1 +1,0 @@
-../../Tests/HostGatewayTests/PlainRequest+Decoder.swift
