@@ -38,7 +38,6 @@ let package = Package(
         .executable(name: "renclave-enclave-dev", targets: ["renclave-enclave-dev"]),
     ],
     dependencies: [
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
         .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
@@ -161,7 +160,6 @@ let package = Package(
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -393,8 +391,10 @@ if Context.environment["RENCLAVE_FUZZ"] != nil {
 
 // MARK: The servers that the benchmark compares with
 
-/// One needs the whole of Hummingbird, which nothing else here does, so they are built only for the benchmark.
+/// One needs Hummingbird, which nothing else here does, so it is fetched and built only for the benchmark.
 if Context.environment["RENCLAVE_BENCH"] != nil {
+    package.dependencies.append(
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []))
     package.targets += [
         .executableTarget(
             name: "bare-hummingbird",

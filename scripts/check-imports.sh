@@ -37,7 +37,7 @@ gateway_symbols+='|^\$s(11EnclaveCore|14EnclaveCommand|12SecretMemory|6Quorum|11
 gateway_symbols+='|19EmulatedAttestation|7CSodium|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
 gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|5Rules)|^(secp256k1|renclave_k256)_'
 # Symbols that must not be in an enclave: network code.
-enclave_symbols='^\$s[0-9]+_?(NIO|Hummingbird|AsyncHTTPClient|HostGateway|TAPNetwork)'
+enclave_symbols='^\$s[0-9]+_?(NIO|AsyncHTTPClient|HostGateway|TAPNetwork)'
 enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'
 # Symbols that must not be in the production enclave.
 development_symbols='^\$s19EmulatedAttestation'
@@ -185,7 +185,7 @@ self_check() {
         $s19EmulatedAttestation4RootV $s7CSodiumMXM $s10Primitives4P256O $s11CPrimitivesMXM
         renclave_p256_sign $s6Crypto6SHA256V' \
         'CNIOBoringSSL_EVP_DigestInit OPENSSL_memory_alloc $s8Protocol11AttestationV $s7NIOCore main'
-    finds "$enclave_symbols" '$s7NIOCore10ByteBufferV $s8NIOPosixMXM $s15HummingbirdCore6ServerV CNIOLinux_mmsg
+    finds "$enclave_symbols" '$s7NIOCore10ByteBufferV $s8NIOPosixMXM CNIOLinux_mmsg
         $s15AsyncHTTPClient0B0C $s11HostGateway5RouteV' '$s7Logging6LoggerV sodium_malloc $s11EnclaveCore8MnemonicV'
     finds "$development_symbols" '$s19EmulatedAttestation4RootV' '$s11EnclaveCore8MnemonicV'
 

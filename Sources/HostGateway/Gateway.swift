@@ -3,7 +3,6 @@
 
 import CLinux
 import HTTPTypes
-import HummingbirdCore
 package import Logging
 import NIOCore
 package import NIOPosix
@@ -51,10 +50,13 @@ package enum Gateway {
             settings.isUnprotected ? 1 : 0
         }
         let gateway = context(settings, table, enclave, lock, account, registry, drain, logger)
-        let servers = settings.ports.map { port in
-            server(settings, port: port, gateway, eventLoopGroup)
+        let scheme = settings.lock.tls == nil ? "http" : "https"
+        let listeners = settings.ports.map { port in
+            Listener(
+                address: settings.address, port: port, url: "\(scheme)://\(settings.shownAddress):\(port)",
+                gateway: gateway, eventLoopGroup: eventLoopGroup)
         }
-        let services: [any Service] = [network, reports, lock, enclave] + (account.map { [$0] } ?? []) + servers
+        let services: [any Service] = [network, reports, lock, enclave] + (account.map { [$0] } ?? []) + listeners
         guard let joining, let peers else { return services + [drain] }
         return services + fleetServices(settings, own, peers, registry, joining) + [drain]
     }
@@ -175,31 +177,6 @@ package enum Gateway {
                 registry: registry
             ),
             logger: logger
-        )
-    }
-
-    private static func server(
-        _ settings: GatewaySettings,
-        port: UInt16,
-        _ gateway: GatewayContext,
-        _ eventLoopGroup: MultiThreadedEventLoopGroup
-    ) -> any Service {
-        var quiet = gateway.logger
-        quiet.logLevel = max(.notice, quiet.logLevel)
-        return GatewayChannel(gateway: gateway).server(
-            configuration: ServerConfiguration(
-                address: .hostname(settings.address, port: Int(port)),
-                backlog: 1024
-            ),
-            onServerRunning: { _ in
-                gateway.logger.info(
-                    "listening",
-                    metadata: [
-                        "url": "\(settings.lock.tls == nil ? "http" : "https")://\(settings.shownAddress):\(port)"
-                    ])
-            },
-            eventLoopGroup: eventLoopGroup,
-            logger: quiet
         )
     }
 }
