@@ -37,7 +37,7 @@ setup-to-test:
 
 build: setup-to-build ## Build the release executables
 	@scripts/build.sh $(PRODUCTS)
-	@scripts/check-imports.sh --release
+	@scripts/check/imports.sh --release
 
 dev-build: setup-to-build ## Build everything in debug mode
 	@swift build $(CHECKS)
@@ -78,8 +78,8 @@ test-fleet: setup-to-test dev-build ## Test three instances behind HAProxy: cras
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_fleet.sh
 
 test-network: setup-to-test dev-build ## Test the TAP device and the network test, in separate network namespaces
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_tap_network.sh
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_network_api.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/tap-network.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/network-api.sh
 
 test-chart: setup-to-test dev-build ## Test the Helm chart and its pods, without Kubernetes
 	@scripts/check-chart.py --self-check
@@ -90,12 +90,12 @@ test-machine: setup-to-test dev-build ## Test an enclave that is alone in a virt
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-machine.py
 
 test-openapi: setup-to-test dev-build ## Check a running instance against its OpenAPI document, with schemathesis
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-openapi.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/openapi.sh
 
 test-documents: setup-to-test dev-build ## Run the commands in the documentation
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-documents.sh docs/tee-instance-management.md
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-documents.sh docs/ceremony-steps.md
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-documents.sh docs/tee-to-tee-sharing.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/tee-instance-management.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/ceremony-steps.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/tee-to-tee-sharing.md
 
 docker-build: ## Build the container image (ARGS='--prebuilt .build/release' uses existing executables)
 	@docker/scripts/build-image.sh $(ARGS)
@@ -106,16 +106,16 @@ docker-test: setup-to-test dev-build ## Test the container image: contents, API,
 image: setup-to-build ## Build the image for AWS Nitro, and its measurements (ENCLAVE=FILE uses an executable)
 	@scripts/setup.sh --check --image || scripts/setup.sh --image
 	@$(if $(ENCLAVE),true,scripts/build.sh renclave-enclave)
-	@scripts/build-kernel.sh .build/image/kernel
-	@scripts/image.py .build/image/kernel "$(or $(ENCLAVE),$(RELEASE_DIR)/renclave-enclave)" .build/image $(ARGS)
+	@scripts/machine/build-kernel.sh .build/image/kernel
+	@scripts/machine/image.py .build/image/kernel "$(or $(ENCLAVE),$(RELEASE_DIR)/renclave-enclave)" .build/image $(ARGS)
 
 archive: build ## Pack the gateway, the tools and the units for a Nitro enclave's parent, in .build/archive
-	@scripts/build-archive.sh
+	@scripts/package/build-archive.sh
 
 test-nitro: image archive ## Test image and archive, and production's rules, in QEMU's emulation of a Nitro enclave
 	@scripts/setup.sh --check --nitro || scripts/setup.sh --nitro
 	@scripts/build.sh renclave-enclave-rehearsal
-	@scripts/build-qemu.sh .build/machine/qemu-nitro
+	@scripts/machine/build-qemu.sh .build/machine/qemu-nitro
 	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" scripts/test-nitro.py
 
 fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
@@ -126,30 +126,30 @@ fmt: ## Format the Swift sources in place
 
 lint: setup-to-test ## Check format, texts, scripts and imports, without a build
 	@swift format lint -s -p -r $(SWIFT_SOURCES)
-	@scripts/check-format.sh
-	@scripts/check-scripts.sh
-	@scripts/check-docs.sh
-	@scripts/check-promises.py
-	@scripts/check-imports.sh --sources
+	@scripts/check/format.sh
+	@scripts/check/scripts.sh
+	@scripts/check/docs.sh
+	@scripts/check/promises.py
+	@scripts/check/imports.sh --sources
 
 clippy: lint ## The same as lint
 
 install: ## Install what "make build" built, with its services (DESTDIR, PREFIX=/usr/local)
-	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/install.sh
+	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/package/install.sh
 
 uninstall: ## Remove what "make install" installed
-	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/install.sh --uninstall
+	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/package/install.sh --uninstall
 
 deb: build ## Build the Debian packages renclave-server and renclave in .build/deb
-	@scripts/build-deb.sh
+	@scripts/package/build-deb.sh
 
 test-deb: deb ## Test the Debian packages in a booted container (needs root, podman, debootstrap)
-	@scripts/test-deb.sh
+	@scripts/test/deb.sh
 
 bench: build ## Compare the speed with other servers, and of ceremonies with their curve operations
 	@scripts/setup.sh --check --bench || scripts/setup.sh --bench
 	@RENCLAVE_BENCH=1 scripts/build.sh bare-hummingbird empty-gateway curve-floor
-	@.build/python/bin/python scripts/bench.py $(ARGS)
+	@.build/python/bin/python scripts/bench/bench.py $(ARGS)
 
 link-order: setup-to-build ## Update the order of functions in release builds (needs x86-64)
 	@scripts/setup.sh --check --bench || scripts/setup.sh --bench

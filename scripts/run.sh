@@ -71,7 +71,7 @@ fi
 
 enclave_command=("$bin_dir/renclave-enclave-dev")
 if [[ -n $machine ]]; then
-    enclave_command=(scripts/machine.py "$bin_dir/renclave-enclave-dev" "$machine")
+    enclave_command=(scripts/machine/machine.py "$bin_dir/renclave-enclave-dev" "$machine")
     export ENCLAVE_SOCKET=vsock:$machine/guest:5000
     ready_seconds=300
 fi

@@ -9,8 +9,8 @@
 #   BASE_URL=http://localhost:3000 scripts/test_complete_tee_flow.sh    with a fresh instance, and without a restart
 set -uo pipefail
 
-# shellcheck source=scripts/instances.sh
-. "$(dirname "$0")/instances.sh"
+# shellcheck source=scripts/lib/instances.sh
+. "$(dirname "$0")/lib/instances.sh"
 
 begin
 create_key 2 3

@@ -9,8 +9,8 @@
 set -uo pipefail
 
 unset BASE_URL # three instances are needed
-# shellcheck source=scripts/instances.sh
-. "$(dirname "$0")/instances.sh"
+# shellcheck source=scripts/lib/instances.sh
+. "$(dirname "$0")/lib/instances.sh"
 
 begin 3
 create_key 2 3

@@ -9,8 +9,8 @@
 set -uo pipefail
 
 unset BASE_URL # two instances are needed
-# shellcheck source=scripts/instances.sh
-. "$(dirname "$0")/instances.sh"
+# shellcheck source=scripts/lib/instances.sh
+. "$(dirname "$0")/lib/instances.sh"
 
 begin 2
 create_key 2 3

@@ -8,8 +8,8 @@
 set -uo pipefail
 
 unset BASE_URL # the enclave must be restarted
-# shellcheck source=scripts/instances.sh
-. "$(dirname "$0")/instances.sh"
+# shellcheck source=scripts/lib/instances.sh
+. "$(dirname "$0")/lib/instances.sh"
 
 begin
 for quorum in '2 3' '7 7' '3 5'; do

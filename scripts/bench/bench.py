@@ -19,6 +19,7 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
+sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / name) for name in ("lib", "machine")]
 import bench_ceremony
 import bench_fleet
 import bench_forwarding

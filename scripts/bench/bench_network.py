@@ -17,7 +17,8 @@ import sys
 import time
 
 sys.dont_write_bytecode = True  # the import below must leave nothing in the source folder
-from instances import Failure
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+from instances import ROOT, Failure
 
 ADDRESSES = {"loopback": "127.0.0.1", "tap": "192.168.100.2"}
 WARM_UP = 200
@@ -95,7 +96,7 @@ def inside(tool, outside):
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     pathlib.Path("/proc/sys/net/ipv4/ping_group_range").write_text("0 0", encoding="ascii")
     subprocess.run([tool, "network", "up"], check=True, stdout=subprocess.DEVNULL)
-    guest_program = pathlib.Path(__file__).with_name("tap_guest.py")
+    guest_program = ROOT / "scripts/lib/tap_guest.py"
     with subprocess.Popen([sys.executable, guest_program], stdout=subprocess.PIPE, text=True) as guest:
         try:
             if not guest.stdout.readline().startswith("ready"):

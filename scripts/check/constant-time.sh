@@ -7,7 +7,7 @@
 # check itself, it must also report a comparison that returns early and a product that uses a table of logarithms.
 set -euo pipefail
 
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 

@@ -7,7 +7,7 @@
 # documents them. (swift-format's own rule checks only public declarations.)
 set -uo pipefail
 
-cd "$(dirname "$0")/.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 mapfile -t files < <(find Sources -name '*.swift' | sort)
 undocumented=$(awk '
     BEGIN {

@@ -4,17 +4,17 @@
 #
 # Checks rules that swift-format does not cover, in all texts: licence lines, lengths, and forbidden words.
 #
-#   scripts/check-format.sh
+#   scripts/check/format.sh
 set -uo pipefail
 export LC_ALL=C.UTF-8 # columns are characters, not bytes
 
-cd "$(dirname "$0")/.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 failures=0
 
 # Published and generated tables are data.
 texts=(':!Tests/Vectors' ':!Package.resolved')
 sources=('*.swift' '*.[ch]' '*.sh' '*.py' '*.mjs' '*.lua' '*.modulemap' '.ci/*' Makefile '*Dockerfile*' "${texts[@]}")
-visible=(':(glob)[A-Z]*.md' Makefile docs docker packaging scripts Sources ':!*/Wordlists/*' ':!*/check-format.sh')
+visible=(':(glob)[A-Z]*.md' Makefile docs docker packaging scripts Sources ':!*/Wordlists/*' ':!*/check/format.sh')
 
 # report <rule> [lines that break it]
 report() {

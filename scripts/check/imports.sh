@@ -5,14 +5,14 @@
 # Checks the separation of the two processes: that modules import only what Package.swift lists, what each executable
 # contains, and that docs/security.md lists exactly the dependencies of the enclave.
 #
-#   scripts/check-imports.sh               checks everything; needs the debug build
-#   scripts/check-imports.sh --sources     checks only the sources; needs no build
-#   scripts/check-imports.sh --release     checks only the executables of the release build
-#   scripts/check-imports.sh --self-check  tests that the checks find planted violations
+#   scripts/check/imports.sh               checks everything; needs the debug build
+#   scripts/check/imports.sh --sources     checks only the sources; needs no build
+#   scripts/check/imports.sh --release     checks only the executables of the release build
+#   scripts/check/imports.sh --self-check  tests that the checks find planted violations
 set -uo pipefail
 export LC_ALL=C
 
-cd "$(dirname "$0")/.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 failures=0
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
@@ -216,7 +216,7 @@ case ${1:-} in
         find_executables && { check_loading; check_symbols; check_dependencies; }
         ;;
     *)
-        printf 'usage: scripts/check-imports.sh [--sources | --release | --self-check]\n' >&2
+        printf 'usage: scripts/check/imports.sh [--sources | --release | --self-check]\n' >&2
         exit 2
         ;;
 esac

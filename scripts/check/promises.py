@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 """Check that the test suites named in docs/security.md exist.
 
-    scripts/check-promises.py
+    scripts/check/promises.py
 
 On that page, all text in quotation marks is the name of a suite.
 """

@@ -4,10 +4,10 @@
 #
 # Lints all shell scripts with shellcheck and all Python with ruff, whose rules are in ruff.toml.
 #
-#   scripts/check-scripts.sh
+#   scripts/check/scripts.sh
 set -uo pipefail
 
-cd "$(dirname "$0")/.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 
 mapfile -t files < <(git ls-files --cached --others --exclude-standard | grep -v '^Tests/Vectors/')
 mapfile -t shell < <(grep -lE '^#! ?/(usr/)?bin/(env )?(ba|da)?sh' -- "${files[@]}" 2>/dev/null)

@@ -19,7 +19,7 @@ import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = 60  # seconds
 # The operator's settings must not reach any process. Debian's haproxy is in /usr/sbin.
 ENVIRONMENT = {"PATH": f"{os.environ['PATH']}:/usr/sbin"}

@@ -10,7 +10,7 @@
 #
 # shellcheck disable=SC2016,SC2034 # the single quotes contain jq programs; scripts that source this use the variables
 
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd) || exit 1
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd) || exit 1
 folder=$(mktemp -d) || exit 1
 declare -A running=() # the identifiers of all processes, by instance and name
 ports=()

@@ -23,7 +23,7 @@ if [[ -n $(ip -o address 2>&1) ]]; then
 fi
 
 unset BASE_URL
-# shellcheck source=scripts/instances.sh
+# shellcheck source=scripts/lib/instances.sh
 . "$(dirname "${BASH_SOURCE[0]}")/instances.sh"
 
 # wait_until <what> <command…>: repeats the command until it succeeds, and ends the script if it does not.
@@ -57,7 +57,7 @@ done
 ip link set lo up
 
 # The external machine, 198.51.100.2, has no route to the guest's network.
-launch outside unshare --net "$root/scripts/network_world.py"
+launch outside unshare --net "$root/scripts/lib/network_world.py"
 ip link add up0 type veth peer name eth0 netns "${running[outside]}"
 ip address add 198.51.100.1/24 dev up0
 ip link set up0 up

@@ -4,7 +4,7 @@
 #
 # Builds the kernel of the enclave's image from Debian's source package. The same commit gives the same bytes.
 #
-#   scripts/build-kernel.sh FILE    puts the kernel there, unless it is the right one already
+#   scripts/machine/build-kernel.sh FILE    puts the kernel there, unless it is the right one already
 #
 # A point release keeps its packages for months, unlike the security suites. If Debian's servers have dropped this one
 # too, get the package from Debian's archive, and set KERNEL_SOURCE to its file.
@@ -15,7 +15,7 @@ version=6.12.117-1
 checksum=9141325315c7f1eca682113d185a8c77c82814aa6e32f7e127e61d6106403835
 
 here=$(cd "$(dirname "$0")" && pwd)
-options=$here/../packaging/machine/kernel.config
+options=$here/../../packaging/machine/kernel.config
 # Everything that these builds put into a kernel besides its source and options.
 export KBUILD_BUILD_USER=renclave KBUILD_BUILD_HOST=renclave KBUILD_BUILD_VERSION=1
 export KBUILD_BUILD_TIMESTAMP='1970-01-01 00:00:00 UTC' LC_ALL=C TZ=UTC
@@ -25,7 +25,7 @@ fail() {
     exit 1
 }
 
-[[ $# -eq 1 ]] || fail 'usage: scripts/build-kernel.sh FILE'
+[[ $# -eq 1 ]] || fail 'usage: scripts/machine/build-kernel.sh FILE'
 mkdir -p "$(dirname "$1")"
 kernel=$(realpath "$1")
 recipe=$(cat "$0" "$options" <(gcc --version) <(ld --version) | sha256sum)
@@ -37,7 +37,7 @@ folder=$(mktemp -d "$kernel.XXXXXX")
 trap 'rm -rf "$folder"' EXIT
 source=${KERNEL_SOURCE:-}
 if [[ -z $source ]]; then
-    "$here/fetch-packages.sh" "$folder" trixie "$package=$version" ||
+    "$here/../fetch-packages.sh" "$folder" trixie "$package=$version" ||
         fail "Debian's servers do not have $package $version. Get it from Debian's archive, and set KERNEL_SOURCE."
     source=$(echo "$folder"/*.deb)
 fi

@@ -4,10 +4,10 @@
 #
 # Builds QEMU with its emulation of a Nitro enclave, which no package of Debian has, from Debian's source package.
 #
-#   scripts/build-qemu.sh FILE    puts qemu-system-x86_64 there, unless the file exists
+#   scripts/machine/build-qemu.sh FILE    puts qemu-system-x86_64 there, unless the file exists
 set -euo pipefail
 
-[[ $# -eq 1 ]] || { printf 'usage: scripts/build-qemu.sh FILE\n' >&2; exit 2; }
+[[ $# -eq 1 ]] || { printf 'usage: scripts/machine/build-qemu.sh FILE\n' >&2; exit 2; }
 [[ ! -x $1 ]] || exit 0
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$(dirname "$1")"
@@ -17,7 +17,7 @@ trap 'rm -rf "$folder"' EXIT
 
 printf 'Building QEMU. This takes about ten minutes; the log is %s.log\n' "$program"
 build() {
-    "$here/fetch-packages.sh" "$folder" trixie src:qemu
+    "$here/../fetch-packages.sh" "$folder" trixie src:qemu
     cd "$folder"
     dpkg-source --extract qemu_*.dsc source
     cd source

@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 """Write an enclave image (EIF, version 4, x86_64), and its measurements. The same input gives the same bytes.
 
-    scripts/image.py KERNEL EXECUTABLE FOLDER [NAME=VALUE...]
+    scripts/machine/image.py KERNEL EXECUTABLE FOLDER [NAME=VALUE...]
 
 FOLDER gets renclave.eif, and renclave.policy.json for --policy. The settings NAME=VALUE of the enclave are measured
 with the image, and cannot be changed later.
@@ -26,7 +26,7 @@ KERNEL, COMMAND_LINE, RAM_DISK, DESCRIPTION = 1, 2, 3, 5
 HEADER = ">4sHHQQHH32Q32QI"
 SECTION = ">HHQ"
 # If the kernel or the enclave fails, the machine restarts, which ends a Nitro enclave. Debug mode shows the console.
-# It restarts by the keyboard controller, as AWS's kernel does; scripts/build-kernel.sh adds a triple fault after that.
+# It restarts by the keyboard controller, as AWS's kernel does; build-kernel.sh adds a triple fault after that.
 WORDS = ["reboot=k", "panic=-1", "console=ttyS0", "quiet", "random.trust_cpu=on"]
 PORT = 5000
 X86_64 = 62  # the machine in the header of an executable (ELF)

@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 """Boot an enclave as the only program of a virtual machine, which shares nothing with this one but vsock.
 
-    scripts/machine.py EXECUTABLE FOLDER [NAME=VALUE...]
+    scripts/machine/machine.py EXECUTABLE FOLDER [NAME=VALUE...]
 
 The gateway reaches it with ENCLAVE_SOCKET=vsock:FOLDER/guest:5000. The settings NAME=VALUE are for the enclave. The
 machine runs until SIGTERM or SIGINT, or until the enclave ends.
@@ -22,6 +22,7 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 from image import PORT, SETTINGS, command_line, ram_disk
 from instances import PATIENCE, ROOT, Failure, wait_until
 

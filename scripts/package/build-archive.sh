@@ -9,7 +9,7 @@
 set -euo pipefail
 umask 022
 
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 fail() {
     printf 'build-archive: %s\n' "$*" >&2
     exit 1
@@ -26,7 +26,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"; scripts/build.sh "${programs[@]}"' EXIT
 
 RENCLAVE_PORTABLE=1 scripts/build.sh "${programs[@]}"
-DESTDIR=$work PREFIX=/usr/local scripts/install.sh
+DESTDIR=$work PREFIX=/usr/local scripts/package/install.sh
 root=$work/usr/local
 for name in "${programs[@]}"; do
     needs=$(readelf --dynamic --version-info "$root/bin/$name" | grep -oP '(Shared library: \[|Name: )\K[^] ]+')

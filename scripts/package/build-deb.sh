@@ -4,7 +4,7 @@
 #
 # Builds the Debian packages renclave-server and renclave from the output of "make build". "make deb" runs this.
 #
-#   scripts/build-deb.sh [folder for the packages, by default .build/deb]
+#   scripts/package/build-deb.sh [folder for the packages, by default .build/deb]
 #
 #   RENCLAVE_BIN_DIR    where the executables are, by default .build/release
 #   SOURCE_DATE_EPOCH   the date of all files, by default the last commit's; the same executables and the same date
@@ -12,7 +12,7 @@
 set -euo pipefail
 umask 022
 
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 if ! command -v dpkg-shlibdeps >/dev/null; then
     printf 'build-deb: dpkg-shlibdeps is missing: install dpkg-dev\n' >&2
     exit 1
@@ -25,7 +25,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 cp -r packaging/debian "$work/debian"
-DESTDIR=$work/debian/renclave-server PREFIX=/usr scripts/install.sh
+DESTDIR=$work/debian/renclave-server PREFIX=/usr scripts/package/install.sh
 cd "$work"
 cat >debian/changelog <<END
 renclave ($version) unstable; urgency=medium

@@ -5,7 +5,7 @@
 # Installs the output of "make build" and the systemd units, or removes them. "make install" and "make uninstall" run
 # this.
 #
-#   scripts/install.sh [--uninstall]
+#   scripts/package/install.sh [--uninstall]
 #
 #   DESTDIR            a folder to use as /, to build packages; then only files are installed
 #   PREFIX             by default /usr/local
@@ -16,7 +16,7 @@
 set -uo pipefail
 umask 022
 
-cd "$(dirname "$0")/.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 destination=${DESTDIR:-}
 destination=${destination%/}
 prefix=${PREFIX:-/usr/local}
@@ -77,7 +77,7 @@ install_all() {
     for name in "${programs[@]}"; do
         [[ -x $executables/$name ]] || fail "$executables/$name does not exist; run \"make build\" first"
     done
-    scripts/manual-pages.py "$made" "${programs[@]/#/$executables/}" || exit 1
+    scripts/package/manual-pages.py "$made" "${programs[@]/#/$executables/}" || exit 1
     while read -r folder source; do
         [[ $source == "$policy" ]] && ! has_policy || place "$folder" "$source"
     done < <(files)
@@ -129,5 +129,5 @@ trap 'rm -rf "$made"' EXIT
 case ${1:-} in
     '') install_all ;;
     --uninstall) uninstall_all ;;
-    *) fail "usage: scripts/install.sh [--uninstall]" ;;
+    *) fail "usage: scripts/package/install.sh [--uninstall]" ;;
 esac

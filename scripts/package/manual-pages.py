@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 """Write a manual page (section 1) for each executable, from the executable's own help.
 
-    scripts/manual-pages.py DIRECTORY EXECUTABLE...
+    scripts/package/manual-pages.py DIRECTORY EXECUTABLE...
 
 SOURCE_DATE_EPOCH sets the date, for reproducible output.
 """

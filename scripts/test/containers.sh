@@ -6,14 +6,14 @@
 # Prints one line per check and a summary. The exit code is 0 if all passed. (docker/scripts/test-image.sh tests the
 # image itself.)
 #
-#   scripts/test-containers.sh
+#   scripts/test/containers.sh
 #
 # Uses the executables in RENCLAVE_BIN_DIR, by default those of a build. As root, it tests more.
 set -uo pipefail
 
 unset BASE_URL
-# shellcheck source=scripts/instances.sh
-. "$(dirname "$0")/instances.sh"
+# shellcheck source=scripts/lib/instances.sh
+. "$(dirname "$0")/../lib/instances.sh"
 cd "$root" || exit 1
 
 # ends <check> <exit code> <words that it must print> <command...>

@@ -7,10 +7,10 @@
 # the services. "make test-deb" runs it, but "make test" does not: it needs root, debootstrap and podman, downloads
 # packages from Debian's mirror, and takes minutes.
 #
-#   scripts/test-deb.sh [folder of the packages, by default .build/deb]
+#   scripts/test/deb.sh [folder of the packages, by default .build/deb]
 set -uo pipefail
 
-cd "$(dirname "$0")/.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 packages=$(readlink -f "${1:-.build/deb}")
 included=systemd,systemd-sysv,dbus,curl,ca-certificates,libsodium23,libssl3,libutf8proc2,libstdc++6,zlib1g,nftables
 included+=,libsecp256k1-1
@@ -291,14 +291,14 @@ test_end() {
 # "make install" with DESTDIR only copies files, so the users are created in a separate step.
 test_make_install() {
     dpkg-deb -x "$server" "$folder/out" && dpkg-deb -x "$packages"/renclave_*.deb "$folder/out" || exit 1
-    DESTDIR=$folder/debian RENCLAVE_BIN_DIR=$folder/out/usr/bin scripts/install.sh || exit 1
+    DESTDIR=$folder/debian RENCLAVE_BIN_DIR=$folder/out/usr/bin scripts/package/install.sh || exit 1
     inside sh -c '/usr/local/lib/renclave/make-users /usr/local/lib/sysusers.d/renclave.conf
         systemctl daemon-reload; systemctl enable --now --quiet renclave-enclave renclave-host'
     healthy "the services from make install start too"
     equal "… from /usr/local" /usr/local/bin/renclave-enclave-dev \
         "$(inside sh -c "tr '\\0' '\\n' </proc/$(property enclave MainPID)/cmdline")"
     inside systemctl disable --now --quiet renclave-enclave renclave-host
-    DESTDIR=$folder/debian scripts/install.sh --uninstall
+    DESTDIR=$folder/debian scripts/package/install.sh --uninstall
     clean "make uninstall leaves nothing" "$(inside find /etc /usr/local -xdev -path '*renclave*')"
 }
 

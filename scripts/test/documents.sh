@@ -5,7 +5,7 @@
 # Runs the commands in a document against new instances, and compares their output with the document. Prints one line
 # per block and a summary. The exit code is 0 if all passed.
 #
-#   scripts/test-documents.sh docs/tee-instance-management.md
+#   scripts/test/documents.sh docs/tee-instance-management.md
 #
 # Runs every fenced `sh` block between the lines <!-- run --> and <!-- /run -->, all in one shell, exactly as written
 # except for the ports and the directory /tmp. There is an instance on port 3000, and on 9000, 9001 and 9002 if the
@@ -17,8 +17,8 @@
 # on. <!-- join 9002 NAME=VALUE --> restarts both processes of an instance, which must then get the key by itself.
 set -uEo pipefail
 
-# shellcheck source=scripts/instances.sh
-. "$(dirname "$0")/instances.sh"
+# shellcheck source=scripts/lib/instances.sh
+. "$(dirname "$0")/../lib/instances.sh"
 
 # split <document>: writes a line per step to $folder/steps: its kind, its file, and its line in the document.
 split() {
@@ -148,7 +148,7 @@ run_document() {
 }
 
 if [[ -n ${BASE_URL:-} || $# -ne 1 ]]; then
-    printf 'usage: scripts/test-documents.sh DOCUMENT\nUnset BASE_URL: the test must restart enclaves.\n' >&2
+    printf 'usage: scripts/test/documents.sh DOCUMENT\nUnset BASE_URL: the test must restart enclaves.\n' >&2
     exit 2
 fi
 mkdir "$folder/tmp"

@@ -8,8 +8,8 @@
 # shellcheck disable=SC2016 # the single quotes contain jq programs
 set -uo pipefail
 
-# shellcheck source=scripts/tap-namespaces.sh
-. "$(dirname "$0")/tap-namespaces.sh"
+# shellcheck source=scripts/lib/tap-namespaces.sh
+. "$(dirname "$0")/../lib/tap-namespaces.sh"
 
 use 1
 export NETWORK_GATEWAY=192.168.100.2 NETWORK_TEST_ADDRESS=198.51.100.2 NETWORK_DNS_SERVERS=198.51.100.2 \
@@ -32,7 +32,7 @@ expect "a test without a guest, and without permission for echo requests" 200 '(
 ask GET /info
 expect "… leaves the network limited" 200 '.network_status == "limited"'
 
-launch guest "$root/scripts/tap_guest.py"
+launch guest "$root/scripts/lib/tap_guest.py"
 echo "0 0" >/proc/sys/net/ipv4/ping_group_range # permits echo requests to group 0, which is this script's
 ask POST /network/test
 expect "a test with a guest, and with echo requests" 200 '([.gateway_ping, .external_ping] | all(.success

@@ -5,15 +5,15 @@
 # Checks a running instance against its OpenAPI document: schemathesis generates valid and invalid requests from the
 # document and checks the answers. With a fixed seed and few examples it takes about a minute.
 #
-#   scripts/test-openapi.sh [options of schemathesis run]
+#   scripts/test/openapi.sh [options of schemathesis run]
 #
 # The instance listens on loopback. All targets of its network test are on loopback too, and the test does not run. The
 # script finds the executables as instances.sh does. `make setup` installs schemathesis.
 set -uo pipefail
 
 unset BASE_URL
-# shellcheck source=scripts/instances.sh
-. "$(dirname "$0")/instances.sh"
+# shellcheck source=scripts/lib/instances.sh
+. "$(dirname "$0")/../lib/instances.sh"
 
 schemathesis=$root/.build/python/bin/schemathesis
 if [[ ! -x $schemathesis ]]; then
@@ -34,7 +34,7 @@ expect "the targets of the network test are on loopback" 200 \
 ((failed == 0)) || finish
 
 cd "$folder" || exit 1 # schemathesis leaves files behind
-if "$schemathesis" --config-file "$root/scripts/schemathesis.toml" run "$base/openapi.json" "$@"; then
+if "$schemathesis" --config-file "$root/scripts/test/schemathesis.toml" run "$base/openapi.json" "$@"; then
     pass "schemathesis finds no violation"
 else
     fail "schemathesis finds no violation" "none" "see above"

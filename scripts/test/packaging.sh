@@ -6,14 +6,14 @@
 # filters of their units.
 #
 # It replaces the release build with small programs that call the executables that instances.sh finds, so it takes only
-# seconds. scripts/test-deb.sh installs real packages on a booted system.
+# seconds. scripts/test/deb.sh installs real packages on a booted system.
 #
 # shellcheck disable=SC2154 # instances.sh sets the variables
 set -uo pipefail
 
-cd "$(dirname "$0")/.." || exit 1
-# shellcheck source=scripts/instances.sh
-. scripts/instances.sh
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=scripts/lib/instances.sh
+. scripts/lib/instances.sh
 programs=(genesis_key_generator renclave renclave-enclave renclave-enclave-dev renclave-host)
 export SOURCE_DATE_EPOCH=1700000000
 
@@ -45,20 +45,21 @@ expected_files() {
 # test_install <prefix> <folder of the units>
 test_install() {
     local -x DESTDIR=$folder/root PREFIX=$1
-    clean "make install to $1 succeeds without output" "$(scripts/install.sh 2>&1)"
+    clean "make install to $1 succeeds without output" "$(scripts/package/install.sh 2>&1)"
     clean "it installs these files to $1, with these modes" \
         "$(diff <(expected_files "$@" | sort) <(cd "$DESTDIR" && find . -type f -printf '%m /%P\n' | sort))"
     clean "every user can read its folders" "$(find "$DESTDIR" -mindepth 1 -type d ! -perm 755)"
     clean "the units call the executables in $1" "$(grep -h '^Exec' "$DESTDIR$2"/*{.service,/renclave.conf} |
         grep -v "^Exec[A-Za-z]*=-\?$1/bin/renclave")"
-    clean "make uninstall succeeds without output" "$(scripts/install.sh --uninstall 2>&1)"
+    clean "make uninstall succeeds without output" "$(scripts/package/install.sh --uninstall 2>&1)"
     clean "it removes all files" "$(find "$DESTDIR" -type f -o -path '*/[a-z]*/renclave' ! -path "$DESTDIR$1")"
 
-    scripts/install.sh
+    scripts/package/install.sh
     echo 'LOG_LEVEL=debug' >>"$DESTDIR/etc/renclave/renclave.conf"
-    scripts/install.sh
+    scripts/package/install.sh
     equal "changed settings stay, and make uninstall says so" \
-        "Kept, because you changed it: $DESTDIR/etc/renclave/renclave.conf" "$(scripts/install.sh --uninstall 2>&1)"
+        "Kept, because you changed it: $DESTDIR/etc/renclave/renclave.conf" \
+        "$(scripts/package/install.sh --uninstall 2>&1)"
     equal "… and nothing else stays" "$DESTDIR/etc/renclave/renclave.conf:LOG_LEVEL=debug" \
         "$(grep -r '^[^#]' "$DESTDIR")"
     rm -r "$DESTDIR"
@@ -67,15 +68,15 @@ test_install() {
 test_refusals() {
     local -x DESTDIR=$folder/other
     echo 'of another enclave' >"$folder/old.json"
-    RENCLAVE_POLICY=$folder/old.json scripts/install.sh
+    RENCLAVE_POLICY=$folder/old.json scripts/package/install.sh
     clean "measurements of another enclave are not installed" "$(find "$DESTDIR" -name '*.json')"
     DESTDIR=$folder/none
     equal "without executables make install says so" \
         "install: $folder/renclave does not exist; run \"make build\" first" \
-        "$(RENCLAVE_BIN_DIR=$folder scripts/install.sh 2>&1)"
+        "$(RENCLAVE_BIN_DIR=$folder scripts/package/install.sh 2>&1)"
     equal "PREFIX must be an absolute path" \
         'install: PREFIX must be an absolute path without spaces, commas, % or &' \
-        "$(PREFIX=usr scripts/install.sh 2>&1)"
+        "$(PREFIX=usr scripts/package/install.sh 2>&1)"
     clean "… and nothing is installed" "$(ls "$DESTDIR" 2>/dev/null)"
 }
 
@@ -148,8 +149,8 @@ test_template() {
 
 test_packages() {
     local package file root others
-    run "make deb succeeds" scripts/build-deb.sh "$folder/first"
-    run "… and again" env TZ=Asia/Tokyo scripts/build-deb.sh "$folder/second"
+    run "make deb succeeds" scripts/package/build-deb.sh "$folder/first"
+    run "… and again" env TZ=Asia/Tokyo scripts/package/build-deb.sh "$folder/second"
     clean "both times give the same packages" "$(diff -rq "$folder/first" "$folder/second")"
     for package in renclave renclave-server; do
         root=$folder/$package
@@ -179,7 +180,7 @@ test_packages() {
 
 # Tests the API, ceremonies and forwarding, while any system call that the units refuse ends the process.
 test_filters() {
-    local filter=$root/scripts/run-filtered.py unit=$root/packaging/systemd/renclave name said
+    local filter=$root/scripts/test/run-filtered.py unit=$root/packaging/systemd/renclave name said
     clean "the filter is active" "$("$filter" "$unit-enclave.service" /usr/bin/python3 -c \
         'import socket; socket.socket(socket.AF_INET); print("a socket of IPv4")' 2>/dev/null)"
     mkdir "$folder/filtered"
@@ -190,7 +191,7 @@ test_filters() {
             "$unit-${name%-dev}.service" "$bin_dir/renclave-$name" >"$folder/filtered/renclave-$name"
         chmod +x "$folder/filtered/renclave-$name"
     done
-    for name in test-running test_tee_to_tee_key_sharing; do
+    for name in test/running test_tee_to_tee_key_sharing; do
         said=$(RENCLAVE_BIN_DIR=$folder/filtered "scripts/$name.sh" 2>&1) && said=''
         clean "scripts/$name.sh passes under the filters" "$said"
     done

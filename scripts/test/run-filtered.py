@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 """Run a program under the system call filters of a systemd unit, without systemd. For tests.
 
-    scripts/run-filtered.py UNIT PROGRAM [ARGUMENT...]
+    scripts/test/run-filtered.py UNIT PROGRAM [ARGUMENT...]
 
 It applies SystemCallFilter, RestrictAddressFamilies and MemoryDenyWriteExecute as systemd does, with one difference: a
 refused call always ends the process, even if systemd would return an error. Needs Debian's python3-seccomp and systemd.

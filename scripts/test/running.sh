@@ -5,8 +5,8 @@
 # Starts enclave and gateway with scripts/run.sh, as "make run" does, tests the API, and stops them.
 set -uo pipefail
 
-# shellcheck source=scripts/instances.sh
-. "$(dirname "$0")/instances.sh"
+# shellcheck source=scripts/lib/instances.sh
+. "$(dirname "$0")/../lib/instances.sh"
 prepare
 forget_settings
 use 1

@@ -9,8 +9,8 @@
 # shellcheck disable=SC2016 # the single quotes contain jq programs
 set -uo pipefail
 
-# shellcheck source=scripts/tap-namespaces.sh
-. "$(dirname "$0")/tap-namespaces.sh"
+# shellcheck source=scripts/lib/tap-namespaces.sh
+. "$(dirname "$0")/../lib/tap-namespaces.sh"
 
 forwarding=/proc/sys/net/ipv4/ip_forward
 unprivileged=(setpriv --bounding-set=-net_admin --inh-caps=-net_admin)
@@ -123,9 +123,9 @@ test_nat() {
         add rule ip others in iifname "up0" tcp dport 8080 dnat to 192.168.100.2:80'
     remember
     renclave network up >/dev/null
-    launch guest "$root/scripts/tap_guest.py"
-    launch guest-web nsenter --net --target "${running[guest]}" "$root/scripts/network_world.py"
-    launch host-web "$root/scripts/network_world.py"
+    launch guest "$root/scripts/lib/tap_guest.py"
+    launch guest-web nsenter --net --target "${running[guest]}" "$root/scripts/lib/network_world.py"
+    launch host-web "$root/scripts/lib/network_world.py"
     shows "status sees the guest" '.guest_attached and .ready'
     equal "the host reaches the guest" 192.168.100.1 "$("${page[@]}" 192.168.100.2)"
     equal "without NAT, the guest does not reach the external machine" "" "$(at guest "${none[@]}" 198.51.100.2)"

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 //
 // Operations on secrets whose time and memory accesses depend on lengths alone. They are in C because Swift promises
-// nothing of the kind; scripts/check-constant-time.sh runs them under valgrind with the secrets marked undefined.
+// nothing of the kind; scripts/check/constant-time.sh runs them under valgrind with the secrets marked undefined.
 
 #ifndef RENCLAVE_CCONSTANTTIME_H
 #define RENCLAVE_CCONSTANTTIME_H
