@@ -146,6 +146,16 @@ struct CeremonyLogTests {
         return traces(of: Array(text.utf8)) + zip(words, words.dropFirst()).map { "\($0) \($1)" }
     }
 
+    private func expectSteps(in log: String) {
+        for told in [
+            "the quorum key was created", "bad_share=", "bad_approval=", "unknown_member=", "holder2",
+            "shares were checked", "ApplicationReady", "injectShares", "deriveSeed", "validateSeed", "namespace_nonce",
+            "request-1001",
+        ] {
+            #expect(log.contains(told), "\(told) in \(log)")
+        }
+    }
+
     @Test("the most verbose log has the steps of the ceremony and no secret")
     func canary() throws {
         let enclave = try TestEnclave()
@@ -200,13 +210,7 @@ struct CeremonyLogTests {
         for secret in secrets where log.contains(secret) { Issue.record("the log has \(secret)") }
         // The search finds existing text, and the log reports what happened.
         #expect(secrets.count > 1000)
-        for told in [
-            "the quorum key was created", "bad_share=", "bad_approval=", "unknown_member=", "holder2",
-            "shares were checked", "ApplicationReady", "injectShares", "deriveSeed", "validateSeed", "namespace_nonce",
-            "request-1001",
-        ] {
-            #expect(log.contains(told), "\(told) in \(log)")
-        }
+        expectSteps(in: log)
         #expect(traces(of: shares[0]).contains { "a line with \(Hex.encode(shares[0])) in it".contains($0) })
     }
 
