@@ -10,13 +10,14 @@ CHECKS := --explicit-target-dependency-import-check error
 SWIFT_SOURCES := Sources Tests Fuzz Benchmarks Package.swift
 RELEASE_DIR = $(shell swift build -c release --show-bin-path)
 DEBUG_DIR = $(shell swift build --show-bin-path)
+PYTEST := .build/python/bin/python -B -m pytest
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-to-build setup-to-test build build-pair dev-build run trial-key run-vm run-enclave run-host
 .PHONY: docker-build docker-test setup-machine image archive test-nitro
 .PHONY: install uninstall deb test-deb
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
-.PHONY: test-documents test-openapi
+.PHONY: test-system test-documents test-openapi
 .PHONY: fuzz fmt lint clippy bench link-order clean
 
 help: ## List the targets (default)
@@ -64,6 +65,9 @@ run-host: build-pair ## Run the gateway alone
 test: setup-to-test ## Build everything, then run all tests and checks
 	@scripts/test.sh
 
+test-system: setup-to-test dev-build ## Run the Python tests (ARGS='-n 2 -k WORDS': options of pytest)
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) $(ARGS)
+
 test-flow: setup-to-test dev-build ## Test the life cycle of a quorum key, from genesis to recovery
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_complete_tee_flow.sh
 
@@ -75,19 +79,17 @@ test-forwarding: setup-to-test dev-build ## Test forwarding a quorum key between
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_tee_chain.sh
 
 test-fleet: setup-to-test dev-build ## Test three instances behind HAProxy: crashes, restarts, a new release
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_fleet.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_fleet.py
 
 test-network: setup-to-test dev-build ## Test the TAP device and the network test, in separate network namespaces
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/tap-network.sh
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/network-api.sh
 
 test-chart: setup-to-test dev-build ## Test the Helm chart and its pods, without Kubernetes
-	@scripts/check-chart.py --self-check
-	@scripts/check-chart.py
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-chart-pods.py
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_chart*.py
 
 test-machine: setup-to-test dev-build ## Test an enclave that is alone in a virtual machine
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-machine.py
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_{image,machine}.py
 
 test-openapi: setup-to-test dev-build ## Check a running instance against its OpenAPI document, with schemathesis
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/openapi.sh
@@ -116,7 +118,7 @@ test-nitro: image archive ## Test image and archive, and production's rules, in 
 	@scripts/setup.sh --check --nitro || scripts/setup.sh --nitro
 	@scripts/build.sh renclave-enclave-rehearsal
 	@scripts/machine/build-qemu.sh .build/machine/qemu-nitro
-	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" scripts/test-nitro.py
+	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) Tests/System/nitro
 
 fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
 	@scripts/fuzz.sh $(ARGS)

@@ -44,8 +44,7 @@ nftables|nft|creates the NAT rules for the TAP device in the network tests
 shellcheck|shellcheck|checks all shell scripts
 haproxy|-|balances the load in the fleet test
 docker-compose|docker-compose|checks the compose file
-python3-yaml|-|reads the compose file and the Helm chart in their checks
-python3-jsonschema|-|checks the objects of the Helm chart
+python3-yaml|-|reads the compose file in its check
 bubblewrap|bwrap|runs the pods of the Helm chart
 systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
@@ -74,7 +73,7 @@ python3|python3|writes the image
 for_nitro='
 ninja-build|ninja|builds QEMU
 pkg-config|pkg-config|builds QEMU
-python3-venv|-|builds QEMU
+python3-venv|-|builds QEMU, and creates the environment for tools from PyPI
 libglib2.0-dev|-|QEMU needs it
 libfdt-dev|-|QEMU needs it
 libcbor-dev|-|the emulated security module in QEMU
@@ -201,7 +200,7 @@ for option in "$@"; do
         --check) check=true ;;
         --bench) wanted=$for_bench parts=(python_tools) ;;
         --image) wanted=$for_image parts=() ;;
-        --nitro) wanted=$for_machine$for_nitro parts=(machine glibc) ;;
+        --nitro) wanted=$for_machine$for_nitro parts=(python_tools machine glibc) ;;
         --machine) wanted=$for_machine parts=(machine) ;;
         --build-only) wanted=$for_building parts=() ;;
         *)

@@ -2,28 +2,23 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Runs everything for `make test`. After the build it runs three lanes in parallel, because most scripts mostly wait:
-# the unit tests, and two lanes of scripts. It prints one line per suite and script, and the full output only of those
-# that fail. The first failing script ends its lane. All output is saved in .build/test.
+# Runs everything for `make test`. After the build it runs three lanes in parallel: the tests in Swift, those in Python
+# on all cores, and the scripts. It prints one line per suite, file and script, and the details only of failures. A
+# failure ends no lane. All output is saved in .build/test.
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
 unset BASE_URL # each script starts its own processes
 
-# Single instances, their keys, and the commands in the documentation.
-ceremonies=(
+checks=(
     'scripts/check/imports.sh --self-check'
     'scripts/check/imports.sh'
     'scripts/check/constant-time.sh'
     'scripts/check/format.sh'
     'scripts/check/docs.sh'
     'scripts/check/promises.py'
-    '.build/python/bin/python -B -m doctest scripts/bench/bench_ratios.py scripts/bench/bench.py'
     'scripts/test/running.sh'
     'scripts/test/openapi.sh'
-    'scripts/test-ceremony.py'
-    '.build/python/bin/python -B -m pytest -q -p no:cacheprovider Tests/System'
-    '.build/python/bin/python scripts/test-wallets.py'
     'scripts/test_complete_tee_flow.sh'
     'scripts/test_threshold_configurations.sh'
     'scripts/test_tee_to_tee_key_sharing.sh'
@@ -31,22 +26,10 @@ ceremonies=(
     'scripts/test/documents.sh docs/tee-instance-management.md'
     'scripts/test/documents.sh docs/ceremony-steps.md'
     'scripts/test/documents.sh docs/tee-to-tee-sharing.md'
-)
-# Networks, containers, services, fleets.
-deployments=(
-    '.build/python/bin/python scripts/test-rules.py'
-    '.build/python/bin/python scripts/test-lock.py'
-    'scripts/test_fleet.sh'
-    'scripts/test-balancer.py'
     'scripts/test/tap-network.sh'
     'scripts/test/network-api.sh'
     'scripts/test/containers.sh'
     'scripts/test/packaging.sh'
-    'scripts/test-operations.py'
-    'scripts/check-chart.py --self-check'
-    'scripts/check-chart.py'
-    'scripts/test-chart-pods.py'
-    'scripts/test-machine.py'
 )
 
 output=$PWD/.build/test
@@ -66,13 +49,14 @@ step() {
     fi
 }
 
-# scripts <command line>…: runs them in order until one fails.
+# scripts <command line>…: runs them in order, and fails if any did.
 scripts() {
-    local line words
+    local line words code=0
     for line in "$@"; do
         read -r -a words <<<"$line"
-        step "$(tr -c 'a-zA-Z0-9\n' - <<<"$line").log" "${words[@]}" || return 1
+        step "$(tr -c 'a-zA-Z0-9\n' - <<<"$line").log" "${words[@]}" || code=1
     done
+    return "$code"
 }
 
 # Prints one line per suite, and the details of failures.
@@ -95,10 +79,12 @@ summarise_tests() {
     '
 }
 
-tests() {
+swift_tests() {
     swift test --skip-build --parallel 2>&1 | tee "$output/tests.log" | summarise_tests
     return "${PIPESTATUS[0]}"
 }
+
+python_tests() { .build/python/bin/python -B -m pytest -n auto --maxprocesses 8 2>&1 | tee "$output/pytest.log"; }
 
 # begin <name> <command>…: in a separate process group, so that its child processes can be ended too.
 begin() {
@@ -140,10 +126,10 @@ finish 'the build'
 RENCLAVE_BIN_DIR=$(swift build --show-bin-path) || exit 1
 export RENCLAVE_BIN_DIR # where the end-to-end tests find the executables
 
-begin 'the scripts of ceremonies' scripts "${ceremonies[@]}"
-begin 'the scripts of deployments' scripts "${deployments[@]}"
-begin 'the tests' tests
-finish 'the tests' 'the scripts of ceremonies' 'the scripts of deployments'
-printf '\nmake test: the tests and %d scripts passed in %d s\n' "$((${#ceremonies[@]} + ${#deployments[@]}))" "$SECONDS"
+begin 'the scripts' scripts "${checks[@]}"
+begin 'the Python tests' python_tests
+begin 'the Swift tests' swift_tests
+finish 'the Swift tests' 'the Python tests' 'the scripts'
+printf '\nmake test: the tests and %d scripts passed in %d s\n' "${#checks[@]}" "$SECONDS"
 left_out=$(grep -hE '^skip |skipped: ' "$output"/*.log)
-[[ -z $left_out ]] || printf 'Skipped, as their scripts say:\n%s\n' "$left_out"
+[[ -z $left_out ]] || printf 'Skipped:\n%s\n' "$left_out"

@@ -1,28 +1,48 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Fixtures of the tests that run real processes. Each test gets its own instances, on free ports of 127.0.0.1."""
+"""Fixtures of the tests that run real processes, on free ports of 127.0.0.1.
+
+A test gets its own instances. Only tests that change nothing for each other, such as the rows of a table, share one.
+A ceremony takes ten times as long as the start of an instance, so each is held once in a run, and tests get copies.
+"""
 
 import contextlib
+import fcntl
+import functools
 import pathlib
 import shutil
-import sys
+import signal
 import tempfile
 
 import pytest
 
-sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
+pytest.register_assert_rewrite("people", "rules_trial", "wallet_chains", "wallet_trial")
 from rules_trial import Members
-from wallet_trial import Trial
+from wallet_trial import PRODUCTION, Trial
 
-PRODUCTION = {"ENCLAVE_REHEARSE_PRODUCTION": "true"}
+
+def pytest_configure():
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # the fixtures must still stop their processes
+
+
+@contextlib.contextmanager
+def short_folder():
+    """Shorter than pytest's own, because it holds sockets."""
+    with tempfile.TemporaryDirectory() as name:
+        yield pathlib.Path(name)
 
 
 @pytest.fixture
 def folder():
-    """Shorter than pytest's own, because it holds sockets."""
-    with tempfile.TemporaryDirectory() as name:
-        yield pathlib.Path(name)
+    with short_folder() as folder:
+        yield folder
+
+
+@pytest.fixture(scope="module")
+def shared_folder():
+    """One folder for all tests of a file."""
+    with short_folder() as folder:
+        yield folder
 
 
 @pytest.fixture
@@ -32,25 +52,51 @@ def stack():
 
 
 @pytest.fixture(scope="session")
-def ceremony():
-    """The folder of a trial after its ceremony, which takes seconds. Tests work on copies."""
-    with tempfile.TemporaryDirectory() as name:
-        trial = Trial(pathlib.Path(name, "t"), PRODUCTION)
-        with trial.unlocked("ceremony"):
+def once(tmp_path_factory, worker_id):
+    """once(name, fill) is a folder that fill(folder) has filled, once for all workers. Tests must not change it."""
+    own = tmp_path_factory.getbasetemp()
+    common = own if worker_id == "master" else own.parent
+
+    def once(name, fill):
+        with (common / f"{name}.lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not (common / name).exists():
+                with short_folder() as folder:
+                    fill(folder)
+                    shutil.copytree(folder, common / name, ignore=shutil.ignore_patterns("*.sock*", "*.log"))
+        return common / name
+
+    return once
+
+
+def trial_after_ceremony(once, name, settings):
+    def hold_ceremony(folder):
+        with Trial(folder, settings).unlocked("ceremony"):
             pass
-        yield trial.folder
+
+    return Trial(once(name, hold_ceremony), settings)
+
+
+@pytest.fixture(scope="session")
+def ceremony(once):
+    """A trial to copy, with production's rules of trust."""
+    return trial_after_ceremony(once, "production", PRODUCTION)
+
+
+@pytest.fixture(scope="session")
+def development_ceremony(once):
+    """A trial to copy, with another key. Its instances take plain phrases, and sign everything until they get rules."""
+    return trial_after_ceremony(once, "development", {})
 
 
 @pytest.fixture
 def trial(folder, ceremony):
-    trial = Trial(folder / "t", PRODUCTION)
-    shutil.copytree(ceremony, trial.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("ceremony.*"))
-    return trial
+    return ceremony.copy(folder / "t")
 
 
 @pytest.fixture
 def instance(trial):
-    """It has the key, production's rules of trust, and the audit log first.jsonl."""
+    """It has the trial's key, and the audit log first.jsonl."""
     with trial.unlocked("first", AUDIT_FILE=str(trial.folder / "first.jsonl")) as instance:
         yield instance
 
@@ -58,3 +104,26 @@ def instance(trial):
 @pytest.fixture
 def members(trial, instance):
     return Members(trial, instance)
+
+
+class Shared:
+    """A trial, its instance and its members, for several tests."""
+
+    def __init__(self, trial, instance):
+        self.trial, self.instance, self.folder = trial, instance, trial.folder
+
+    @functools.cached_property
+    def members(self):
+        return Members(self.trial, self.instance)
+
+
+@pytest.fixture(scope="module")
+def share():
+    """share(ceremony) starts an instance with the key, which runs until the file's last test has ended."""
+    with contextlib.ExitStack() as stack:
+        def share(ceremony, has_audit_log=True, **settings):
+            trial = ceremony.copy(stack.enter_context(short_folder()) / "t", **settings)
+            log = {"AUDIT_FILE": str(trial.folder / "first.jsonl")} if has_audit_log else {}
+            return Shared(trial, stack.enter_context(trial.unlocked("first", **log)))
+
+        yield share

@@ -6,8 +6,6 @@ import json
 
 import pytest
 from instances import ROOT, ask
-from rules_trial import Members
-from wallet_trial import Trial
 
 FOLDER = ROOT / "Tests/Fixtures/released"
 PHRASE = "abandon " * 11 + "about"
@@ -32,12 +30,15 @@ def post(instance, path, body, members=None):
     return {"status": status} | steady(json.loads(answer))
 
 
-@pytest.fixture
-def development(folder):
-    """An instance that accepts plain phrases, and its members."""
-    trial = Trial(folder / "t")
-    with trial.unlocked("first", AUDIT_FILE=str(trial.folder / "first.jsonl")) as instance:
-        yield instance, Members(trial, instance)
+@pytest.fixture(scope="module")
+def without_rules(share, development_ceremony):
+    return share(development_ceremony)
+
+
+@pytest.fixture(scope="module")
+def with_rules(share, development_ceremony):
+    """Each test replaces its rules."""
+    return share(development_ceremony)
 
 
 def reading(instance, members, rule):
@@ -57,19 +58,25 @@ def decisions(instance, members, rules, requests):
             for answer, entry in zip(answers, entries, strict=True)]
 
 
-def test_requests_get_the_released_answers(development):
-    instance, _ = development
-    rows = recorded("answers")
-    assert [row | {"answer": post(instance, row["path"], row["body"])} for row in rows] == rows
+def each_line(name):
+    """A mark that runs a test with each row of a file, named by its line."""
+    return pytest.mark.parametrize("row", [pytest.param(row, id=f"line{number}")
+                                           for number, row in enumerate(recorded(name), 1)])
 
 
-def test_rules_load_or_are_refused_as_released(development):
-    rows = recorded("rules")
-    assert [row | {"outcome": reading(*development, row["rule"])} for row in rows] == rows
+@each_line("answers")
+def test_requests_get_the_released_answers(without_rules, row):
+    assert post(without_rules.instance, row["path"], row["body"]) == row["answer"], row["body"]
 
 
-def test_rules_decide_as_released(development):
+@each_line("rules")
+def test_rules_load_or_are_refused_as_released(without_rules, row):
+    assert reading(without_rules.instance, without_rules.members, row["rule"]) == row["outcome"], row["rule"]
+
+
+@each_line("decisions")
+def test_rules_decide_as_released(with_rules, row):
     requests = recorded("operations")
-    for row in recorded("decisions"):
-        outcomes = decisions(*development, row["rules"], [requests[place] for place in row["operations"]])
-        assert [*zip(row["operations"], outcomes)] == [*zip(row["operations"], row["outcomes"])], row["rules"]
+    outcomes = decisions(with_rules.instance, with_rules.members, row["rules"],
+                         [requests[place] for place in row["operations"]])
+    assert [*zip(row["operations"], outcomes)] == [*zip(row["operations"], row["outcomes"])], row["rules"]

@@ -8,7 +8,7 @@ import VectorKit
 
 @testable import Wallets
 
-/// `scripts/test-wallets.py` has random transactions, and PSBTs, which other libraries build and verify.
+/// `Tests/System/wallets` has random transactions, and PSBTs, which other libraries build and verify.
 @Suite("signatures of wallets")
 struct SigningTests {
     private let wallet: Wallet

@@ -14,7 +14,8 @@ failures=0
 # Published and generated tables are data.
 texts=(':!Tests/Vectors' ':!Package.resolved')
 sources=('*.swift' '*.[ch]' '*.sh' '*.py' '*.mjs' '*.lua' '*.modulemap' '.ci/*' Makefile '*Dockerfile*' "${texts[@]}")
-visible=(':(glob)[A-Z]*.md' Makefile docs docker packaging scripts Sources ':!*/Wordlists/*' ':!*/check/format.sh')
+visible=(':(glob)[A-Z]*.md' Makefile docs docker packaging scripts Sources Tests/System ':!*/Wordlists/*'
+    ':!*/check/format.sh')
 
 # report <rule> [lines that break it]
 report() {
@@ -41,6 +42,7 @@ report "the two licence lines are not at the top" "$(awk '
     }' "${files[@]}")"
 report "files of more than 400 lines" "$(git grep --untracked -cI '' -- "${sources[@]}" ':!Package.swift' \
     ':!*/Wordlists/*' | awk -F : '$2 > 400')"
+report "more than 20 files in scripts, beside its folders" "$(find scripts -maxdepth 1 -type f | tail -n +21)"
 refuse "lines of more than 120 columns" '^.{121}' "${sources[@]}"
 refuse "tabs, or spaces at the end of a line" '[[:blank:]]$|^ *\t' "${sources[@]}" ':!Makefile'
 refuse "markers of unfinished work" '\b(TO''DO|FIX''ME|X''XX)\b' "${texts[@]}"

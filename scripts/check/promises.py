@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Check that the test suites named in docs/security.md exist.
+"""Check that the test suites, test files and scripts named in docs/security.md exist.
 
     scripts/check/promises.py
 
@@ -23,7 +23,11 @@ def main():
     if missing or not named:
         print(f"FAIL {PAGE} names suites that do not exist, or none at all", *missing, sep="\n     ")
         sys.exit(1)
-    print(f"check-promises: ok, {len(named)} suites")
+    files = set(re.findall(r"`((?:Tests|scripts|docker/scripts)/[^` ]+)`", PAGE.read_text("utf-8")))
+    if missing := sorted(file for file in files if not pathlib.Path(file).exists()):
+        print(f"FAIL {PAGE} names files that do not exist", *missing, sep="\n     ")
+        sys.exit(1)
+    print(f"check-promises: ok, {len(named)} suites, {len(files)} files")
 
 
 if __name__ == "__main__":

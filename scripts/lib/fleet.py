@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Run three instances that share a key behind HAProxy, and put load on them, for test_fleet.py and bench_fleet.py."""
+"""Run three instances that share a key behind HAProxy, and put load on them, for tests and benchmarks."""
 
 import contextlib
 import csv
@@ -66,7 +66,11 @@ class Fleet:
         try:
             first.start()
             first.wait()
-            self.fingerprint = self.quorum.create_key(first.url)
+            if self.quorum.ceremony.exists():
+                self.quorum.restore_key(first.url)
+            else:
+                self.quorum.create_key(first.url)
+            self.fingerprint = json.loads(ask(first.port, "GET", "/enclave/info")[2])["quorum_key_fingerprint"]
             for instance in self.instances:
                 instance.settings |= {"READY_STATE": "ApplicationReady", "EXPECTED_QUORUM_KEY": self.fingerprint,
                                       "PEERS": ",".join(each.url for each in self.instances)}

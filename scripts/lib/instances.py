@@ -8,23 +8,25 @@ All servers listen on free ports of 127.0.0.1. Their sockets, logs and keys are 
 import contextlib
 import functools
 import http.client
+import itertools
 import json
 import os
 import pathlib
 import random
-import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = 60  # seconds
 # The operator's settings must not reach any process. Debian's haproxy is in /usr/sbin.
 ENVIRONMENT = {"PATH": f"{os.environ['PATH']}:/usr/sbin"}
-# Below the ports that the kernel uses for outgoing connections: no client takes one while its server restarts.
-PORTS = iter(random.sample(range(20000, 32000), 12000))
+# Below the ports that the kernel uses for outgoing connections, and below those of the tests in Swift and shell. Each
+# worker of pytest has its own. So nothing takes a port while its server restarts.
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+OWN_PORTS = range(10000 + WORKER, 20000, int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1")))
+PORTS = itertools.cycle(random.sample(OWN_PORTS, len(OWN_PORTS)))
 
 
 class Failure(Exception):
@@ -40,20 +42,16 @@ def find_executables():
     raise Failure('the executables are not built; run "make build"')
 
 
-def find_tool(name: str) -> str | None:
-    """The program on the PATH, otherwise the one that `make setup` fetched."""
-    return shutil.which(name, path=f"{os.environ['PATH']}:{ROOT}/.build/tools/bin:{ROOT}/.build/tools/{name}/bin")
-
-
-def skip(test: str, missing: str) -> None:
-    """Say that a test lacks a tool. With RENCLAVE_REQUIRE_TOOLS, as in continuous integration, that is a failure."""
-    if os.environ.get("RENCLAVE_REQUIRE_TOOLS"):
-        sys.exit(f"FAIL {test} must run, but {missing}")
-    print(f"{test}: skipped: {missing}")
+def another_build(folder: pathlib.Path) -> pathlib.Path:
+    """Copy the development enclave with one more byte, which changes only its measurements."""
+    program = folder / "renclave-enclave-next"
+    program.write_bytes((find_executables() / "renclave-enclave-dev").read_bytes() + b"\0")
+    program.chmod(0o755)
+    return program
 
 
 def free_port():
-    for port in PORTS:
+    for port in itertools.islice(PORTS, len(OWN_PORTS)):
         with contextlib.suppress(OSError):
             socket.create_server(("127.0.0.1", port)).close()
             return port
@@ -136,6 +134,13 @@ class Server:
             codes.append(process.wait())
         return codes
 
+    def restart(self, name, **settings):
+        """Stop a process, start it with more settings, and wait until the server is ready."""
+        self.stop(name)
+        self.settings |= {setting: str(value) for setting, value in settings.items()}
+        self.start(name)
+        self.wait()
+
     def kill(self, *names):
         for name in names:
             self.processes[name].kill()
@@ -174,20 +179,24 @@ class Instance(Server):
 
 
 class Quorum:
-    """The members of a quorum key, and their files in one folder. They use the renclave tool."""
+    """The members of a quorum key, and their files in one folder, which may exist. They use the renclave tool."""
+
+    launcher = ()  # a command that starts the tools, such as nsenter
 
     def __init__(self, name, folder, bin_dir, threshold=2, count=3):
         self.folder = folder / name
-        self.folder.mkdir()
         self.request, self.keys, self.ceremony = (self.folder / file for file in ("request.json", "keys", "ceremony"))
         self._bin_dir = bin_dir
-        self.run("genesis_key_generator", "--member-count", count, "--threshold", threshold, "--output", self.request,
-                 "--keys-dir", self.keys, "--namespace-name", name)
+        if not self.folder.exists():
+            self.folder.mkdir()
+            self.run("genesis_key_generator", "--member-count", count, "--threshold", threshold, "--output",
+                     self.request, "--keys-dir", self.keys, "--namespace-name", name)
 
     def run(self, tool, *arguments):
         """Run a tool, and return its output."""
-        ran = subprocess.run([self._bin_dir / tool, *map(str, arguments)], capture_output=True, text=True, check=False,
-                             env=ENVIRONMENT | {"XDG_STATE_HOME": str(self.folder)}, stdin=subprocess.DEVNULL)
+        ran = subprocess.run([*self.launcher, self._bin_dir / tool, *map(str, arguments)], capture_output=True,
+                             env=ENVIRONMENT | {"XDG_STATE_HOME": str(self.folder)}, stdin=subprocess.DEVNULL,
+                             text=True, check=False)
         if ran.returncode != 0:
             raise Failure(f"{tool} {' '.join(map(str, arguments[:2]))} failed: {ran.stderr.strip()}")
         return ran.stdout.strip()

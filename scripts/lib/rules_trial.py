@@ -4,6 +4,7 @@
 
 import io
 import json
+import pathlib
 import socket
 import struct
 import sys
@@ -28,6 +29,11 @@ def payment(value=1, **fields):
 
 def information(instance):
     return json.loads(ask(instance.port, "GET", "/enclave/info")[2] or "{}")
+
+
+def entries(instance):
+    """The complete lines of its audit log."""
+    return [*map(json.loads, pathlib.Path(instance.settings["AUDIT_FILE"]).read_text().split("\n")[:-1])]
 
 
 class Members:

@@ -6,10 +6,13 @@ import contextlib
 import functools
 import json
 import re
+import shutil
 import subprocess
 
 from embit import bip32, bip39
 from instances import ENVIRONMENT, ROOT, Instance, ask, find_executables
+
+PRODUCTION = {"ENCLAVE_REHEARSE_PRODUCTION": "true"}
 
 
 class Trial:
@@ -17,8 +20,13 @@ class Trial:
 
     def __init__(self, folder, settings=None):
         self.folder = folder
-        self.folder.mkdir()
+        self.folder.mkdir(exist_ok=True)
         self._settings = {"LOG_LEVEL": "debug"} | (settings or {})
+
+    def copy(self, folder, **settings):
+        """The same key and members in another folder, with more settings."""
+        shutil.copytree(self.folder, folder)
+        return Trial(folder, self._settings | settings)
 
     def instance(self, name, **settings):
         return Instance(name, self.folder, find_executables(), self._settings | settings)
@@ -87,9 +95,3 @@ class Wallet:
         _, answer = self.ask(route, fields)
         assert answer.get("reason") == reason, (reason, answer, str(fields)[:2000])
         return answer
-
-
-def check(test, *arguments):
-    """Run a test, and print the sentence that describes it."""
-    test(*arguments)
-    print(f"ok   {test.__doc__}", flush=True)

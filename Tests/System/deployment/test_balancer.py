@@ -1,31 +1,23 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Test that HAProxy with packaging/haproxy/haproxy.cfg uses new addresses after a reload, and loses no request when its
-container stops. Two small servers stand in for instances. Prints one line per check; the exit code is 0 if all passed.
-"""
+"""HAProxy with packaging/haproxy/haproxy.cfg can be reloaded and stopped. Small servers stand in for instances."""
 
+import concurrent.futures
 import http.server
-import pathlib
 import re
 import signal
-import sys
-import tempfile
 import threading
 
-sys.dont_write_bytecode = True  # the import below must leave nothing in the source folder
 from instances import PATIENCE, ROOT, Server, ask, free_port, wait_until
 
 
 class Answer(http.server.BaseHTTPRequestHandler):
     """Answers with the port of its server. The answer to /slow waits until the test allows it."""
 
-    was_asked, may_answer = threading.Event(), threading.Event()
-
     def do_GET(self):  # the name that the library requires
         if self.path == "/slow":
-            self.was_asked.set()
-            self.may_answer.wait(PATIENCE)
+            self.server.was_asked.set()
+            self.server.may_answer.wait(PATIENCE)
         self.send_response(200)
         self.end_headers()
         self.wfile.write(str(self.server.server_port).encode())
@@ -34,12 +26,18 @@ class Answer(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def start_instance():
-    """Start a server, and return its port as text."""
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Answer)
-    server.handle_error = lambda *_: None  # HAProxy closes health checks early
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    return str(server.server_port)
+class StandIn(http.server.ThreadingHTTPServer):
+    """It runs until the stack ends."""
+
+    def __init__(self, stack):
+        super().__init__(("127.0.0.1", 0), Answer)
+        self.port, self.was_asked, self.may_answer = str(self.server_port), threading.Event(), threading.Event()
+        threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
+        stack.enter_context(self)
+        stack.callback(self.shutdown)
+
+    def handle_error(self, *_):
+        """HAProxy closes health checks early."""
 
 
 def configure(file, port, instance):
@@ -62,36 +60,30 @@ def wait_for_answer(server, wanted, number=0):
     wait_until(f"HAProxy answers {wanted or 'no more'}", is_answered, interval=0.5)
 
 
-def main():
+def balancer(folder, option, instance):
+    file = folder / "haproxy.cfg"
+    server = Server("haproxy", folder, {"haproxy": ["haproxy", option, "-f", file]}, {"FLEET_UNPRIVILEGED": "1"})
+    configure(file, server.port, instance.port)
+    return server
+
+
+def test_it_uses_the_addresses_in_its_file_and_new_ones_after_a_reload(folder, stack):
+    old, new = StandIn(stack), StandIn(stack)
+    with balancer(folder, "-W", old).running() as server:  # with a master process, as Debian's unit runs it
+        wait_for_answer(server, old.port)
+        configure(folder / "haproxy.cfg", server.port, new.port)
+        wait_for_answer(server, new.port, signal.SIGUSR2)
+
+
+def test_it_answers_an_open_request_when_its_container_stops_and_then_exits(folder, stack):
     dockerfile = (ROOT / "docker/Dockerfile").read_text("utf-8")
     stop_signal = signal.Signals[re.search(r"AS balancer\n(?:.+\n)*?STOPSIGNAL (\w+)", dockerfile)[1]]
-    old, new = start_instance(), start_instance()
-    with tempfile.TemporaryDirectory() as name:
-        folder = pathlib.Path(name)
-        file = folder / "haproxy.cfg"
-        server = Server("haproxy", folder, {"haproxy": ["haproxy", "-W", "-f", file]}, {"FLEET_UNPRIVILEGED": "1"})
-        configure(file, server.port, old)
-        with server.running():  # with a master process, as Debian's unit runs it
-            wait_for_answer(server, old)
-            print("ok   it uses the addresses in its file")
-            configure(file, server.port, new)
-            wait_for_answer(server, new, signal.SIGUSR2)
-            print("ok   … and the new ones after a reload")
-        server.commands["haproxy"] = ["haproxy", "-db", "-f", file]
-        with server.running():  # without a master process, as in the image
-            wait_for_answer(server, new)
-            answers = []
-            client = threading.Thread(target=lambda: answers.append(ask(server.port, "GET", "/slow")[2].decode()))
-            client.start()
-            Answer.was_asked.wait(PATIENCE)
-            wait_for_answer(server, "", stop_signal)
-            Answer.may_answer.set()
-            client.join()
-            assert answers == [new], f"the open request got {answers}"
-            print("ok   an open request is answered when the container stops")
-            assert server.processes["haproxy"].wait(PATIENCE) == 0
-            print("ok   … and then HAProxy exits")
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    instance, clients = StandIn(stack), stack.enter_context(concurrent.futures.ThreadPoolExecutor())
+    with balancer(folder, "-db", instance).running() as server:  # without a master process, as in the image
+        wait_for_answer(server, instance.port)
+        answer = clients.submit(ask, server.port, "GET", "/slow")
+        assert instance.was_asked.wait(PATIENCE)
+        wait_for_answer(server, "", stop_signal)
+        instance.may_answer.set()
+        assert answer.result()[2].decode() == instance.port
+        assert server.processes["haproxy"].wait(PATIENCE) == 0

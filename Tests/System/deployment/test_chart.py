@@ -1,33 +1,20 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Check the Helm chart in packaging/helm: let helm render it with several sets of values, and check the objects.
-
-  scripts/check-chart.py                run the check
-  scripts/check-chart.py --self-check   plant faults into the templates, and fail unless the check finds each of them
-
-Without helm, both are skipped.
-"""
+"""The Helm chart in packaging/helm renders to correct objects, and these tests find faults that are planted in it."""
 
 import contextlib
 import functools
 import http.server
 import json
-import pathlib
 import random
 import shutil
-import sys
-import tempfile
 import threading
 
-import jsonschema
-import yaml
-
-sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
-
 import chart_objects
-from chart_objects import CHART, HELM, NO_HELM, ChartError, Release, helm, render
-from instances import skip
+import jsonschema
+import pytest
+import yaml
+from chart_objects import CHART, ChartError, Release, helm, render
 
 FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
 DEFAULTS = yaml.load((CHART / "values.yaml").read_text(), chart_objects.Reader)
@@ -158,29 +145,34 @@ def each_place(values, one):
             yield {name: one}
 
 
+@pytest.fixture(scope="module")
 def random_sets():
+    """Values, the name of a release, and its namespace."""
     generator = random.Random(SEED)
     accepted = [values for one in CANDIDATES for values in each_place(DEFAULTS, one)
                 if VALUES.is_valid(merged(DEFAULTS, values))]
-    for _ in range(RANDOM_SETS):
-        values = functools.reduce(merged, generator.sample(accepted, 30))
-        yield values, generator.choice(["a", "on", "renclave", 53 * "r"]), generator.choice(["default", "123", "no"])
+    return [(functools.reduce(merged, generator.sample(accepted, 30)),
+             generator.choice(["a", "on", "renclave", 53 * "r"]), generator.choice(["default", "123", "no"]))
+            for _ in range(RANDOM_SETS)]
 
 
-def check():
-    """All problems with the chart."""
-    for name, values in SETS.items():
-        yield from (f"{name}: {problem}" for problem in problems(values))
-    for name, values in REFUSED.items():
-        if not any("specifications of the schema" in problem for problem in problems(values)):
-            yield f"values.schema.json accepts {name}"
-    for values, name, namespace in random_sets():
-        yield from (f"{json.dumps(values)}: {problem}" for problem in problems(values, name, namespace))
-    try:
-        helm("lint", "--strict", CHART, values=SETS["everything else"])
-        yield from check_upgrades()
-    except ChartError as error:
-        yield str(error)
+@pytest.mark.parametrize("name", SETS)
+def test_usual_values_give_correct_objects(name):
+    assert not problems(SETS[name])
+
+
+@pytest.mark.parametrize("number", range(RANDOM_SETS))
+def test_random_values_that_the_schema_accepts_give_correct_objects(random_sets, number):
+    assert not problems(*random_sets[number]), json.dumps(random_sets[number])
+
+
+@pytest.mark.parametrize("name", REFUSED)
+def test_the_schema_refuses(name):
+    assert any("specifications of the schema" in problem for problem in problems(REFUSED[name]))
+
+
+def test_helm_lint_finds_nothing():
+    helm("lint", "--strict", CHART, values=SETS["everything else"])
 
 
 @contextlib.contextmanager
@@ -215,39 +207,22 @@ def api_server(secret):
         server.shutdown()
 
 
-def check_upgrades():
+def test_an_upgrade_adds_no_tokens():
     with api_server(None) as url:
-        if render({}, upgraded_on=url) != render({"tokens": "none"}):
-            yield "an upgrade adds tokens"
+        assert render({}, upgraded_on=url) == render({"tokens": "none"})
+
+
+def test_an_upgrade_changes_neither_the_tokens_nor_the_pods():
     with api_server({"apiVersion": "v1", "kind": "Secret", "data": {"peer": "YQ=="}}) as url:
         first, later = Release(render({})), Release(render({}, upgraded_on=url))
-        if later.set != first.set or later.of("Secret")[0].get("data") != {"peer": "YQ=="}:
-            yield "an upgrade changes the tokens or the pods"
+    assert later.set == first.set and later.of("Secret")[0].get("data") == {"peer": "YQ=="}
 
 
-def self_check():
-    """All planted faults that the check does not find."""
-    values = {"podMonitor": {"enabled": True}, "developmentRoot": {"existingSecret": "trial-root"}}
-    for file, text, fault, expected in FAULTS:
-        with tempfile.TemporaryDirectory() as folder:
-            chart = shutil.copytree(CHART, pathlib.Path(folder, CHART.name))
-            template = chart / "templates" / file
-            template.write_text(template.read_text().replace(text, fault))
-            found = problems(values, chart=chart)
-        if not any(expected in one for one in found):
-            yield f"{file} with {fault!r}: expected {expected!r}, found {found}"
-
-
-def main(arguments):
-    if arguments not in ([], ["--self-check"]):
-        sys.exit(__doc__)
-    if not HELM:
-        return skip("check-chart", NO_HELM)
-    if found := list(self_check() if arguments else check()):
-        sys.exit("\n  ".join(["check-chart: FAILED", *found[:10]]))
-    print(f"check-chart: ok, {len(FAULTS)} planted faults found" if arguments else
-          f"check-chart: ok, {len(SETS) + RANDOM_SETS} sets of values, {len(REFUSED)} refused")
-
-
-if __name__ == "__main__":
-    main(sys.argv[1:])
+@pytest.mark.parametrize(("file", "text", "fault", "expected"), FAULTS, ids=[f"{row[0]}: {row[3]}" for row in FAULTS])
+def test_a_planted_fault_is_found(tmp_path, file, text, fault, expected):
+    chart = shutil.copytree(CHART, tmp_path / CHART.name)
+    template = chart / "templates" / file
+    template.write_text(template.read_text().replace(text, fault))
+    found = problems({"podMonitor": {"enabled": True}, "developmentRoot": {"existingSecret": "trial-root"}},
+                     chart=chart)
+    assert any(expected in one for one in found), found

@@ -1,26 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Test three instances behind HAProxy with packaging/haproxy/haproxy.cfg.
-
-All of them end at once, and members restore the key. Then, under load, an enclave, a gateway and a whole instance are
-killed, and a new release is installed on one instance after the other: no request may fail. Prints one line per check
-and a summary. The exit code is 0 if all passed.
-
-Uses the executables in RENCLAVE_BIN_DIR, otherwise the release build, otherwise the debug build.
-"""
+"""Three instances behind HAProxy, with packaging/haproxy/haproxy.cfg, survive crashes and a new release."""
 
 import hashlib
 import json
-import pathlib
-import signal
+import shutil
 import socket
-import sys
-import tempfile
 
-sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
+import pytest
 from fleet import Fleet, load, phrase
-from instances import Failure, ask, find_executables, wait_until
+from instances import PATIENCE, Instance, Quorum, another_build, ask, find_executables, wait_until
 
 # Through HAProxy: method, path, body, and the status and the reason in the answer.
 ANSWERS = (
@@ -46,44 +35,75 @@ ANSWERS = (
     ("POST", "/enclave/inject%2Dkey", "{}", 403, "not_balanced"),
     ("PUT", "/generate-seed", "{}", 403, "not_balanced"),
 )
-results = []
 
 
-def check(name, holds, got=""):
-    results.append(bool(holds))
-    print(f"ok   {name}" if holds else f"FAIL {name}\n     got:      {got}", flush=True)
+def create_key(folder):
+    with Instance("genesis", folder, find_executables()).running() as instance:
+        Quorum("fleet", folder, find_executables()).create_key(instance.url)
 
 
-def check_answer(balancer, method, path, body, status, reason):
+def running_fleet(once, folder):
+    shutil.copytree(once("fleet", create_key), folder, dirs_exist_ok=True)
+    return Fleet(folder, find_executables()).running()
+
+
+@pytest.fixture
+def fleet(once, folder):
+    with running_fleet(once, folder) as fleet:
+        yield fleet
+
+
+@pytest.fixture(scope="module")
+def shared(once, shared_folder):
+    with running_fleet(once, shared_folder) as fleet:
+        yield fleet
+
+
+def phrases(fleet):
+    return {phrase(instance) for instance in fleet.instances}
+
+
+def outages(fleet):
+    """How often HAProxy had no instance to use."""
+    return fleet.balancer.statistics()["chkdown"]
+
+
+def expect_answer(balancer, method, path, body, status, reason):
     got, headers, text = ask(balancer.port, method, path, body, {"X-Request-Id": "own.id"})
-    holds = (got, headers.get("X-Request-Id"), headers.get("Cache-Control")) == (status, "own.id", "no-store")
-    if holds and reason:
+    assert (got, headers.get("X-Request-Id"), headers.get("Cache-Control")) == (status, "own.id", "no-store"), text
+    if reason:
         error = json.loads(text)
-        holds = error["error"] and (error["code"], error["reason"], error["request_id"]) == (status, reason, "own.id")
-    name = (method, path, body and body[:30], "is answered with", str(status), reason)
-    check(" ".join(filter(None, name)), holds, f"{got} {text[:200]}")
+        assert error["error"] and (error["code"], error["reason"], error["request_id"]) == (status, reason, "own.id")
 
 
-def test_request_ids(balancer):
-    def send(request):
-        with socket.create_connection(("127.0.0.1", balancer.port), timeout=10) as connection:
-            connection.sendall(request)
-            return connection.recv(65536)
-
-    invalid = ask(balancer.port, "GET", "/livez", headers={"X-Request-Id": "not an id"})[1]["X-Request-Id"]
-    check("an invalid request id is replaced", len(invalid) == 36, invalid)
-    twice = send(b"GET /livez HTTP/1.1\r\nHost: localhost\r\nX-Request-Id: one\r\nX-Request-Id: two\r\n\r\n").lower()
-    check("a repeated request id is replaced, also for the instance",
-          b"\r\nx-request-id: " in twice and b": one\r\n" not in twice and b": two\r\n" not in twice, twice)
-    check("invalid HTTP is answered with 400", send(b"no HTTP\r\n\r\n").startswith(b"HTTP/1.1 400 "))
+def send(balancer, request):
+    with socket.create_connection(("127.0.0.1", balancer.port), timeout=PATIENCE) as connection:
+        connection.sendall(request)
+        return connection.recv(65536)
 
 
-def check_load(name, answers):
-    """Check that no request of the load has failed since the last check."""
-    new = answers[:]
-    del answers[:len(new)]
-    failures = list(filter(None, new))
-    check(f"{name}: none of {len(new)} requests fails", not failures, failures[:5])
+def test_all_instances_derive_the_same_phrase(shared):
+    assert phrases(shared) == {phrase(shared.balancer)}
+
+
+@pytest.mark.parametrize("row", ANSWERS, ids=lambda row: f"{row[0]} {row[1]} {row[3]}")
+def test_the_balancer_passes_what_is_safe_to_repeat_and_no_ceremony(shared, row):
+    expect_answer(shared.balancer, *row)
+
+
+def test_an_invalid_request_id_is_replaced(shared):
+    _, headers, _ = ask(shared.balancer.port, "GET", "/livez", headers={"X-Request-Id": "not an id"})
+    assert len(headers["X-Request-Id"]) == 36
+
+
+def test_a_repeated_request_id_is_replaced_also_for_the_instance(shared):
+    request = b"GET /livez HTTP/1.1\r\nHost: localhost\r\nX-Request-Id: one\r\nX-Request-Id: two\r\n\r\n"
+    answer = send(shared.balancer, request).lower()
+    assert b"\r\nx-request-id: " in answer and b": one\r\n" not in answer and b": two\r\n" not in answer
+
+
+def test_invalid_http_is_answered_with_400(shared):
+    assert send(shared.balancer, b"no HTTP\r\n\r\n").startswith(b"HTTP/1.1 400 ")
 
 
 def wait_for_peers(instance):
@@ -95,7 +115,8 @@ def wait_for_peers(instance):
     wait_until(f"{instance.name} looks for a peer", is_waiting)
 
 
-def test_end_of_all(fleet, expected):
+def test_after_all_end_members_restore_the_key_on_one_instance_and_the_others_get_it(fleet):
+    expected = phrase(fleet.balancer)
     for instance in fleet.instances:
         instance.kill("enclave", "gateway")
     for instance in fleet.instances:
@@ -103,22 +124,11 @@ def test_end_of_all(fleet, expected):
     for instance in fleet.instances:
         wait_for_peers(instance)
     wait_until("HAProxy has no instance", lambda: fleet.balancer.statistics()["status"] == "DOWN")
-    check_answer(fleet.balancer, "POST", "/generate-seed", None, 503, "enclave_unavailable")
+    expect_answer(fleet.balancer, "POST", "/generate-seed", None, 503, "enclave_unavailable")
     fleet.quorum.restore_key(fleet.instances[1].url)
     for instance in fleet.instances:
         fleet.wait_for(instance)
-    check("after all end at once, members restore the key on one instance, and the others get it by themselves",
-          {phrase(instance) for instance in fleet.instances} == {expected})
-
-
-def test_crash(fleet, instance, *names):
-    """Kill these processes during a request, and restart them as a supervisor would."""
-    balancer = fleet.balancer
-    wait_until(f"{instance.name} has an open request", lambda: balancer.statistics(instance.name)["scur"] != "0")
-    instance.kill(*names)
-    wait_until(f"HAProxy takes {instance.name} out", lambda: not balancer.uses(instance))
-    instance.start(*names)
-    wait_for_load(fleet, instance)
+    assert phrases(fleet) == {expected}
 
 
 def wait_for_load(fleet, instance):
@@ -129,6 +139,20 @@ def wait_for_load(fleet, instance):
     fleet.wait_for(instance)
     before = answered()
     wait_until(f"{instance.name} takes load", lambda: answered() >= before + 20)
+
+
+@pytest.mark.parametrize(("place", "names"), [(1, ["enclave"]), (2, ["gateway"]), (0, ["enclave", "gateway"])],
+                         ids=["enclave", "gateway", "both"])
+def test_no_request_fails_if_a_process_is_killed_and_restarted(fleet, place, names):
+    balancer, instance, before = fleet.balancer, fleet.instances[place], outages(fleet)
+    with load(balancer) as results:
+        wait_until(f"{instance.name} has an open request", lambda: balancer.statistics(instance.name)["scur"] != "0")
+        instance.kill(*names)
+        wait_until(f"HAProxy takes {instance.name} out", lambda: not balancer.uses(instance))
+        instance.start(*names)
+        wait_for_load(fleet, instance)
+    assert not [*filter(None, results)]
+    assert outages(fleet) == before
 
 
 def update(fleet, enclave):
@@ -168,46 +192,11 @@ def approved_manifest(quorum, enclave):
     return approved
 
 
-def test(folder, bin_dir):
-    new = folder / "renclave-enclave-next"  # extra bytes change only its measurements
-    new.write_bytes((bin_dir / "renclave-enclave-dev").read_bytes() + b"\0the next release")
-    new.chmod(0o755)
-    with Fleet(folder, bin_dir).running() as fleet:
-        expected = phrase(fleet.balancer)
-        check("all instances derive the same phrase", {phrase(each) for each in fleet.instances} == {expected})
-        for answer in ANSWERS:
-            check_answer(fleet.balancer, *answer)
-        test_request_ids(fleet.balancer)
-        test_end_of_all(fleet, expected)
-
-        first, second, third = fleet.instances
-        outages = fleet.balancer.statistics()["chkdown"]
-        with load(fleet.balancer) as answers:
-            for instance, *names in (second, "enclave"), (third, "gateway"), (first, "enclave", "gateway"):
-                test_crash(fleet, instance, *names)
-                check_load(f"kill -9 of the {' and the '.join(names)} of {instance.name}", answers)
-            codes = update(fleet, new)
-        check_load("a new release on one instance after the other", answers)
-        check("… and all have the same key", {phrase(instance) for instance in fleet.instances} == {expected})
-        check("HAProxy always had an instance to use", fleet.balancer.statistics()["chkdown"] == outages)
-        check("every enclave and every gateway stops with exit code 0", not any(codes), codes)
-
-
-def main():
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    with tempfile.TemporaryDirectory(prefix="renclave-fleet-") as name:
-        folder = pathlib.Path(name)
-        try:
-            test(folder, find_executables())
-        except (Failure, FileNotFoundError) as failure:
-            check("the fleet test completes", False, failure)
-        if not all(results):
-            print("\nThe last lines of every log:")
-            for log in sorted(folder.glob("*.log")):
-                print(f"{log.name}:", *log.read_text(errors="replace").splitlines()[-20:], sep="\n")
-    print(f"{results.count(True)} passed, {results.count(False)} failed")
-    return 0 if all(results) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+def test_no_request_fails_while_one_instance_after_the_other_gets_a_new_release(folder, fleet):
+    expected, before = phrase(fleet.balancer), outages(fleet)
+    with load(fleet.balancer) as results:
+        codes = update(fleet, another_build(folder))
+    assert not [*filter(None, results)]
+    assert phrases(fleet) == {expected}
+    assert outages(fleet) == before
+    assert not any(codes), "every enclave and every gateway stops with exit code 0"

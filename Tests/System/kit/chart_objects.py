@@ -13,11 +13,10 @@ import tempfile
 
 import jsonschema
 import yaml
-from instances import ROOT, find_tool
+from instances import ROOT
+from needs import find_tool, lacks_tool
 
 CHART = ROOT / "packaging/helm/renclave"
-HELM = find_tool("helm")
-NO_HELM = 'helm is missing; install it, or micromamba, and run "make setup"'
 KINDS = json.loads((ROOT / "packaging/helm/kinds.schema.json").read_text())
 SETTINGS = set(re.findall(r'"([A-Z_]+)"', (ROOT / "Sources/Settings/SettingNames.swift").read_text()))
 JOB = re.search(r'up\{job="(.*?)"', (ROOT / "packaging/monitoring/alerts.yml").read_text())[1]
@@ -52,9 +51,11 @@ class Reader(yaml.CSafeLoader):
 
 def helm(*arguments: str | pathlib.Path, values: dict, server: str | None = None) -> str:
     """Run helm with these values. It knows no cluster but the server at this URL, and none of the user's settings."""
+    if not (program := find_tool("helm")):
+        lacks_tool('helm is missing; install it, or micromamba, and run "make setup"')
     with tempfile.TemporaryDirectory() as home:
         options = ["--kube-apiserver", server] if server else []
-        ran = subprocess.run([HELM, *arguments, *options, "--values", "-"], input=json.dumps(values),
+        ran = subprocess.run([program, *arguments, *options, "--values", "-"], input=json.dumps(values),
                              env={"HOME": home}, capture_output=True, text=True, check=False)
     if ran.returncode != 0:
         raise ChartError(f"helm refuses: {ran.stdout}{ran.stderr}")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Random transactions of three chains for test-wallets.py. Libraries that others wrote build and verify them.
+"""Random transactions of three chains for test_wallets.py. Libraries that others wrote build and verify them.
 
 Each function gets a wallet and a source of randomness. It checks that the library accepts the signed transaction and
 refuses it with one field changed, and that the enclave refuses a spoiled request.

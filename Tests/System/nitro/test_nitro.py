@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 """Test the image of `make image` in QEMU's emulation of a Nitro enclave, and the archive of `make archive`.
@@ -8,7 +7,7 @@ to start, because this module does not sign.
 
 An enclave for tests signs the module's documents itself, under a root of its own. With it, all of production's rules
 are tested: a ceremony, an encrypted phrase, and a key that moves from one machine to another. A second machine plays
-the parent instance, with a gateway that uses vsock itself. Prints one line per check; the exit code is 0 if all passed.
+the parent instance, with a gateway that uses vsock itself. "make test-nitro" builds what these tests need.
 """
 
 import contextlib
@@ -21,14 +20,13 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
-import tempfile
 import zlib
 
-sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
 import image
-from instances import ENVIRONMENT, ROOT, Instance, Server, ask, find_executables, skip, wait_until
+import pytest
+from instances import ENVIRONMENT, ROOT, Instance, Server, ask, find_executables, wait_until
 from machine import BOOT_SECONDS, MEGABYTES, PARTS, PORT, Machine, disk_of, files_of, open_port
+from needs import lacks_tool
 
 IMAGE = ROOT / ".build/image"
 GLIBC = ROOT / ".build/tools/glibc"
@@ -142,15 +140,14 @@ class People:
                         "--caller", "login.pem", "--manifest", "treasury.quorum", "--yes", "--json")
 
 
-def test_kernel(_folder):
+def test_the_kernel_has_no_ps2_drivers_and_restarts_by_the_keyboard_controller_as_that_of_aws():
     packed = (IMAGE / "kernel").read_bytes()
     kernel = zlib.decompressobj(31).decompress(packed[packed.index(b"\x1f\x8b\x08"):])
     assert b"virtio_vsock" in kernel and not re.search(rb"atkbd|psmouse|i8042: ", kernel)
     assert b"reboot=k " in (IMAGE / "renclave.eif").read_bytes()
-    print("ok   as AWS's kernel, this one has no PS/2 drivers, and restarts by the keyboard controller")
 
 
-def test_image(folder):
+def test_production_refuses_a_module_that_does_not_sign_and_is_measured_as_make_image_wrote(folder):
     expected = json.loads((IMAGE / "renclave.policy.json").read_text())["measurements"][0]
     machine = NitroMachine(folder, IMAGE / "renclave.eif")
     with contextlib.closing(machine), gateway_of(machine).running():
@@ -160,9 +157,7 @@ def test_image(folder):
         log = folder / "gateway.log"
         wait_until("the gateway logs why the enclave ended", lambda: REFUSAL in log.read_text(), 0.01, BOOT_SECONDS)
         measured = reported(machine.memory())
-        print("ok   the production enclave refuses a security module that does not sign, and says so")
         assert measured == expected, f"the machine measured {measured}"
-        print("ok   the machine measures what make image wrote")
 
 
 class Gateway(Server):
@@ -192,30 +187,62 @@ def signing_image(folder):
     return file, policy
 
 
-def test_production(folder):
-    file, policy = signing_image(folder)
-    people = People(folder, find_executables(), policy)
+@pytest.fixture(scope="module")
+def signing(shared_folder):
+    return signing_image(shared_folder)
+
+
+@pytest.fixture(scope="module")
+def people(shared_folder, signing):
+    return People(shared_folder, find_executables(), signing[1])
+
+
+@contextlib.contextmanager
+def booted(folder, file):
+    """Boot an image, and give the address of its gateway."""
+    folder.mkdir()
     with contextlib.ExitStack() as stack:
-        urls = []
-        for name in "first", "second":
-            (folder / name).mkdir()
-            machine = stack.enter_context(contextlib.closing(NitroMachine(folder / name, file)))
-            machine.start()
-            gateway = gateway_of(machine, Gateway)
-            stack.callback(gateway.stop)
-            gateway.start()
-            wait_until(f"the {name} enclave answers", gateway.is_ready, 0.1, BOOT_SECONDS)
-            urls.append(gateway.url)
-        people.create_key(urls[0])
-        print("ok   under production's rules, members create a key, approve it and load it")
-        phrase = people.phrase(urls[0])
-        print("ok   two members approve a phrase, which leaves the enclave encrypted")
-        people.run(urls[1], "unlock", "treasury.quorum", "--from", urls[0])
-        assert people.phrase(urls[1]) == phrase, "the phrase is another one"
-        print("ok   the key moves to another machine, which derives the same phrase")
-        people.run(urls[1], "audit", "verify", "first/account", "second/account", "--quorum", "treasury.quorum",
-                   "--head", "--receipt", people.sign(urls[1]))
-        print("ok   with approved rules it signs for a caller, and its account proves that")
+        machine = stack.enter_context(contextlib.closing(NitroMachine(folder, file)))
+        machine.start()
+        gateway = gateway_of(machine, Gateway)
+        stack.callback(gateway.stop)
+        gateway.start()
+        wait_until(f"the {folder.name} enclave answers", gateway.is_ready, 0.1, BOOT_SECONDS)
+        yield gateway.url
+
+
+@pytest.fixture(scope="module")
+def first(shared_folder, signing, people):
+    """The address of a machine in which the members have created, approved and loaded a key."""
+    with booted(shared_folder / "first", signing[0]) as url:
+        people.create_key(url)
+        yield url
+
+
+@pytest.fixture(scope="module")
+def second(shared_folder, signing, people, first):
+    """The address of a machine that got the key from the first one."""
+    with booted(shared_folder / "second", signing[0]) as url:
+        people.run(url, "unlock", "treasury.quorum", "--from", first)
+        yield url
+
+
+def test_two_members_approve_a_phrase_which_leaves_the_enclave_encrypted(people, first):
+    assert people.phrase(first)
+
+
+def test_the_key_moves_to_another_machine_which_derives_the_same_phrase(people, first, second):
+    assert people.phrase(second) == people.phrase(first)
+
+
+def test_with_rules_it_signs_for_a_caller_and_its_audit_log_proves_that(folder, shared_folder, first, signing):
+    """It has its own machine and a copy of the members' files, because both would keep the rules."""
+    shutil.copytree(shared_folder, folder / "home", ignore=shutil.ignore_patterns("first", "second", "*.eif"))
+    people = People(folder / "home", find_executables(), signing[1])
+    with booted(folder / "third", signing[0]) as url:
+        people.run(url, "unlock", "treasury.quorum", "--from", first)
+        people.run(url, "audit", "verify", shared_folder / "first/account", folder / "third/account", "--quorum",
+                   "treasury.quorum", "--head", "--receipt", people.sign(url))
 
 
 def unpack(folder):
@@ -225,14 +252,17 @@ def unpack(folder):
     return folder / "local"
 
 
-def test_archive(folder):
-    """Run the archive's executables in a root that has nothing but them, glibc 2.34 and libgcc."""
-    local = unpack(folder)
-    unit = local / "lib/systemd/system/renclave-host.service"
+def test_the_archives_unit_starts_its_gateway_for_an_enclave_with_cid_16(folder):
+    unit = unpack(folder) / "lib/systemd/system/renclave-host.service"
     assert "\nExecStart=/usr/local/bin/renclave-host\n" in unit.read_text()
     assert f"=vsock:16:{PORT}\n" in pathlib.Path(f"{unit}.d/nitro.conf").read_text()
+
+
+def test_with_glibc_2_34_the_archives_tools_and_gateway_create_a_key_and_load_it(folder):
+    """Run the archive's executables in a root that has nothing but them, glibc 2.34 and libgcc."""
     if not GLIBC.exists():
-        return skip("the archive's run with glibc 2.34", "micromamba is missing")
+        lacks_tool("micromamba is missing, which fetches glibc 2.34")
+    local = unpack(folder)
     libraries = shutil.copytree(GLIBC / "x86_64-conda-linux-gnu/sysroot/lib64", folder / "lib64",
                                 ignore=lambda _, names: [name for name in names if ".so." not in name])
     shutil.copy(GLIBC / "lib/libgcc_s.so.1", libraries)
@@ -255,7 +285,6 @@ def test_archive(folder):
         run("/usr/local/bin/renclave", "boot", "genesis", "--url", f"http://localhost:{instance.port}", "--request",
             "request", "--keys", "keys", "--output", "ceremony", "--insecure-development")
         assert b"ApplicationReady" in ask(instance.port, "GET", "/enclave/info")[2]
-    print("ok   with glibc 2.34, the archive's tools and gateway create a quorum key and load it")
 
 
 def ask_parent(parent, method, path, body=None):
@@ -271,9 +300,9 @@ def ask_parent(parent, method, path, body=None):
             return 0, b""
 
 
-def test_parent(folder):
+def test_the_enclave_sends_its_parent_the_heartbeat_and_answers_a_gateway_there(folder, signing):
     """Boot the enclave with CID 16 beside a machine with CID 3, as on Nitro. One process joins their vsock devices."""
-    file, _ = signing_image(folder)
+    file, _ = signing
     programs = files_of(pathlib.Path(shutil.which("socat"))) | files_of(unpack(folder) / "bin/renclave-host")
     (folder / "disk").write_bytes(disk_of(pathlib.Path(shutil.which("busybox")), programs | {"start": PARENT}))
     parent = Machine(folder / "parent", folder / "disk", "start", {"ENCLAVE_SOCKET": f"vsock:16:{PORT}"})
@@ -294,21 +323,7 @@ def test_parent(folder):
         enclave.boot(enclave.folder / "device")
         wait_until("the enclave answers", lambda: ask_parent(parent, "GET", "/readyz")[0] == 200, 0.1, BOOT_SECONDS)
         assert re.search(r"(?m)^ b7\b", console()), "the parent got no heartbeat"
-        print("ok   the enclave sends its parent the heartbeat, and a gateway there reaches it at vsock:16:5000")
         wait_until("the log arrives", lambda: "renclave-enclave-rehearsal listening" in console())
-        # Between two machines, vhost-device-vsock loses packets above 4 KiB. test-machine.py sends a large call.
+        # Between two machines, vhost-device-vsock loses packets above 4 KiB. test_machine.py sends a large call.
         status, body = ask_parent(parent, "POST", "/wallets", "{}")
         assert (status, json.loads(body or "{}").get("reason")) == (409, "wrong_state"), body
-        print("ok   … gets its log, and its answer to a call")
-
-
-def main():
-    with tempfile.TemporaryDirectory() as name:
-        for test in test_kernel, test_image, test_production, test_archive, test_parent:
-            folder = pathlib.Path(name, test.__name__[5:])
-            folder.mkdir()
-            test(folder)
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,27 +1,22 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Test the life of a quorum key with the commands that people type: a ceremony of three members, restarts, a new
-release, a second instance, a drill, and recovery without an enclave.
+"""The life of a quorum key, with the commands that people type: a ceremony of three members, restarts, a new release,
+a drill, a change of members, and recovery without an enclave.
 
 All members type at terminals of their own. The enclaves follow production's rules as far as those need no hardware.
-Prints one line per check; the exit code is 0 if all passed.
 """
 
-import contextlib
 import json
-import pathlib
 import re
 import shutil
 import subprocess
-import sys
-import tempfile
 
-sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
-from instances import ENVIRONMENT, Instance, find_executables, free_port
+import pytest
+from instances import ENVIRONMENT, Instance, another_build, find_executables, free_port
 from terminal import run_at_terminal
+from wallet_trial import PRODUCTION
 
-RULES = {"ENCLAVE_REHEARSE_PRODUCTION": "true"}
+NAMES = "alice", "bob", "carol"
 FILE = "treasury.quorum"
 CONFIRM = "Type yes to confirm: "
 
@@ -29,18 +24,19 @@ CONFIRM = "Type yes to confirm: "
 class Member:
     """A person with a home directory, a passphrase, and their own copy of the quorum file."""
 
-    def __init__(self, name, folder, tool):
+    def __init__(self, name, folder):
         self.name = name
         self.home = folder / name
-        self.home.mkdir()
+        self.home.mkdir(exist_ok=True)
         self.passphrase = f"{name}'s passphrase"
         self.file = self.home / FILE
-        self._tool = tool
+        self.key = self.home / f".local/share/renclave/treasury/{name}.secret"
 
     def run(self, url, *arguments, answers=(), code=0):
         """Run the tool. Return what the terminal showed."""
         environment = ENVIRONMENT | {"HOME": str(self.home), "USER": self.name, "RENCLAVE_URL": url}
-        ended, shown = run_at_terminal([self._tool, *map(str, arguments)], environment, self.home, answers)
+        command = [find_executables() / "renclave", *map(str, arguments)]
+        ended, shown = run_at_terminal(command, environment, self.home, answers)
         assert ended == code, f"{self.name}: {arguments[0]} ended with {ended}: {shown}"
         assert self.passphrase not in shown, "the passphrase is on the screen"
         return shown
@@ -73,24 +69,6 @@ def key_check(shown):
     return found[1]
 
 
-def hold_ceremony(members, url):
-    spoken = {member.name: member.join() for member in members}
-    coordinator = members[0]
-    for member in members[1:]:
-        shutil.copy(member.home / f"{member.name}.pub", coordinator.home)
-    shown = coordinator.run(url, "ceremony", "start", "treasury", "--need", 2,
-                            *(f"{member.name}.pub" for member in members), answers=[(CONFIRM, "yes")])
-    for name, text in spoken.items():
-        assert f'"{name}" joined with the words: {text}' in shown, shown
-    for member in members[1:]:
-        shutil.copy(coordinator.file, member.home)
-    assert "1 of 2" not in shown and "TRIAL" in shown
-    agreed = {words(shown), *(member.approve(url) for member in members)}
-    assert len(agreed) == 1, f"the members read different words: {agreed}"
-    print("ok   three members join, and approve the same eight words")
-    assert not list(coordinator.home.rglob("*.share")), "a share was written"
-
-
 def unlock(members, url, *arguments):
     shown = ""
     for place, member in enumerate(members):
@@ -99,9 +77,57 @@ def unlock(members, url, *arguments):
     return key_check(shown)
 
 
-def test_refusals(alice, bob, url):
-    """What people get wrong must change nothing."""
-    before = alice.file.read_bytes()
+def hold_ceremony(folder):
+    """Leave the members' homes in the folder, and what their terminals showed in seen.json."""
+    members = alice, bob, carol = [Member(name, folder) for name in NAMES]
+    seen = {"joined": {member.name: member.join() for member in members}}
+    for member in bob, carol:
+        shutil.copy(member.home / f"{member.name}.pub", alice.home)
+    with Instance("ceremony", folder, find_executables(), PRODUCTION).running() as instance:
+        seen["start"] = alice.run(instance.url, "ceremony", "start", "treasury", "--need", 2,
+                                  *(f"{name}.pub" for name in NAMES), answers=[(CONFIRM, "yes")])
+        for member in bob, carol:
+            shutil.copy(alice.file, member.home)
+        seen["approved"] = [member.approve(instance.url) for member in members]
+        seen["key check"] = unlock([bob, alice], instance.url)
+        seen["status"] = carol.run(instance.url, "status")
+    (folder / "seen.json").write_text(json.dumps(seen))
+
+
+@pytest.fixture
+def members(once, folder):
+    shutil.copytree(once("terminals", hold_ceremony), folder, dirs_exist_ok=True)
+    return [Member(name, folder) for name in NAMES]
+
+
+@pytest.fixture
+def seen(folder, members):
+    return json.loads((folder / "seen.json").read_text())
+
+
+@pytest.fixture
+def instance(folder):
+    """It has no key."""
+    with Instance("first", folder, find_executables(), PRODUCTION | {
+            "AUDIT_FILE": str(folder / "first.jsonl")}).running() as instance:
+        yield instance
+
+
+def test_three_members_join_and_approve_the_same_eight_words(members, seen):
+    for name, text in seen["joined"].items():
+        assert f'"{name}" joined with the words: {text}' in seen["start"]
+    assert "1 of 2" not in seen["start"] and "TRIAL" in seen["start"]
+    assert seen["approved"] == [words(seen["start"])] * 3
+    assert not list(members[0].home.rglob("*.share"))
+
+
+def test_the_third_member_sees_that_two_have_unlocked_the_key(seen):
+    assert "ApplicationReady" in seen["status"]
+
+
+def test_a_wrong_passphrase_key_file_or_answer_is_refused_and_changes_nothing(members, instance):
+    alice, bob, _ = members
+    url, before = instance.url, alice.file.read_bytes()
     shown = alice.run(url, "unlock", FILE, answers=[("(not shown): ", "wrong")], code=1)
     assert "passphrase" in shown, shown
     shown = alice.run(url, "unlock", FILE, "--as", "bob", code=1)
@@ -113,32 +139,67 @@ def test_refusals(alice, bob, url):
     assert "already exists" in shown and "renclave unlock" in shown, shown
     bob.with_key(url, "approve", FILE, answers=[(CONFIRM, "no")], code=1)
     assert alice.file.read_bytes() == before, "a refused command changed the file"
-    print("ok   a wrong passphrase, key, file or answer is refused, and changes nothing")
 
 
-def test_distance(alice, carol, url):
-    """Carol does not reach the gateway: a copy of the file goes to her, and a line comes back."""
-    alice.with_key(url, "unlock", FILE)
+def test_a_member_who_does_not_reach_the_gateway_sends_a_line_and_the_key_is_the_same(members, instance, seen):
+    alice, _, carol = members
+    alice.with_key(instance.url, "unlock", FILE)
     shutil.copy(alice.file, carol.home)
     shown = carol.with_key(f"http://127.0.0.1:{free_port()}", "unlock", FILE)
     line = re.search(r"^renclave:\S+", shown, re.MULTILINE)[0]
-    shown = alice.with_key(url, "unlock", FILE, "--add", line)
-    print("ok   a member who does not reach the gateway sends a line instead")
-    return key_check(shown)
+    assert key_check(alice.with_key(instance.url, "unlock", FILE, "--add", line)) == seen["key check"]
+
+
+def test_two_members_approve_a_new_release_and_the_key_moves_to_it(folder, members, instance, seen):
+    alice, bob, _ = members
+    unlock([alice, bob], instance.url)
+    second = Instance("second", folder, find_executables(), PRODUCTION)
+    second.commands["enclave"] = [another_build(folder)]
+    with second.running():
+        assert "have not approved the build" in alice.run(second.url, "unlock", FILE, code=1)
+        alice.run(second.url, "ceremony", "update", FILE)
+        shutil.copy(alice.file, bob.home)
+        assert alice.approve(second.url) == bob.approve(second.url)
+        alice.run(second.url, "unlock", FILE, "--add", bob.file, "--from", instance.url)
+        second.restart("enclave")
+        assert unlock([alice, bob], second.url) == seen["key check"]
+
+
+def test_a_drill_shows_who_can_unlock(members):
+    first, second, _ = members
+    shown = first.with_key("", "drill", FILE, code=1)
+    line = re.search(r"^renclave:\S+", shown, re.MULTILINE)[0]
+    shown = second.with_key("", "drill", FILE, "--add", line)
+    assert "2 of 3; 2 are needed" in shown and re.search('"carol" +has not answered', shown), shown
 
 
 def derive(member, others, url):
     """The phrase of a wallet, which two members approve at once."""
-    keys = [other.home / f".local/share/renclave/treasury/{other.name}.secret" for other in others]
+    root, keys = member.home / "root.pem", [other.key for other in others]
+    root.write_bytes(subprocess.run([find_executables() / "renclave-enclave-dev", "--attestation-root"],
+                                    capture_output=True, check=True, env=ENVIRONMENT).stdout)
     answers = [("(not shown): ", other.passphrase) for other in others]
-    shown = member.run(url, "seed", "derive", "--type", "wallet", "--data", 1, "--manifest", FILE, "--root",
-                       member.home.parent / "root.pem", "--json", "--yes", "--member-key", *keys, answers=answers)
+    shown = member.run(url, "seed", "derive", "--type", "wallet", "--data", 1, "--manifest", FILE, "--root", root,
+                       "--json", "--yes", "--member-key", *keys, answers=answers)
     return json.loads(re.search(r"^{.*}$", shown, re.MULTILINE)[0])["seed_phrase"]
+
+
+def recover(members):
+    """The lines that the first member sees."""
+    return members[0].run("", "recover", FILE, "--type", "wallet", "--data", 1, "--key",
+                          *(member.key for member in members),
+                          answers=[("(not shown): ", member.passphrase) for member in members]).splitlines()
+
+
+def test_two_members_get_the_same_phrase_without_any_enclave(members, instance):
+    alice, bob, carol = members
+    unlock([alice, bob], instance.url)
+    assert derive(alice, [alice, bob], instance.url) in recover([bob, carol])
 
 
 def change_members(members, newcomer, url):
     """Carol leaves, and the newcomer joins."""
-    alice, bob, carol = members
+    alice, bob, _ = members
     newcomer.join()
     shutil.copy(newcomer.home / f"{newcomer.name}.pub", alice.home)
     shown = alice.run(url, "ceremony", "members", FILE, "--add", f"{newcomer.name}.pub", "--remove", "carol")
@@ -154,73 +215,11 @@ def change_members(members, newcomer, url):
         shutil.copy(bob.file, member.home)
 
 
-def test_recovery(members, phrase):
-    keys = [member.home / f".local/share/renclave/treasury/{member.name}.secret" for member in members]
-    shown = members[0].run("", "recover", FILE, "--type", "wallet", "--data", 1, "--key", *keys,
-                           answers=[("(not shown): ", member.passphrase) for member in members])
-    assert phrase in shown.splitlines(), shown
-    print("ok   two members get the same phrase without any enclave")
-
-
-def test_drill(members):
-    first, second = members
-    shown = first.with_key("", "drill", FILE, code=1)
-    line = re.search(r"^renclave:\S+", shown, re.MULTILINE)[0]
-    shown = second.with_key("", "drill", FILE, "--add", line)
-    assert "2 of 3; 2 are needed" in shown and re.search('"carol" +has not answered', shown), shown
-    print("ok   a drill shows who can unlock")
-
-
-def main():
-    bin_dir = find_executables()
-    with tempfile.TemporaryDirectory() as name, contextlib.ExitStack() as stack:
-        folder = pathlib.Path(name)
-        members = [Member(name, folder, bin_dir / "renclave") for name in ("alice", "bob", "carol")]
-        alice, bob, carol = members
-        instance = Instance("first", folder, bin_dir, RULES)
-        stack.enter_context(instance.running())
-        hold_ceremony(members, instance.url)
-        test_refusals(alice, bob, instance.url)
-        check = unlock([bob, alice], instance.url)
-        print("ok   any two unlock the key")
-        assert "ApplicationReady" in carol.run(instance.url, "status")
-
-        instance.stop("enclave")
-        instance.start("enclave")
-        instance.wait()
-        assert test_distance(alice, carol, instance.url) == check
-        print("ok   after a restart, the key is the same")
-
-        # The same program with one more byte is another build.
-        newer = shutil.copy(bin_dir / "renclave-enclave-dev", folder / "renclave-enclave-dev")
-        with open(newer, "ab") as program:
-            program.write(b"\0")
-        second = Instance("second", folder, bin_dir, RULES | {"AUDIT_FILE": str(folder / "account")})
-        second.commands["enclave"] = [newer]
-        stack.enter_context(second.running())
-        assert "have not approved the build" in alice.run(second.url, "unlock", FILE, code=1)
-        alice.run(second.url, "ceremony", "update", FILE)
-        shutil.copy(alice.file, bob.home)
-        assert alice.approve(second.url) == bob.approve(second.url)
-        alice.run(second.url, "unlock", FILE, "--add", bob.file, "--from", instance.url)
-        second.stop("enclave")
-        second.start("enclave")
-        second.wait()
-        assert unlock([alice, bob], second.url) == check
-        print("ok   two members approve a new release, and the key moves to it")
-
-        test_drill([alice, bob])
-        dave = Member("dave", folder, bin_dir / "renclave")
-        change_members(members, dave, second.url)
-        second.stop("enclave")
-        second.start("enclave")
-        second.wait()
-        assert unlock([dave, bob], second.url) == check
-        print("ok   one member leaves and one comes, and the key is the same")
-        root = subprocess.run([newer, "--attestation-root"], capture_output=True, check=True, env=ENVIRONMENT).stdout
-        (folder / "root.pem").write_bytes(root)
-        test_recovery([bob, carol], derive(alice, [alice, bob], second.url))
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+def test_one_member_leaves_and_one_comes_and_the_key_is_the_same(folder, members, instance, seen):
+    alice, bob, carol = members
+    dave = Member("dave", folder)
+    unlock([alice, bob], instance.url)
+    change_members(members, dave, instance.url)
+    instance.restart("enclave")
+    assert unlock([dave, bob], instance.url) == seen["key check"]
+    assert derive(alice, [alice, bob], instance.url) in recover([bob, carol])

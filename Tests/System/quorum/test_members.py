@@ -10,17 +10,20 @@ import re
 import shutil
 
 import pytest
-from instances import Instance, ask, find_executables, wait_until
+from instances import Instance, another_build, ask, find_executables, wait_until
 from people import FILE, Company, Person, has_key, restart
 from rules_trial import information
 
 
 @pytest.fixture(scope="module")
-def homes(tmp_path_factory):
-    """The members' homes after their ceremony, which takes seconds. Tests work on copies."""
-    folder = tmp_path_factory.mktemp("c")
-    with contextlib.ExitStack() as stack:
-        return [person.home for person in Company(folder, stack).people]
+def homes(once):
+    """The members' homes after their ceremony, and that of Dave, who has only a key. Tests work on copies."""
+    def found(folder):
+        with contextlib.ExitStack() as stack:
+            Company(folder, stack)
+        Person("dave", folder)
+
+    return [once("company", found) / name for name in ("alice", "bob", "carol", "dave")]
 
 
 @pytest.fixture
@@ -186,12 +189,9 @@ def test_only_approve_sees_a_proposal(company):
 
 def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(company, stack):
     alice, bob, _ = company.people
-    program = shutil.copy(find_executables() / "renclave-enclave-dev", company.folder / "newer")
-    with open(program, "ab") as file:
-        file.write(b"\0")
     newer = Instance("newer", company.folder, find_executables(), company.first.settings | {
         "AUDIT_FILE": str(company.folder / "newer.jsonl"), "ENCLAVE_SOCKET": str(company.folder / "newer.sock")})
-    newer.settings["HOST_PORT"], newer.commands["enclave"] = str(newer.port), [program]
+    newer.settings["HOST_PORT"], newer.commands["enclave"] = str(newer.port), [another_build(company.folder)]
     stack.enter_context(newer.running())
     shutil.copy(alice.file, alice.home / "before.quorum")
     words = re.search(r"(?m)^Words +(.*)", alice.run(newer, "ceremony", "update", FILE).stdout)[1]

@@ -2,23 +2,11 @@
 # Copyright (c) the renclave authors
 """The audit log has one writer, an entry for each refusal, and readers that go on."""
 
-import json
-import pathlib
 import subprocess
 
 import pytest
 from instances import Instance, find_executables, wait_until
-from rules_trial import LARGE, SMALL, payment
-
-
-def entries(instance):
-    return [*map(json.loads, pathlib.Path(instance.settings["AUDIT_FILE"]).read_text().split("\n")[:-1])]
-
-
-def restart_gateway(instance):
-    instance.stop("gateway")
-    instance.start("gateway")
-    instance.wait()
+from rules_trial import LARGE, SMALL, entries, payment
 
 
 def test_a_second_gateway_gets_no_entries_and_no_signatures(trial, instance, members):
@@ -39,10 +27,10 @@ def test_a_file_that_would_get_a_gap_is_not_continued(trial, instance, members):
     members.load(instance, SMALL)
     first = instance.settings["AUDIT_FILE"]
     instance.settings["AUDIT_FILE"] = str(trial.folder / "other.jsonl")
-    restart_gateway(instance)
+    instance.restart("gateway")
     members.caller(instance).call("/sign", **payment())
     instance.settings["AUDIT_FILE"] = first
-    restart_gateway(instance)
+    instance.restart("gateway")
     members.caller(instance).refuses("audit_unavailable", "/sign", **payment())
     wait_until("the log says why", lambda: "lacks entries" in (trial.folder / "first.log").read_text())
     trial.run("", "renclave audit verify first.jsonl other.jsonl")
@@ -86,7 +74,7 @@ def test_follow_goes_on_with_the_new_file_of_a_rotation(trial, instance, members
                 identifier = members.caller(instance).call("/sign", **payment(nonce=nonce))["transaction_id"]
                 wait_until("it shows the payment", lambda identifier=identifier: identifier in shown.read_text(), 0.05)
                 (trial.folder / "first.jsonl").rename(trial.folder / f"old{nonce}.jsonl")
-                restart_gateway(instance)
+                instance.restart("gateway")
         finally:
             follower.terminate()
     assert "FLAW" not in shown.read_text()

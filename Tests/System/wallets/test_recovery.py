@@ -8,17 +8,16 @@ import pytest
 from embit import bip32, bip39
 from eth_account import Account
 from instances import ask, wait_until
-from wallet_trial import Trial, Wallet
+from wallet_trial import Wallet
 
 KEYS = "--key keys/renclave/trial/alice.secret keys/renclave/trial/carol.secret"
 
 
 @pytest.fixture(scope="module")
-def development(tmp_path_factory):
+def development(share, development_ceremony):
     """A trial that signs everything, and its instance."""
-    trial = Trial(tmp_path_factory.mktemp("d") / "t")
-    with trial.unlocked("first") as instance:
-        yield trial, instance
+    shared = share(development_ceremony, has_audit_log=False)
+    return shared.trial, shared.instance
 
 
 @pytest.fixture

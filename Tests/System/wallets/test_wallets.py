@@ -1,23 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Test wallets with real instances and the tool, against libraries that others wrote.
-
-    .build/python/bin/python scripts/test-wallets.py [transactions for each chain, by default 1000]
-"""
+"""Test wallets with real instances and the tool, against libraries that others wrote."""
 
 import contextlib
 import hashlib
 import http.server
 import json
+import os
 import pathlib
 import random
 import re
-import sys
-import tempfile
 import threading
 
-sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
+import pytest
 import wallet_chains
 from embit import bip39
 from embit.descriptor import Descriptor, checksum
@@ -26,7 +21,7 @@ from eth_keys import keys
 from instances import ROOT, ask
 from solders.pubkey import Pubkey
 from solders.signature import Signature
-from wallet_trial import Trial, Wallet, check
+from wallet_trial import Wallet
 
 PHRASE = bip39.mnemonic_from_bytes(hashlib.sha256(b"test-wallets").digest())
 FIRST = "m/44'/60'/0'/0/0"
@@ -36,8 +31,32 @@ def sealed(instance, phrase=PHRASE, **more):
     return Wallet(instance, phrase, wallet=Wallet(instance).call("/wallets", seed_phrase=phrase)["wallet"], **more)
 
 
-def test_sources(trial, instance):
-    """every source gives the addresses of its phrase, also on another enclave with the same key"""
+@pytest.fixture
+def trial(folder, development_ceremony):
+    return development_ceremony.copy(folder / "t")
+
+
+@pytest.fixture
+def instance(trial):
+    """It has neither rules nor an audit log."""
+    with trial.unlocked("first") as instance:
+        yield instance
+
+
+@pytest.fixture(scope="module")
+def shared(share, development_ceremony):
+    """Its folder has PHRASE as old.wallet."""
+    shared = share(development_ceremony, has_audit_log=False)
+    shared.trial.run(shared.instance.url, f"echo {PHRASE} | renclave wallet import old.wallet --phrase-file -")
+    return shared
+
+
+@pytest.fixture
+def wallet(shared):
+    return sealed(shared.instance)
+
+
+def test_every_source_gives_the_addresses_of_its_phrase_on_every_enclave_with_the_key(trial, instance):
     origin = {"seed_type": "hot", "seed_data": "1"}
     derived = [Wallet(instance, Wallet(instance).call("/generate-seed", **each)["seed_phrase"], **each) for each in (
         origin, origin | {"strength": 128}, origin | {"passphrase": "x"}, {"seed_type": "ho", "seed_data": "t1"})]
@@ -58,26 +77,34 @@ def test_sources(trial, instance):
         hashlib.sha256(b"renclave/wallet-id/v1\0" + own.public_key("m").sec()).hexdigest()
 
 
-def test_accounts(_, instance):
-    """the descriptors of an account give the enclave's addresses, and digests have valid signatures"""
-    wallet = sealed(instance)
-    for purpose in wallet_chains.SCRIPTS:
-        account = wallet.call("/derive-account", path=f"m/{purpose}h/0h/0h")
-        for branch, text in enumerate((account["descriptor"], account["change_descriptor"])):
-            assert checksum.add_checksum(text.partition("#")[0]) == text
-            assert wallet.call("/derive-address", path=f"m/{purpose}h/0h/0h/{branch}/0", count=100)["addresses"][::33] \
-                == [Descriptor.from_string(text).derive(index).address() for index in range(0, 100, 33)]
+@pytest.mark.parametrize("purpose", wallet_chains.SCRIPTS)
+def test_the_descriptors_of_an_account_give_the_enclaves_addresses(wallet, purpose):
+    account = wallet.call("/derive-account", path=f"m/{purpose}h/0h/0h")
+    for branch, text in enumerate((account["descriptor"], account["change_descriptor"])):
+        assert checksum.add_checksum(text.partition("#")[0]) == text
+        assert wallet.call("/derive-address", path=f"m/{purpose}h/0h/0h/{branch}/0", count=100)["addresses"][::33] \
+            == [Descriptor.from_string(text).derive(index).address() for index in range(0, 100, 33)]
+
+
+@pytest.mark.parametrize("chain", ["litecoin", "dogecoin", "tron", "cosmos", "osmosis", "xrp", "stellar", "sui"])
+def test_a_digest_has_a_valid_signature(wallet, chain):
     digest = bytes(range(32))
-    for chain in "litecoin", "dogecoin", "tron", "cosmos", "osmosis", "xrp", "stellar", "sui":
-        key = bytes.fromhex(wallet.call("/derive-address", chain=chain)["public_key"])
-        signature = bytes.fromhex(wallet.call("/sign", chain=chain, digest=digest.hex())["signature"])
-        assert Signature(signature).verify(Pubkey(key), digest) if len(key) == 32 else \
-            keys.Signature(signature).recover_public_key_from_msg_hash(digest).to_compressed_bytes() == key
+    key = bytes.fromhex(wallet.call("/derive-address", chain=chain)["public_key"])
+    signature = bytes.fromhex(wallet.call("/sign", chain=chain, digest=digest.hex())["signature"])
+    assert Signature(signature).verify(Pubkey(key), digest) if len(key) == 32 else \
+        keys.Signature(signature).recover_public_key_from_msg_hash(digest).to_compressed_bytes() == key
 
 
-def test_refusals(_, instance):
-    """bad requests get their reason and their field"""
-    wallet = sealed(instance)
+@pytest.mark.parametrize("chain", [wallet_chains.ethereum, wallet_chains.bitcoin, wallet_chains.solana,
+                                   wallet_chains.typed_data])
+def test_random_signatures_hold_and_spoiled_requests_are_refused(wallet, chain):
+    """RENCLAVE_TRANSACTIONS sets their number for each chain."""
+    count, source = int(os.environ.get("RENCLAVE_TRANSACTIONS", "1000")), random.Random(17)
+    for _ in range(count // 5 if chain is wallet_chains.typed_data else count):
+        chain(wallet, source)
+
+
+def test_a_bad_request_for_an_address_gets_its_reason_and_its_field(wallet, subtests):
     for reason, field, fields in (
             ("unknown_chain", "chain", {"chain": "polygon"}), ("missing_field", "chain", {"chain": None}),
             ("bad_curve", "curve", {"curve": "ed25519"}), ("bad_path", "path", {"path": "0/1"}),
@@ -88,20 +115,29 @@ def test_refusals(_, instance):
             ("missing_field", "seed_data", {"wallet": None, "seed_type": "a"}),
             ("bad_wallet", "wallet", {"wallet": wallet.source["wallet"][:-2]}),
             ("bad_phrase", "seed_phrase", {"wallet": None, "seed_phrase": "abandon " * 12})):
-        assert wallet.refuses(reason, "/derive-address", **{"chain": "ethereum"} | fields)["field"] == field
+        with subtests.test(reason=reason, field=field):
+            assert wallet.refuses(reason, "/derive-address", **{"chain": "ethereum"} | fields)["field"] == field
+
+
+def test_an_address_with_another_chains_coin_type_has_a_warning(wallet):
     assert "cannot sign" in wallet.call("/derive-address", chain="bitcoin", path="m/84h/1h/0h/0/0")["hint"]
+
+
+def test_calls_that_mean_nothing_are_refused(wallet):
     wallet.refuses("not_supported", "/derive-account", chain="solana")
     wallet.refuses("unknown_field", "/sign", chain="ethereum", message="a", digest="00")
     assert "/sign" in wallet.refuses("not_found", "/derive-key")["hint"]
-    Wallet(instance).refuses("bad_phrase", "/wallets", sealed_phrase="00" * 200)
+    Wallet(wallet.instance).refuses("bad_phrase", "/wallets", sealed_phrase="00" * 200)
+
+
+def test_large_messages_are_signed_up_to_the_limit_of_a_body_with_a_secret(wallet):
     for size in 129_000, 130_500, 131_100, 500_000:
         wallet.call("/sign", chain="ethereum", message="a" * size)
     wallet.call("/sign", chain="ethereum", message="a" * 129_000, passphrase="x")
     wallet.refuses("body_too_large", "/sign", chain="ethereum", message="a" * 131_100, passphrase="x")
 
 
-def test_tool(trial, instance):
-    """the tool imports a phrase, shows what it signs, and exports the same phrase"""
+def test_the_tool_imports_a_phrase_and_shows_its_addresses(trial, instance):
     def run(command, code=0):
         return trial.run(instance.url, f"renclave {command}", code)
 
@@ -114,28 +150,43 @@ def test_tool(trial, instance):
         wallet.call("/derive-address", chain="tron")["address"]
     assert wallet.call("/derive-account", chain="bitcoin")["descriptor"] in \
         run("wallet account old.wallet --chain bitcoin").stdout
+
+
+@pytest.fixture
+def run(shared):
+    return lambda command, code=0: shared.trial.run(shared.instance.url, f"renclave {command}", code)
+
+
+def test_the_tool_shows_what_it_signs(shared, wallet, run):
     psbt = wallet_chains.psbt_of(wallet, random.Random(1), [84])
-    (trial.folder / "psbt").write_bytes(psbt.serialize())
+    (shared.folder / "psbt").write_bytes(psbt.serialize())
     assert not run("wallet sign old.wallet --chain bitcoin --transaction psbt", 2).stdout
     shown = " ".join(run("wallet sign old.wallet --chain bitcoin --transaction psbt --yes").stderr.split())
     assert f"Pay 0.25 BTC to {psbt.outputs[0].script_pubkey.address()} Change 0.74999 BTC" in shown, shown
     assert "Fee 0.00001 BTC" in shown
+
+
+def test_the_tool_exports_the_phrase_that_it_imported(run):
     assert PHRASE in run("wallet export old.wallet --json").stdout
     run("wallet export old.wallet --recipient alice.pub --save-request request >answer")
     assert PHRASE in run("wallet open answer --key keys/renclave/trial/alice.secret --request request "
                          "--manifest trial.quorum --json").stdout
 
 
-def test_examples(trial, instance):
-    """the commands of the README and of docs/wallets.md work, and so do the examples"""
+def test_the_commands_of_the_readme_work(trial, instance):
     address, signed = trial.follow(instance.url, "README.md").split()
     assert Account.recover_transaction(signed) == address
+
+
+def test_the_commands_of_the_page_on_wallets_and_the_examples_work(trial, instance, subtests):
     shown = trial.follow(instance.url, "docs/wallets.md")
     for example in "send_ether.py", "send_sol.py", "send_bitcoin.py":
-        assert trial.run(instance.url, f"python -B '{ROOT}/examples/{example}' hot.wallet").stdout
+        with subtests.test(example):
+            assert trial.run(instance.url, f"python -B '{ROOT}/examples/{example}' hot.wallet").stdout
     for command, example in ("node", "sign.mjs"), ("go run", "sign.go"):
-        ran = trial.run(instance.url, f"{command} '{ROOT}/examples/{example}' hot.wallet")
-        assert ran.stdout.strip() in shown.split()
+        with subtests.test(example):
+            ran = trial.run(instance.url, f"{command} '{ROOT}/examples/{example}' hot.wallet")
+            assert ran.stdout.strip() in shown.split()
 
 
 @contextlib.contextmanager
@@ -156,11 +207,13 @@ def lying_gateway(instance, request, answer):
         server.shutdown()
 
 
-def test_lies(trial, instance):
-    """the tool shows and saves nothing that a gateway has changed"""
+def test_the_tool_shows_and_saves_nothing_that_a_gateway_has_changed(shared, subtests):
+    trial, instance = shared.trial, shared.instance
     other = sealed(instance).source
     address = "address old.wallet --chain ethereum"
-    payment = json.loads((trial.folder / "payment.json").read_text())
+    payment = {"chainId": 1, "nonce": 0, "to": "0x" + "11" * 20, "value": 2, "gas": 21000, "gasPrice": 1}
+    trial.write("payment.json", payment)
+    (trial.folder / "psbt").write_bytes(wallet_chains.psbt_of(sealed(instance), random.Random(1), [84]).serialize())
     psbt = wallet_chains.psbt_of(sealed(instance), random.Random(9), [84])
     sign = "sign old.wallet --yes --chain"
     for command, request, answer in (
@@ -170,9 +223,9 @@ def test_lies(trial, instance):
             (address, {}, {"addresses": ["0x" + "1" * 40]}), (address, other, {}), (address, {}, {"proof": None}),
             ("new lie.wallet", {}, other), ("new lie.wallet", {}, {"wallet_id": "00" * 32}),
             ("account old.wallet --chain bitcoin", {"path": "m/1"}, {}), ("export old.wallet", other, {})):
-        with lying_gateway(instance, request, answer) as url:
+        with subtests.test(command), lying_gateway(instance, request, answer) as url:
             ran = trial.run(url, f"renclave wallet {command}", 1)
-        assert "not proven" in ran.stderr and not ran.stdout and not (trial.folder / "lie.wallet").exists(), ran
+            assert "not proven" in ran.stderr and not ran.stdout and not (trial.folder / "lie.wallet").exists(), ran
 
 
 def memory_of(process):
@@ -182,8 +235,9 @@ def memory_of(process):
             yield memory.read(int(end, 16) - int(start, 16))
 
 
-def test_canary(trial, instance):
-    """no phrase, entropy or seed stays in the enclave's memory or in a log, and no key after its eviction"""
+@pytest.fixture
+def canary(trial, instance):
+    """Use a wallet in every way. Gives the answers, its phrase and seed, and its keys, the master key first."""
     entropy, passphrase = hashlib.sha256(b"canary").digest(), "kXq7vwzJbirdY3"
     phrase, source = bip39.mnemonic_from_bytes(entropy), random.Random(2)
     wallet = sealed(instance, phrase, passphrase=passphrase)
@@ -196,8 +250,17 @@ def test_canary(trial, instance):
     secrets = [entropy, wallet.seed[:32], wallet.seed[32:], phrase[20:60].encode(), passphrase.encode()]
     private = [wallet.key(path).secret for path in ("m", "m/44'", "m/84'/0'/0'", FIRST)]
     private.append(wallet_chains.Keypair.from_seed_and_derivation_path(wallet.seed, "m/44'/501'/0'/0'").secret())
+    return said, secrets, private
+
+
+def test_no_phrase_entropy_seed_or_key_is_in_an_answer_or_a_log(trial, canary):
+    said, secrets, private = canary
     text = json.dumps(said).encode() + (trial.folder / "first.log").read_bytes()
     assert not [each for each in secrets + private if each in text or each.hex().encode() in text]
+
+
+def test_no_phrase_entropy_or_seed_stays_in_memory_and_no_key_after_its_eviction(instance, canary):
+    _, secrets, private = canary
 
     def found(values):
         parts = memory_of(instance.processes["enclave"])
@@ -206,38 +269,18 @@ def test_canary(trial, instance):
     try:
         assert found(private).count(0) == 1, "the search does not find the master key of an open wallet exactly once"
     except PermissionError:
-        print("skip the search in the enclave's memory: only root may read it")
-        return
+        pytest.skip("only root may read the enclave's memory")
     assert not found(secrets), found(secrets)
     for number in range(128):
         Wallet(instance).call("/derive-address", chain="ethereum", seed_type="other", seed_data=str(number))
     assert not found(private), found(private)
 
 
-def test_production(trial, instance):
-    """production gives addresses, takes no plain phrase, and neither signs nor exports without rules"""
-    with Trial(trial.folder / "p", {"ENCLAVE_REHEARSE_PRODUCTION": "true"}).unlocked("strict") as strict:
+def test_production_takes_no_plain_phrase_and_neither_signs_nor_exports_without_rules(trial, instance, ceremony):
+    with ceremony.copy(trial.folder / "p").unlocked("strict") as strict:
         wallet = Wallet(strict, wallet=Wallet(strict).call("/wallets")["wallet"])
         assert wallet.call("/derive-address", chain="solana")["proof"]
         wallet.refuses("rules_required", "/sign", chain="ethereum", message="a")
         wallet.refuses("rules_required", "/wallets/export", recipient=(trial.folder / "alice.pub").read_text().strip())
         Wallet(strict).refuses("sealed_seed_required", "/derive-address", chain="solana", seed_phrase=PHRASE)
         Wallet(instance, **wallet.source).refuses("bad_wallet", "/derive-address", chain="solana")
-
-
-def main():
-    count = int(sys.argv[1]) if len(sys.argv) > 1 else 1000
-    with tempfile.TemporaryDirectory() as name, (trial := Trial(pathlib.Path(name, "t"))).unlocked("first") as instance:
-        for test in (test_sources, test_accounts, test_refusals, test_tool, test_examples, test_lies, test_canary,
-                     test_production):
-            check(test, trial, instance)
-        wallet, source = sealed(instance), random.Random(17)
-        for chain, times in (wallet_chains.ethereum, count), (wallet_chains.bitcoin, count), \
-                (wallet_chains.solana, count), (wallet_chains.typed_data, count // 5):
-            for _ in range(times):
-                chain(wallet, source)
-            print(f"ok   {chain.__name__}: {times} random signatures hold, and as many requests are refused")
-
-
-if __name__ == "__main__":
-    main()

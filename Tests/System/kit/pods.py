@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Run the pods of the Helm chart without Kubernetes.
+
+A pod is a network namespace with an address on a bridge, which is in a namespace too. Its containers run in bubblewrap,
+with the chart's volumes, settings, users and groups, and with this machine's programs.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+
+from chart_objects import Release, render
+from instances import PATIENCE, find_executables
+
+# The image's environment. The settings must override it.
+IMAGE = {"PATH": "/app/bin:/usr/bin:/bin", "HOST_ADDRESS": "127.0.0.1", "HOST_PORT": "3000,8080"}
+
+
+def address(ordinal):
+    return f"10.244.0.{ordinal + 10}"
+
+
+class Network:
+    """A new network namespace. It lasts until the stack ends, and with it the input of the process that holds it."""
+
+    def __init__(self, stack):
+        holder = stack.enter_context(subprocess.Popen(["unshare", "--net", "sh", "-c", "echo && exec cat"],
+                                                      stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        assert holder.stdout.readline(), "the namespace was not created"
+        self.pid = holder.pid
+        self.launcher = ["nsenter", "--net", "--target", str(self.pid)]
+
+    def ip(self, *commands):
+        for command in commands:
+            subprocess.run([*self.launcher, "ip", *command.split()], check=True)
+
+
+class Cluster:
+    """Three networks for pods, and the chart's secrets. A pod that replaces another one gets the same network."""
+
+    def __init__(self, folder, stack):
+        self.folder, self.stack = folder, stack
+        self.tokens = Release(render({})).of("Secret")[0]["stringData"]
+        folder.chmod(0o755)
+        for name, content in self.tokens.items():
+            (folder / name).write_text(content)
+        self.node, *self.networks = (Network(stack) for _ in range(4))
+        self.node.ip("link add cluster type bridge", "address add 10.244.0.254/24 dev cluster", "link set cluster up")
+        for ordinal, network in enumerate(self.networks):
+            self.node.ip(f"link add pod{ordinal} master cluster up type veth peer name eth0 netns {network.pid}")
+            network.ip(f"address add {address(ordinal)}/24 dev eth0", "link set eth0 up", "link set lo up")
+
+
+class Pod:
+    """One pod of the set, which runs from the start."""
+
+    def __init__(self, cluster, values, ordinal):
+        self.cluster = cluster
+        self.release = Release(render(values))
+        self.ordinal = ordinal
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"pod{ordinal}-", dir=cluster.folder))
+        # In a cluster's DNS, the headless service has the addresses of all pods.
+        service = f"{self.release.set['spec']['serviceName']}.vault.svc"
+        hosts = [f"{address(each)} {service}\n" for each in range(self.release.set["spec"]["replicas"])]
+        (self.folder / "hosts").write_text("127.0.0.1 localhost\n" + "".join(hosts))
+        for volume in self.release.pod["volumes"]:
+            path = self.folder / volume["name"]
+            path.mkdir()
+            path.chmod(0o777)  # as an emptyDir
+            for item in volume.get("secret", {}).get("items", []):
+                (path / item["path"]).write_bytes((cluster.folder / item["key"]).read_bytes())
+                (path / item["path"]).chmod(volume["secret"]["defaultMode"])
+        for container in self.release.pod["initContainers"]:
+            assert self.launch(container).wait(PATIENCE) == 0, f"pod {ordinal}: {container['name']} fails"
+        self.enclave, self.gateway = self.launch(self.release.enclave), self.launch(self.release.gateway)
+
+    def launch(self, container, command=None):
+        """Start a container, or another command in its place."""
+        sandbox = [*self.cluster.networks[self.ordinal].launcher, "bwrap", "--unshare-pid", "--as-pid-1",
+                   "--die-with-parent", "--proc", "/proc", "--dev", "/dev", "--dir", "/app", "--dir", "/run"]
+        for name in set(os.listdir("/")) - {"app", "dev", "proc", "run", "sys", "tmp"}:  # Swift may be in any other
+            sandbox += ["--ro-bind-try", f"/{name}", f"/{name}"]
+        sandbox += ["--ro-bind", find_executables(), "/app/bin", "--ro-bind", self.folder / "hosts", "/etc/hosts"]
+        for mount in container["volumeMounts"]:
+            source = self.folder / mount["name"] / mount.get("subPath", "")
+            sandbox += ["--ro-bind" if mount.get("readOnly") else "--bind", source, mount["mountPath"]]
+        user = container["securityContext"]
+        sandbox += ["--remount-ro", "/", "setpriv", f"--reuid={user['runAsUser']}", f"--regid={user['runAsGroup']}",
+                    "--clear-groups", "--inh-caps=-all", "--bounding-set=-all", "--pdeathsig=keep", "--"]
+        with open(self.folder / f"{container['name']}.log", "a") as log:
+            process = subprocess.Popen([*sandbox, *(command or container["command"])], stdout=log, stderr=log,
+                                       env=IMAGE | self.release.settings
+                                       | {one["name"]: one["value"] for one in container.get("env", [])})
+        self.cluster.stack.callback(end, process, signal.SIGKILL)
+        return process
+
+    def stop(self):
+        """Stop the gateway and then the enclave, as preStop does. Return their exit codes."""
+        return [end(self.gateway, signal.SIGTERM), end(self.enclave, signal.SIGTERM)]
+
+    def ask(self, path, *options):
+        """The answer to a request like a kubelet's, or nothing if it is no success."""
+        url = f"http://{address(self.ordinal)}:{self.release.settings['HOST_PORT']}{path}"
+        return subprocess.run([*self.cluster.node.launcher, "curl", "--silent", "--fail", "--max-time", "5",
+                               "--noproxy", "*", *options, url], capture_output=True, check=False).stdout
+
+    def passes(self, probe):
+        return bool(self.ask(self.release.gateway[probe]["httpGet"]["path"]))
+
+    def information(self):
+        return json.loads(self.ask("/enclave/info", "--oauth2-bearer", self.cluster.tokens["monitor"]) or "{}")
+
+
+def end(container, number):
+    """Send a signal to process 1 of a container, unless it has ended. Return the exit code."""
+    while container.poll() is None:
+        with contextlib.suppress(ProcessLookupError):
+            children = subprocess.run(["pgrep", "--parent", str(container.pid)], capture_output=True, check=False)
+            if children.stdout:  # bubblewrap may not have started it yet
+                os.kill(int(children.stdout), number)
+                break
+    return container.wait(PATIENCE)
