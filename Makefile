@@ -126,13 +126,15 @@ fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
 fmt: ## Format the Swift sources in place
 	@swift format -i -p -r $(SWIFT_SOURCES)
 
-lint: setup-to-test ## Check format, texts, scripts and imports, without a build
+lint: setup-to-test ## Check format, lengths, texts, scripts and imports, without a build
 	@swift format lint -s -p -r $(SWIFT_SOURCES)
 	@scripts/check/format.sh
 	@scripts/check/scripts.sh
 	@scripts/check/docs.sh
 	@scripts/check/promises.py
 	@scripts/check/imports.sh --sources
+	@scripts/check/lengths.py
+	@scripts/check/enclave_lines.py
 
 clippy: lint ## The same as lint
 
