@@ -84,7 +84,10 @@ swift_tests() {
     return "${PIPESTATUS[0]}"
 }
 
-python_tests() { .build/python/bin/python -B -m pytest -n auto --maxprocesses 8 2>&1 | tee "$output/pytest.log"; }
+python_tests() {
+    .build/python/bin/python -B -m pytest -n auto --maxprocesses 8 2>&1 | tee "$output/pytest.log" |
+        grep --line-buffered -vE '^(bringing up nodes.*)?$'
+}
 
 # begin <name> <command>…: in a separate process group, so that its child processes can be ended too.
 begin() {

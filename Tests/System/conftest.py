@@ -20,9 +20,16 @@ pytest.register_assert_rewrite("people", "rules_trial", "wallet_chains", "wallet
 from rules_trial import Members
 from wallet_trial import PRODUCTION, Trial
 
+SLOWEST = "test_members.py", "test_wallets.py", "test_machine.py"
+
 
 def pytest_configure():
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # the fixtures must still stop their processes
+
+
+def pytest_collection_modifyitems(items):
+    """The slowest files begin, so that no worker is left alone with one at the end."""
+    items.sort(key=lambda item: item.path.name not in SLOWEST)
 
 
 @contextlib.contextmanager
