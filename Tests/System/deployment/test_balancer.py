@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""HAProxy with packaging/haproxy/haproxy.cfg can be reloaded and stopped. Small servers stand in for instances."""
+
+import concurrent.futures
+import http.server
+import re
+import signal
+import threading
+
+from instances import PATIENCE, ROOT, Server, ask, free_port, wait_until
+
+
+class Answer(http.server.BaseHTTPRequestHandler):
+    """Answers with the port of its server. The answer to /slow waits until the test allows it."""
+
+    def do_GET(self):  # the name that the library requires
+        if self.path == "/slow":
+            self.server.was_asked.set()
+            self.server.may_answer.wait(PATIENCE)
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(str(self.server.server_port).encode())
+
+    def log_message(self, *_):
+        pass
+
+
+class StandIn(http.server.ThreadingHTTPServer):
+    """It runs until the stack ends."""
+
+    def __init__(self, stack):
+        super().__init__(("127.0.0.1", 0), Answer)
+        self.port, self.was_asked, self.may_answer = str(self.server_port), threading.Event(), threading.Event()
+        threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
+        stack.enter_context(self)
+        stack.callback(self.shutdown)
+
+    def handle_error(self, *_):
+        """HAProxy closes health checks early."""
+
+
+def configure(file, port, instance):
+    """Replace the default addresses, as an operator does."""
+    text = (ROOT / "packaging/haproxy/haproxy.cfg").read_text("utf-8")
+    for default, address in ((r":3080", f"127.0.0.1:{port}"), (r"127\.0\.0\.1:8404", f"127.0.0.1:{free_port()}"),
+                             (r"/run/haproxy/admin\.sock", f"{file}.sock"),
+                             (r"192\.0\.2\.1\d:3000", f"127.0.0.1:{instance}")):
+        text, count = re.subn(default, address, text)
+        assert count > 0, f"the configuration has no {default}"
+    file.write_text(text, "utf-8")
+
+
+def wait_for_answer(server, wanted, number=0):
+    """Send the signal until HAProxy gives this answer, because it can miss one while it starts."""
+    def is_answered():
+        server.processes["haproxy"].send_signal(number)
+        return ask(server.port, "GET", "/livez")[2].decode() == wanted
+
+    wait_until(f"HAProxy answers {wanted or 'no more'}", is_answered, interval=0.5)
+
+
+def balancer(folder, option, instance):
+    file = folder / "haproxy.cfg"
+    server = Server("haproxy", folder, {"haproxy": ["haproxy", option, "-f", file]}, {"FLEET_UNPRIVILEGED": "1"})
+    configure(file, server.port, instance.port)
+    return server
+
+
+def test_it_uses_the_addresses_in_its_file_and_new_ones_after_a_reload(folder, stack):
+    old, new = StandIn(stack), StandIn(stack)
+    with balancer(folder, "-W", old).running() as server:  # with a master process, as Debian's unit runs it
+        wait_for_answer(server, old.port)
+        configure(folder / "haproxy.cfg", server.port, new.port)
+        wait_for_answer(server, new.port, signal.SIGUSR2)
+
+
+def test_it_answers_an_open_request_when_its_container_stops_and_then_exits(folder, stack):
+    dockerfile = (ROOT / "docker/Dockerfile").read_text("utf-8")
+    stop_signal = signal.Signals[re.search(r"AS balancer\n(?:.+\n)*?STOPSIGNAL (\w+)", dockerfile)[1]]
+    instance, clients = StandIn(stack), stack.enter_context(concurrent.futures.ThreadPoolExecutor())
+    with balancer(folder, "-db", instance).running() as server:  # without a master process, as in the image
+        wait_for_answer(server, instance.port)
+        answer = clients.submit(ask, server.port, "GET", "/slow")
+        assert instance.was_asked.wait(PATIENCE)
+        wait_for_answer(server, "", stop_signal)
+        instance.may_answer.set()
+        assert answer.result()[2].decode() == instance.port
+        assert server.processes["haproxy"].wait(PATIENCE) == 0

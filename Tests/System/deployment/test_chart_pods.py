@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The pods of the Helm chart get a key and keep it. This does not test seccomp, limits or images."""
+
+import contextlib
+import signal
+import subprocess
+
+import pytest
+from instances import ENVIRONMENT, Quorum, find_executables, wait_until
+from needs import needs_root
+from pods import Cluster, Pod, address, end
+
+pytestmark = needs_root("only root can run the pods")
+VALUES = {"replicas": 3, "drainSeconds": 1}
+OWNED = 'test "$(stat -c "%u %a" /run/renclave /run/renclave/enclave.sock | xargs)" = "10001 750 10001 660"'
+
+
+def until(what, condition):
+    wait_until(what, condition, 0.1)
+
+
+def new_cluster(folder, stack):
+    if subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "ip", "link", "add", "test", "type", "bridge"],
+                      capture_output=True, check=False).returncode != 0:
+        pytest.skip("this machine cannot create namespaces and bridges")
+    return Cluster(folder, stack)
+
+
+def start_pods(cluster):
+    pods = [Pod(cluster, VALUES, ordinal) for ordinal in range(3)]
+    for pod in pods:
+        until("an instance is alive", lambda pod=pod: pod.passes("startupProbe") and pod.passes("livenessProbe"))
+        until("its gateway finds the enclave", pod.information)
+    return pods
+
+
+def wait_until_ready(pods):
+    until("all instances are ready", lambda: all(pod.passes("readinessProbe") for pod in pods))
+
+
+def key_checks(pods):
+    return {pod.information()["key_check"] for pod in pods}
+
+
+@pytest.fixture
+def cluster(folder, stack):
+    return new_cluster(folder, stack)
+
+
+@pytest.fixture(scope="module")
+def keyless(shared_folder):
+    """Three pods without a key."""
+    with contextlib.ExitStack() as stack:
+        yield start_pods(new_cluster(shared_folder, stack))
+
+
+@pytest.fixture
+def pods(cluster, monkeypatch):
+    """Three pods after the genesis on the first one."""
+    pods, quorum = start_pods(cluster), Quorum("chart", cluster.folder, find_executables())
+    quorum.launcher = cluster.node.launcher
+    with monkeypatch.context() as patch:
+        patch.setitem(ENVIRONMENT, "RENCLAVE_TOKEN", cluster.tokens["operator"])
+        quorum.create_key(f"http://{address(0)}:3000")
+    wait_until_ready(pods)
+    return pods
+
+
+def test_without_a_key_no_instance_is_ready(keyless):
+    assert not any(pod.passes("readinessProbe") for pod in keyless)
+
+
+def test_a_call_needs_a_token(keyless):
+    assert not keyless[0].ask("/enclave/info")
+
+
+@pytest.mark.parametrize(("command", "works"), [
+    pytest.param(OWNED, True, id="owner"), ("touch /run/renclave/file", False),
+    ("rm /run/renclave/enclave.sock", False), ("cat /run/renclave/enclave.sock.lock", False)])
+def test_the_gateway_cannot_replace_the_socket(keyless, command, works):
+    pod = keyless[0]
+    assert (pod.launch(pod.release.gateway, ["sh", "-c", command]).wait() == 0) == works
+
+
+def test_the_others_get_the_key_by_themselves_and_keep_it_when_a_setting_replaces_the_pods(cluster, pods):
+    known, old = pods[0].information(), pods[0].release.set["spec"]["template"]
+    assert key_checks(pods) == {known["key_check"]}
+    for ordinal in 2, 1, 0:
+        assert pods[ordinal].stop() == [0, 0]
+        pods[ordinal] = Pod(cluster, VALUES | {"expectedQuorumKey": known["quorum_key_fingerprint"]}, ordinal)
+        wait_until_ready(pods)
+    assert pods[0].release.set["spec"]["template"] != old
+    assert key_checks(pods) == {known["key_check"]}
+    assert pods[0].stop() == [0, 0]
+
+
+def test_a_pod_without_its_enclave_is_alive_but_not_ready_and_gets_the_key_back(pods):
+    before, pod = key_checks(pods), pods[1]
+    end(pod.enclave, signal.SIGKILL)
+    until("it is not ready", lambda: not pod.passes("readinessProbe"))
+    assert pod.passes("livenessProbe")
+    pod.launch(pod.release.enclave)
+    wait_until_ready(pods)
+    assert key_checks(pods) == before
+
+
+def test_an_enclave_uses_a_private_root_from_a_secret_which_its_gateway_cannot_see(cluster, keyless):
+    """The enclave requires a file that no other user can read, which a mounted secret is not."""
+    subprocess.run([find_executables() / "renclave-enclave-dev", "--attestation-root"], check=True,
+                   capture_output=True, env={"DEV_ATTESTATION_ROOT_FILE": f"{cluster.folder}/root.pem"})
+    pod = Pod(cluster, {"replicas": 1, "developmentRoot": {"existingSecret": "trial"}}, 0)
+    until("the gateway finds the enclave", pod.information)
+    assert pod.information()["attestation_root"] not in ("", keyless[0].information()["attestation_root"])
+    assert pod.launch(pod.release.gateway, ["ls", "/run/renclave-root"]).wait() != 0
