@@ -27,6 +27,12 @@ let standalone: [LinkerSetting] = [
     .unsafeFlags(["-static-executable"], .when(platforms: [.linux], configuration: .release))
 ]
 
+/// The modules from a request to a signature, for their tests and fuzz targets.
+let signing: [Target.Dependency] = [
+    "AuditLog", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "Rules",
+    "SecretMemory", "TextFormats", "Wallets",
+]
+
 let package = Package(
     name: "renclave",
     products: [
@@ -65,6 +71,7 @@ let package = Package(
         // MARK: What both processes share
 
         .target(name: "TextFormats"),
+        .target(name: "Networks"),
         .target(name: "Protocol", dependencies: ["TextFormats"]),
         .target(name: "Settings", dependencies: ["TextFormats"]),
         .target(
@@ -82,8 +89,21 @@ let package = Package(
         .target(name: "Quorum", dependencies: ["CConstantTime", "Primitives", "SecretMemory", "TextFormats"]),
 
         .target(name: "SeedWords", dependencies: ["Primitives", "Protocol", "SecretMemory"]),
-        .target(name: "Wallets", dependencies: ["Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"]),
-        .target(name: "Rules", dependencies: ["Primitives", "Protocol", "Quorum", "TextFormats", "Wallets"]),
+
+        // From a request to a signature. Chains state facts, and rules judge facts, so neither imports the other.
+        .target(
+            name: "Wallets",
+            dependencies: ["Contract", "Networks", "Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"]),
+        .target(name: "Intent", dependencies: ["Contract", "Networks", "TextFormats"]),
+        .target(
+            name: "Chains",
+            dependencies: [
+                "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats", "Wallets",
+            ]),
+        .target(
+            name: "Rules",
+            dependencies: ["Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats"]),
+        .target(name: "AuditLog", dependencies: ["Primitives", "Protocol", "Quorum", "TextFormats"]),
 
         // MARK: Attestation, for enclaves, members and other people's clients
 
@@ -112,7 +132,7 @@ let package = Package(
             name: "EnclaveCore",
             dependencies: [
                 "Attestation", "CLinux", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords", "TextFormats",
-                "Rules", "Wallets",
+                "AuditLog", "Chains", "Contract", "Intent", "Networks", "Rules", "Wallets",
                 .product(name: "Logging", package: "swift-log"),
             ]
         ),
@@ -140,10 +160,7 @@ let package = Package(
 
         // MARK: The REST contract, for the gateway and its clients
 
-        .target(
-            name: "Contract",
-            dependencies: ["Protocol", "TextFormats", .product(name: "NIOCore", package: "swift-nio")]
-        ),
+        .target(name: "Contract", dependencies: ["Networks", "Protocol", "TextFormats"]),
 
         // MARK: The TAP network, for the gateway and the operator's tool
 
@@ -154,7 +171,7 @@ let package = Package(
         .target(
             name: "HostGateway",
             dependencies: [
-                "CLinux", "CTokenHash", "Contract", "ProcessStart", "Protocol", "Settings", "StructuredLog",
+                "CLinux", "CTokenHash", "Contract", "Networks", "ProcessStart", "Protocol", "Settings", "StructuredLog",
                 "TAPNetwork", "TextFormats",
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
@@ -184,10 +201,12 @@ let package = Package(
         // MARK: The operator's tool
 
         .target(
+            name: "Client", dependencies: ["AuditLog", "Chains", "Intent", "Networks", "Protocol", "Quorum", "Rules"]),
+        .target(
             name: "MemberCommands",
             dependencies: [
                 "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
-                "TAPNetwork", "TextFormats", "Rules", "Wallets",
+                "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -228,10 +247,7 @@ let package = Package(
             linkerSettings: standalone
         ),
         .testTarget(name: "TextFormatsTests", dependencies: ["TextFormats", "VectorKit"]),
-        .testTarget(
-            name: "ContractTests",
-            dependencies: ["Contract", "Protocol", "TextFormats", .product(name: "NIOCore", package: "swift-nio")]
-        ),
+        .testTarget(name: "ContractTests", dependencies: ["Contract", "Networks", "Protocol", "TextFormats"]),
         .testTarget(name: "ProtocolTests", dependencies: ["ProcessKit", "Protocol", "TextFormats", "VectorKit"]),
         .testTarget(name: "SettingsTests", dependencies: ["Settings", "TextFormats"]),
         .testTarget(
@@ -245,12 +261,9 @@ let package = Package(
             dependencies: ["CReference", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
         .testTarget(
             name: "QuorumTests", dependencies: ["Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
-        .testTarget(
-            name: "WalletsTests",
-            dependencies: ["Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats", "VectorKit", "Wallets"]),
-        .testTarget(
-            name: "RulesTests",
-            dependencies: ["Primitives", "Protocol", "Quorum", "Rules", "TextFormats", "VectorKit", "Wallets"]),
+        .testTarget(name: "IntentTests", dependencies: ["Intent", "Networks", "VectorKit"]),
+        .testTarget(name: "ChainsTests", dependencies: signing + ["VectorKit"]),
+        .testTarget(name: "RulesTests", dependencies: signing + ["VectorKit"]),
         .testTarget(
             name: "AttestationTests",
             dependencies: [
@@ -276,7 +289,8 @@ let package = Package(
             name: "EnclaveCoreTests",
             dependencies: [
                 "Attestation", "EmulatedAttestation", "EnclaveCore", "Primitives", "Protocol", "Quorum",
-                "SecretMemory", "SeedWords", "TextFormats", "VectorKit",
+                "SecretMemory", "SeedWords", "TextFormats", "VectorKit", "AuditLog", "Chains", "Contract", "Intent",
+                "Rules",
                 .product(name: "Logging", package: "swift-log"),
             ]
         ),
@@ -306,8 +320,7 @@ let package = Package(
             name: "MemberCommandsTests",
             dependencies: [
                 "Attestation", "Contract", "EmulatedAttestation", "MemberCommands", "Primitives", "Protocol", "Quorum",
-                "Rules",
-                "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
+                "Chains", "Intent", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -379,7 +392,7 @@ for name in ["Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path", 
     fuzzTargets.append(
         .executableTarget(
             name: "Fuzz\(name)",
-            dependencies: ["FuzzKit", "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory", "Wallets"]))
+            dependencies: signing + ["FuzzKit"]))
 }
 
 if Context.environment["RENCLAVE_FUZZ"] != nil {

@@ -38,6 +38,7 @@ for target in "${targets[@]}"; do
     "${build[@]}" --product "$target" || exit 1
 done
 bin_dir=$("${build[@]}" --show-bin-path) || exit 1
+python3 scripts/test/fuzz-seeds.py "$scratch/corpus" || exit 1
 
 for target in "${targets[@]}"; do
     printf '\n==> %s, %s s\n' "$target" "$seconds"

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import FuzzKit
-import NIOCore
 import Protocol
 import TextFormats
 
@@ -15,7 +14,7 @@ import TextFormats
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = unsafe FuzzInput(start, count)
     // Not at the start of its buffer, as bodies from the network are not.
-    var body = ByteBuffer(bytes: [UInt8(ascii: "{")] + input.rest)
+    var body = [UInt8(ascii: "{")] + input.rest
     body.moveReaderIndex(forwardBy: 1)
     check { () throws(RequestError) in
         let request = try SeedRequest(body)

@@ -3,7 +3,6 @@
 
 import Attestation
 import FuzzKit
-import NIOCore
 import Protocol
 import Quorum
 import TextFormats
@@ -79,7 +78,7 @@ private func checkMessage(_ message: MemberMessage) throws(CommandFailure) {
 // MARK: A request
 
 private func checkRequest(_ request: GenesisBootRequest) throws(CommandFailure) {
-    let again = try GenesisBootRequest(reading: Array(buffer: request.json))
+    let again = try GenesisBootRequest(reading: request.json)
     precondition(again == request, "a request is read as another")
     precondition(again.namesPivot == request.namesPivot, "a request is for another application")
 }

@@ -1,27 +1,35 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import FuzzKit
+import Intent
+import Networks
 import Primitives
-import Protocol
 import SecretMemory
+import TextFormats
+import Wallets
 
-@testable import Wallets
+@testable import Chains
 
 /// A PSBT has only one encoding. One that is accepted can be shown, and is signed or refused.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
-    guard let psbt = try? PSBT(bytes) else { return 0 }
+    guard let psbt = try? PSBT(bytes), let bitcoin = Network(named: "bitcoin") else { return 0 }
     precondition(psbt.encoded == bytes)
-    guard let spending = try? BitcoinSpending(psbt, on: .bitcoin) else { return 0 }
-    precondition(spending.words.count > psbt.inputs.count + psbt.outputs.count)
+    guard let node = try? JSONNode(parsing: JSONValue.hex(bytes).compact()),
+        let signable = try? SigningRequest(.transaction, node, on: bitcoin, path: nil).read()
+    else { return 0 }
+    precondition(Screen.rows(of: signable.intent).count > psbt.inputs.count + psbt.outputs.count)
     do {
         // The first inputs belong to this wallet.
         let seed = [UInt8](repeating: 0, count: 64)
-        _ = try spending.sign(with: Wallet(seed: seed.span, memory: .guarded), entropy: EntropySource())
+        let keys = Keychain(try Wallet(seed: seed.span, memory: .guarded), for: bitcoin)
+        let signed = try signable.sign(with: keys, entropy: EntropySource())
+        precondition(signable.isAnswered(by: signed.texts))
     } catch {
-        precondition((error as? WalletRefusal)?.reason == .foreignKey)
+        precondition((error as? RequestError)?.reason == .foreignKey)
     }
     return 0
 }

@@ -41,7 +41,7 @@ private func verdict(on phrase: [UInt8], _ language: SeedLanguage?) throws -> Se
     let result = Result { () throws(EnclaveError) in try validation.verdict(on: phrase.span, language: language) }
     switch result {
     case .success(let verdict): return verdict
-    case .failure(let error) where error.reason == .outOfRange: return nil
+    case .failure(let error) where error.code == .outOfRange: return nil
     case .failure(let error): throw error
     }
 }

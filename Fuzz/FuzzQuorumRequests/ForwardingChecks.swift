@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 
 @testable import Contract
@@ -10,7 +9,7 @@ import Protocol
 // MARK: Requests
 
 /// A manifest is shared as it is booted.
-func checkShareManifest(_ request: ShareManifestRequest, _ body: ByteBuffer) {
+func checkShareManifest(_ request: ShareManifestRequest, _ body: [UInt8]) {
     checkFrame(.shareManifest, request)
     checkEnvelope(request.manifestEnvelope)
     let boot = try? BootStandardRequest(body)
@@ -21,7 +20,7 @@ func checkShareManifest(_ request: ShareManifestRequest, _ body: ByteBuffer) {
 }
 
 /// What is expected has one of the lengths that mean something.
-func checkAttestation(_ request: AttestationRequest, _ body: ByteBuffer) {
+func checkAttestation(_ request: AttestationRequest, _ body: [UInt8]) {
     checkFrame(.generateAttestation, request)
     precondition(request.manifestHash.map { $0.count == 32 } ?? true, "a hash of no length that there is")
     precondition(request.manifestHash?.contains { $0 != 0 } ?? true, "zeros are expected")
@@ -47,7 +46,7 @@ func checkInjection(_ request: InjectKeyRequest) {
 // MARK: Answers of peers
 
 /// Whatever a peer answers, it is read to the end, and what comes out of it is within the limits of a request.
-func checkPeerAnswers(_ body: ByteBuffer) {
+func checkPeerAnswers(_ body: [UInt8]) {
     if let manifest = try? PeerAnswer.manifest(body) {
         checkFrame(.shareManifest, manifest)
         checkEnvelope(manifest.manifestEnvelope)

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import FuzzKit
-import NIOCore
 import Protocol
 import TextFormats
 
@@ -18,7 +17,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     var input = unsafe FuzzInput(start, count)
     let choice = input.byte() % 8
     // Not at the start of its buffer, as bodies from the network are not.
-    var body = ByteBuffer(bytes: [UInt8(ascii: "{")] + input.rest)
+    var body = [UInt8(ascii: "{")] + input.rest
     body.moveReaderIndex(forwardBy: 1)
     do throws(RequestError) {
         switch choice {
@@ -107,7 +106,7 @@ private func checkBoot(_ request: BootStandardRequest) {
 func checkEnvelope(_ envelope: [UInt8]) {
     precondition(envelope.first == UInt8(ascii: "{") && envelope.last == UInt8(ascii: "}"), "no object is passed on")
     do throws(RequestError) {
-        _ = try JSONBody(ByteBuffer(bytes: envelope), .none)
+        _ = try JSONBody(envelope, .none)
     } catch {
         precondition(error.reason == .unknownField, "an object that was accepted is refused")
     }

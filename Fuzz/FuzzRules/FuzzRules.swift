@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import AuditLog
+import Chains
+import Client
+import Contract
 import FuzzKit
-import Wallets
+import Intent
 
 @testable import Rules
 
-/// Rules, operations, entries and the signatures of calls are read or refused. A rule covers itself, and an operation
-/// is read again from what members get.
+/// Rules, operations, entries and the signatures of calls are read or refused. A rule covers itself, an operation is
+/// read again from what members get, and its screen has no control characters.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
@@ -18,9 +22,9 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         let key = [UInt8](repeating: 1, count: 32)
         let again = try? WalletOperation(JSONNode(parsing: operation.json(quorumKey: key)))
         precondition(again?.hash(quorumKey: key) == operation.hash(quorumKey: key))
-        precondition(Effect(operation).kind.rawValue == operation.kind)
+        precondition(Screen.rows(of: operation.use).allSatisfy { ($0.label + $0.text).utf8.allSatisfy { $0 >= 0x20 } })
     }
-    if let entry = AccountEntry(line: bytes) { precondition(!entry.words.isEmpty) }
+    if let entry = AuditEntry(line: bytes) { precondition(!entry.words.isEmpty) }
     if let claim = CallSignature(String(decoding: bytes, as: UTF8.self)) { precondition(claim.signature.count == 64) }
     return 0
 }

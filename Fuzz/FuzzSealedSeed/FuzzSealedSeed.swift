@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import FuzzKit
+import Intent
 import Protocol
 import SecretMemory
 
@@ -26,16 +28,17 @@ private enum Memory {
 
 private func check(_ body: [UInt8], in arena: SecretArena) throws {
     defer { precondition(arena.slotsLent == 0, "secret memory is kept") }
-    for call in WalletRequest.Call.allCases { _ = try? WalletOrder(call, body.span, digest: [], arena: arena) }
-    let order: SealedSeedOrder
-    do throws(EnclaveError) {
-        order = try SealedSeedOrder(body.span, arena: arena)
+    for call in WalletRequest.Call.allCases { _ = try? WalletCall(call, body.span, digest: [], arena: arena) }
+    let call: SealedSeedCall
+    do {
+        call = try SealedSeedCall(body.span, arena: arena)
     } catch {
-        return precondition(error.reason == .badBody || error.reason == .badPublicKey, "another reason")
+        return precondition(error is RequestError || (error as? EnclaveError)?.code == .badPublicKey, "another reason")
     }
-    precondition(order.passphrase.map { $0.withBytes { $0.count } <= Limits.passphraseBytes } ?? true)
-    precondition(order.origin.map { Limits.seedTypeBytes.contains($0.type.utf8.count) } ?? true)
-    precondition(order.origin.map { Limits.seedDataBytes.contains($0.data.utf8.count) } ?? true)
-    precondition(order.approvals.allSatisfy { $0.signature.count == 64 })
-    precondition(order.approvals.isEmpty || order.validUntil != nil && order.origin != nil)
+    let (delivery, approvals) = (call.delivery, call.approvals)
+    precondition(delivery.passphrase.map { $0.withBytes { $0.count } <= Limits.passphraseBytes } ?? true)
+    precondition(delivery.origin.map { Limits.seedTypeBytes.contains($0.type.utf8.count) } ?? true)
+    precondition(delivery.origin.map { Limits.seedDataBytes.contains($0.data.utf8.count) } ?? true)
+    precondition(approvals.list.allSatisfy { $0.signature.count == 64 })
+    precondition(approvals.list.isEmpty || approvals.validUntil != nil && delivery.origin != nil)
 }

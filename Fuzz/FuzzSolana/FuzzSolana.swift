@@ -3,14 +3,14 @@
 
 import FuzzKit
 
-@testable import Wallets
+@testable import Chains
 
-/// Each instruction of a message is shown, and nothing can be added to a message.
+/// A transaction has only one encoding, and nothing can be added to it.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
-    guard let message = try? SolanaMessage(bytes) else { return 0 }
-    precondition(message.bytes == bytes && message.words.count > message.instructions.count)
-    precondition((try? SolanaMessage(bytes + [0])) == nil)
+    guard let transaction = try? SolanaTransaction(bytes: bytes) else { return 0 }
+    precondition(transaction.message.bytes == bytes || transaction.encoded == bytes)
+    precondition((try? SolanaTransaction(bytes: bytes + [0]))?.message.bytes != transaction.message.bytes)
     return 0
 }

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import FuzzKit
 
-@testable import Wallets
+@testable import Chains
 
-/// Typed data gives two hashes, and a bounded number of lines.
+/// Typed data gives two hashes, and a bounded number of details.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
     if let data = try? TypedData(JSONNode(parsing: bytes)) {
-        precondition(data.encoded.count == 66 && data.words.count <= 4097)
+        precondition(data.encoded.count == 66 && data.details.count <= 4097)
     }
     return 0
 }

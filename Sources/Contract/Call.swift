@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 import Synchronization
 package import TextFormats
+
+/// What the holder of a token may call.
+package enum Role: String, CaseIterable, Sendable {
+    case monitor, seed, member, peer, `operator`
+}
 
 /// One call of the REST API: its request, its answer, and the reasons for which it can be refused.
 package struct Call: Sendable {
@@ -83,7 +87,12 @@ package struct Call: Sendable {
     package let sample: String?
     /// A parameter of the query, and what it does.
     package let option: (name: String, summary: String)?
+    /// Who may make this call; nil if it needs no token.
+    package let roles: [Role]?
+    /// Whether the answer always waits for an entry in the audit log.
+    package let needsEntry: Bool
 
+    /// - Parameter roles: who may make the call besides operators; nil if it needs no token.
     init(
         _ method: Method,
         _ path: String,
@@ -93,7 +102,9 @@ package struct Call: Sendable {
         option: (name: String, summary: String)? = nil,
         answer: @autoclosure @escaping @Sendable () -> Answer,
         access: Access = .queue,
-        reasons: [Reason] = []
+        reasons: [Reason] = [],
+        roles: [Role]?,
+        needsEntry: Bool
     ) {
         self.method = method
         self.path = path
@@ -110,7 +121,12 @@ package struct Call: Sendable {
         lateAnswer = LateAnswer(answer)
         self.access = access
         ownReasons = reasons
+        self.roles = roles.map { $0 + [.operator] }
+        self.needsEntry = needsEntry
     }
+
+    /// Whether the enclave can require a caller's signature, which then replaces the token.
+    package var takesCaller: Bool { ownReasons.contains(.badCaller) }
 
     /// An example command, with `URL` for the gateway's address.
     package var example: String {
@@ -181,7 +197,7 @@ extension JSONBody {
     /// a later version may add some. From a wrapped answer, it reads the result.
     ///
     /// Throws `invalid_json`, `wrong_type`, `duplicate_key` or `missing_field`.
-    package init(answer bytes: ByteBuffer, _ call: Call) throws(RequestError) {
+    package init(answer bytes: [UInt8], _ call: Call) throws(RequestError) {
         let body = try JSONBody(answer: bytes, call.answer.outerFields ?? .none)
         guard case .wrapped(let name, let fields) = call.answer else {
             self = body

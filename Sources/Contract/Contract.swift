@@ -32,6 +32,6 @@ package enum Contract {
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,
         ChangeMembers.call, PresentMembers.call, PresentMembers.tell,
-        Network.status, Network.test, Network.lastTest,
+        NetworkAPI.status, NetworkAPI.test, NetworkAPI.lastTest,
     ]
 }

@@ -26,9 +26,9 @@ extension Enclave {
 
     /// A document that attests what this enclave is and holds.
     ///
-    /// - Throws: what ``checkForm(_:)`` throws; ``EnclaveError/Reason/manifestMismatch`` and
-    ///   ``EnclaveError/Reason/measurementMismatch`` if the caller expected something else;
-    ///   ``EnclaveError/Reason/internalFailure`` if the module refuses.
+    /// - Throws: what ``checkForm(_:)`` throws; ``EnclaveError/Code/manifestMismatch`` and
+    ///   ``EnclaveError/Code/measurementMismatch`` if the caller expected something else;
+    ///   ``EnclaveError/Code/internalFailure`` if the module refuses.
     func attest(_ request: AttestationRequest) throws(EnclaveError) -> AttestationResult {
         try Self.checkForm(request)
         try compareRegisters(request.registers)
@@ -75,7 +75,7 @@ extension Enclave {
 
     /// Checks a request's lengths before it waits for a worker.
     ///
-    /// - Throws: ``EnclaveError/Reason/outOfRange``.
+    /// - Throws: ``EnclaveError/Code/outOfRange``.
     static func checkForm(_ request: AttestationRequest) throws(EnclaveError) {
         guard request.nonce.map({ Limits.attestationNonceBytes.contains($0.count) }) ?? true else {
             throw EnclaveError(.outOfRange, field: "nonce")

@@ -8,10 +8,10 @@ import SecretMemory
 extension Enclave {
     /// Loads an existing manifest so that its members can submit their shares, or adds approvals to the current one.
     ///
-    /// - Throws: what ``ManifestAdmission/admit(_:commitments:)`` throws; ``EnclaveError/Reason/manifestMismatch`` if
-    ///   another hash was expected; ``EnclaveError/Reason/notEnoughApprovals`` and
-    ///   ``EnclaveError/Reason/badCommitments`` if the rules require them; ``EnclaveError/Reason/sharesHeld``,
-    ///   ``EnclaveError/Reason/manifestFixed``. Nothing has changed then.
+    /// - Throws: what ``ManifestAdmission/admit(_:commitments:)`` throws; ``EnclaveError/Code/manifestMismatch`` if
+    ///   another hash was expected; ``EnclaveError/Code/notEnoughApprovals`` and
+    ///   ``EnclaveError/Code/badCommitments`` if the rules require them; ``EnclaveError/Code/sharesHeld``,
+    ///   ``EnclaveError/Code/manifestFixed``. Nothing has changed then.
     func bootStandard(_ request: BootStandardRequest) throws(EnclaveError) -> BootStandardResult {
         // Refuse by state before the costly part.
         try read { state throws(EnclaveError) in
@@ -30,9 +30,9 @@ extension Enclave {
     /// Loads an existing manifest so that another enclave can forward the quorum key, or adds approvals to the current
     /// one.
     ///
-    /// - Throws: what ``ManifestAdmission/admit(_:commitments:)`` throws; ``EnclaveError/Reason/otherQuorumKey`` and
-    ///   ``EnclaveError/Reason/manifestMismatch`` if another key or hash was expected;
-    ///   ``EnclaveError/Reason/notEnoughApprovals`` if the rules require them; ``EnclaveError/Reason/manifestFixed``.
+    /// - Throws: what ``ManifestAdmission/admit(_:commitments:)`` throws; ``EnclaveError/Code/otherQuorumKey`` and
+    ///   ``EnclaveError/Code/manifestMismatch`` if another key or hash was expected;
+    ///   ``EnclaveError/Code/notEnoughApprovals`` if the rules require them; ``EnclaveError/Code/manifestFixed``.
     ///   Nothing has changed then.
     func shareManifest(_ request: ShareManifestRequest) throws(EnclaveError) -> ShareManifestResult {
         let brought = try ManifestAdmission(identity: identity)

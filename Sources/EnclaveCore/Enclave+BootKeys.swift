@@ -47,7 +47,7 @@ extension Enclave {
     /// The registers come after everything that can fail, because a module cannot undo them.
     ///
     /// - Parameter holdings: with manifest and keys.
-    /// - Throws: ``EnclaveError/Reason/internalFailure`` if the module refuses; the state is then unchanged.
+    /// - Throws: ``EnclaveError/Code/internalFailure`` if the module refuses; the state is then unchanged.
     func adopt(
         _ holdings: Holdings,
         entering phases: [Phase]

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Rules
-import TextFormats
+import AuditLog
 import Primitives
 import Protocol
 import Quorum
+import Rules
 import SecretMemory
+import TextFormats
 
 extension Enclave {
     /// A nonce with which another enclave's document proves that it is fresh.
     ///
-    /// - Throws: ``EnclaveError/Reason/entropyFailed``.
+    /// - Throws: ``EnclaveError/Code/entropyFailed``.
     func exportChallenge() throws(EnclaveError) -> ExportChallenge {
         let nonce: [UInt8]
         do {
@@ -68,8 +69,8 @@ extension Enclave {
     /// Loads the quorum key that another enclave encrypted to this one's setup key. Repeating the request returns the
     /// same answer.
     ///
-    /// - Throws: ``EnclaveError/Reason/badSignature``, ``EnclaveError/Reason/badCiphertext``,
-    ///   ``EnclaveError/Reason/keyMismatch``, or a failure of the machine; nothing has changed then.
+    /// - Throws: ``EnclaveError/Code/badSignature``, ``EnclaveError/Code/badCiphertext``,
+    ///   ``EnclaveError/Code/keyMismatch``, or a failure of the machine; nothing has changed then.
     func injectKey(_ request: InjectKeyRequest) throws(EnclaveError) -> InjectKeyResult {
         let result = InjectKeyResult(phase: .applicationReady)
         return try change(for: .injectKey, again: { $0.holdings.forwarded == request ? result : nil }) {

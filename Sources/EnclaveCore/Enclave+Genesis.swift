@@ -10,7 +10,7 @@ extension Enclave {
     /// Creates the quorum key, splits it among the members, commits to the shares, and erases it. Repeating the request
     /// returns the same answer while the enclave holds it.
     ///
-    /// - Throws: ``EnclaveError`` with the wrong field, ``EnclaveError/Reason/pivotMismatch``, or a failure of the
+    /// - Throws: ``EnclaveError`` with the wrong field, ``EnclaveError/Code/pivotMismatch``, or a failure of the
     ///   machine; nothing has changed then.
     func genesisBoot(_ request: GenesisBootRequest) throws(EnclaveError) -> GenesisAnswer {
         try change(for: .genesisBoot, again: { $0.holdings.genesis?.answer(to: request) }) {
@@ -40,7 +40,7 @@ extension Enclave {
 
     /// Repeats the answer to the genesis boot until the key is provisioned.
     ///
-    /// - Throws: ``EnclaveError/Reason/noGenesis``.
+    /// - Throws: ``EnclaveError/Code/noGenesis``.
     func genesisAnswer() throws(EnclaveError) -> GenesisAnswer {
         guard let answer = try read({ $0.holdings.genesis?.answer }) else { throw EnclaveError(.noGenesis) }
         return answer
@@ -48,7 +48,7 @@ extension Enclave {
 
     /// The manifest that the enclave holds.
     ///
-    /// - Throws: ``EnclaveError/Reason/noManifest``.
+    /// - Throws: ``EnclaveError/Code/noManifest``.
     func heldManifest() throws(EnclaveError) -> HeldManifest {
         guard let manifest = try read({ $0.holdings.manifest }) else { throw EnclaveError(.noManifest) }
         return manifest.message
@@ -95,7 +95,7 @@ extension GenesisPlan {
             case .memberAlias(_, let index):
                 throw EnclaveError(.duplicateMember, field: field, index: index, "alias")
             case .memberKey(_, let index):
-                let reason: EnclaveError.Reason = error.error == .duplicateMember ? .duplicateMember : .badPublicKey
+                let reason: EnclaveError.Code = error.error == .duplicateMember ? .duplicateMember : .badPublicKey
                 throw EnclaveError(
                     error.error.isOfTheMachine ? .internalFailure : reason, field: field, index: index, "pub_key")
             case .threshold, .quorumKey:

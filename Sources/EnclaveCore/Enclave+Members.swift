@@ -10,7 +10,7 @@ extension Enclave {
     /// key and this enclave's own manifest stay the same. A second request for the same members returns the same
     /// shares, also with other approvals: two members may bring the last approval at the same time.
     ///
-    /// - Throws: what ``MemberChangeChecks`` throws; ``EnclaveError/Reason/badCommitments`` if neither the enclave nor
+    /// - Throws: what ``MemberChangeChecks`` throws; ``EnclaveError/Code/badCommitments`` if neither the enclave nor
     ///   the request has the commitments to the present shares; or a failure of the machine. Nothing has changed then.
     func changeMembers(_ request: ChangeMembersRequest) throws(EnclaveError) -> ChangeMembersResult {
         let envelope = try ManifestAdmission.read(request.manifestEnvelope)
@@ -54,9 +54,9 @@ extension Enclave {
     /// Takes note of a change of members that another enclave has made. The quorum key's signatures prove it, so anyone
     /// may bring it. The present members again change nothing.
     ///
-    /// - Throws: ``EnclaveError/Reason/badManifest``, ``EnclaveError/Reason/manifestMismatch``,
-    ///   ``EnclaveError/Reason/otherQuorumKey``, ``EnclaveError/Reason/otherNamespace``,
-    ///   ``EnclaveError/Reason/lowerNonce``, ``EnclaveError/Reason/badCommitments``.
+    /// - Throws: ``EnclaveError/Code/badManifest``, ``EnclaveError/Code/manifestMismatch``,
+    ///   ``EnclaveError/Code/otherQuorumKey``, ``EnclaveError/Code/otherNamespace``,
+    ///   ``EnclaveError/Code/lowerNonce``, ``EnclaveError/Code/badCommitments``.
     func learnMembers(_ request: BootStandardRequest) throws(EnclaveError) -> HeldManifest {
         let envelope = try ManifestAdmission.read(request.manifestEnvelope)
         let next = try ManifestAdmission.check(envelope.manifest)

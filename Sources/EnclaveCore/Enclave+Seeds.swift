@@ -83,7 +83,7 @@ struct SeedOrder: Sendable {
 extension Enclave {
     /// Checks a request for a random seed.
     ///
-    /// - Throws: ``EnclaveError/Reason/sealedSeedRequired`` if the rules forbid phrases in plain text.
+    /// - Throws: ``EnclaveError/Code/sealedSeedRequired`` if the rules forbid phrases in plain text.
     func order(_ request: GenerateSeedRequest) throws(EnclaveError) -> SeedOrder {
         guard !identity.policy.rules.sealsSeeds else { throw EnclaveError(.sealedSeedRequired) }
         return SeedOrder(request)
@@ -91,8 +91,8 @@ extension Enclave {
 
     /// Checks a request for a derived seed.
     ///
-    /// - Throws: ``EnclaveError/Reason/outOfRange``, ``EnclaveError/Reason/wrongState`` if no key is held,
-    ///   ``EnclaveError/Reason/sealedSeedRequired`` if the rules forbid phrases in plain text.
+    /// - Throws: ``EnclaveError/Code/outOfRange``, ``EnclaveError/Code/wrongState`` if no key is held,
+    ///   ``EnclaveError/Code/sealedSeedRequired`` if the rules forbid phrases in plain text.
     func order(_ request: DeriveSeedRequest) throws(EnclaveError) -> SeedOrder {
         let key = try read { state throws(EnclaveError) in
             try state.machine.admit(.deriveSeed)
@@ -113,7 +113,7 @@ extension Enclave {
 
     /// Creates a phrase; takes a few microseconds.
     ///
-    /// - Throws: ``EnclaveError/Reason/entropyFailed``, ``EnclaveError/Reason/outOfSecureMemory``.
+    /// - Throws: ``EnclaveError/Code/entropyFailed``, ``EnclaveError/Code/outOfSecureMemory``.
     func seed(_ order: SeedOrder) throws(EnclaveError) -> GeneratedSeed {
         let list = library[order.language]
         let mnemonic = try mnemonic(order)
@@ -126,7 +126,7 @@ extension Enclave {
     /// - Parameters:
     ///   - passphrase: UTF-8 as received. It changes the seed, not the words.
     ///   - scratch: the worker's scratch memory.
-    /// - Throws: ``EnclaveError/Reason/outOfRange`` for a passphrase that is not UTF-8 or too long, and what
+    /// - Throws: ``EnclaveError/Code/outOfRange`` for a passphrase that is not UTF-8 or too long, and what
     ///   ``seed(_:)`` throws.
     func seed(
         _ order: SeedOrder,
@@ -149,7 +149,7 @@ extension Enclave {
 
     /// Validates a phrase.
     ///
-    /// - Throws: ``EnclaveError/Reason/outOfRange`` for a phrase that is empty or not UTF-8.
+    /// - Throws: ``EnclaveError/Code/outOfRange`` for a phrase that is empty or not UTF-8.
     func validateSeed(
         _ request: ValidateSeedRequest,
         phrase: borrowing Span<UInt8>

@@ -18,7 +18,7 @@ extension Enclave {
     /// Checks shares, keeps the valid ones, and rebuilds the key once there are enough. Afterwards, repeating the call
     /// that completed the key returns the same answer; other shares are not checked.
     ///
-    /// - Throws: ``EnclaveError/Reason/namespaceMismatch``, ``EnclaveError/Reason/manifestNotApproved``, or a failure
+    /// - Throws: ``EnclaveError/Code/namespaceMismatch``, ``EnclaveError/Code/manifestNotApproved``, or a failure
     ///   of the machine; nothing has changed then.
     func injectShares(
         namespace: EnclaveInfo.Namespace,

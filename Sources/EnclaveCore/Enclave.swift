@@ -18,7 +18,7 @@ package final class Enclave: Sendable {
         var machine: EnclaveStateMachine
         var holdings = Holdings()
 
-        /// What the account tells about a change.
+        /// What the audit log tells about a change.
         var summary: String {
             guard let manifest = holdings.manifest else { return machine.phase.rawValue }
             let facts = [
@@ -52,7 +52,7 @@ package final class Enclave: Sendable {
     let arena: SecretArena
     let entropy: EntropySource
     let library: WordlistLibrary
-    let account = Account()
+    let audit = AuditTrail()
     /// What each caller has used of its `calls_per_minute`. New rules do not reset it.
     let callRates = Mutex<[String: RateLimit]>([:])
     let challenges: ExportChallenges
@@ -91,7 +91,7 @@ package final class Enclave: Sendable {
     /// Whether the current state permits an operation or a repeated request for its answer.
     ///
     /// - Returns: `false` if it permits only a repeated request.
-    /// - Throws: ``EnclaveError/Reason/wrongState``.
+    /// - Throws: ``EnclaveError/Code/wrongState``.
     @discardableResult
     func admit<Request, Result>(_ operation: EnclaveOperation<Request, Result>) throws(EnclaveError) -> Bool {
         try read { state throws(EnclaveError) in
@@ -112,7 +112,7 @@ package final class Enclave: Sendable {
     ///   - operation: must be permitted when the change's turn comes.
     ///   - again: returns the answer if the state shows that this change was already made; nothing changes then.
     ///   - work: prepares the change from the current state; meanwhile nothing else changes.
-    /// - Throws: ``EnclaveError/Reason/wrongState``, and what `work` or the change throws; the state is then unchanged.
+    /// - Throws: ``EnclaveError/Code/wrongState``, and what `work` or the change throws; the state is then unchanged.
     func change<Request, Result, Value>(
         for operation: EnclaveOperation<Request, Result>,
         again: (State) throws(EnclaveError) -> Value? = { _ in nil },

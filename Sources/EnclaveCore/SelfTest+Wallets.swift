@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
+import Networks
 import Primitives
 import Protocol
 import SecretMemory
@@ -10,17 +12,18 @@ import Wallets
 extension SelfTest {
     /// Each address needs a derivation, a curve and the hash functions of its chain.
     static var walletAnswers: [KnownAnswer] {
-        let addresses: [(Chain, String)] = [
-            (.bitcoin, "bc1qcr8te4kr609gcawutmrza0j4xv80jy8z306fyu"),
-            (.ethereum, "0x9858EfFD232B4033E47d90003D41EC34EcaEda94"),
-            (.sui, "0x5e93a736d04fbb25737aa40bee40171ef79f65fae833749e3c089fe7cc2161f1"),
+        let addresses: [(String, String)] = [
+            ("bitcoin", "bc1qcr8te4kr609gcawutmrza0j4xv80jy8z306fyu"),
+            ("ethereum", "0x9858EfFD232B4033E47d90003D41EC34EcaEda94"),
+            ("sui", "0x5e93a736d04fbb25737aa40bee40171ef79f65fae833749e3c089fe7cc2161f1"),
         ]
         let (secret, digest) = ([UInt8](repeating: 1, count: 32), [UInt8](repeating: 2, count: 32))
         return addresses.map { chain, address in
-            KnownAnswer("an address of \(chain.rawValue)", address) { means in
+            KnownAnswer("an address of \(chain)", address) { means in
                 let seed = Hex.decode(seedOfZeros) ?? []
                 let wallet = try Wallet(seed: seed.span, memory: .arena(means.arena))
-                return try wallet.key(at: chain.firstPath, on: chain.curve).address(on: chain)
+                guard let network = Network(named: chain) else { return "" }
+                return try network.address(of: wallet.key(at: network.defaultPath, on: network.family.curve))
             }
         } + [
             KnownAnswer("signatures on secp256k1", knownSignature) { _ in

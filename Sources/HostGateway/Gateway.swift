@@ -17,7 +17,7 @@ package enum Gateway {
     /// The services in the order in which they start. They stop in reverse order.
     package static func services(
         _ settings: GatewaySettings,
-        account file: AccountFile?,
+        audit file: AuditFile?,
         eventLoopGroup: MultiThreadedEventLoopGroup,
         logger: Logger
     ) throws(FileProblem) -> [any Service] {
@@ -39,37 +39,37 @@ package enum Gateway {
         let drain = Drain(time: settings.drainTime, logger: logger)
         let own = OwnEnclave(client: enclave, timeout: .milliseconds(settings.enclaveTimeout))
         let lock = try GatewayLock(settings.lock, logger: logger)
-        let account = file.map { AccountWriter($0, enclave: own, registry: registry, logger: logger) }
+        let audit = file.map { AuditWriter($0, enclave: own, registry: registry, logger: logger) }
         let peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
         let table = routes(
             settings, networkRoutes(settings, network, eventLoopGroup.next(), registry, logger), registry,
-            enclaveMetrics, joining, peers, drain, readiness(settings, account, reports))
+            enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports))
         registry.gauge(
             "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without a lock: 1 or 0."
         ) {
             settings.isUnprotected ? 1 : 0
         }
-        let gateway = context(settings, table, enclave, lock, account, registry, drain, logger)
+        let gateway = context(settings, table, enclave, lock, audit, registry, drain, logger)
         let scheme = settings.lock.tls == nil ? "http" : "https"
         let listeners = settings.ports.map { port in
             Listener(
                 address: settings.address, port: port, url: "\(scheme)://\(settings.shownAddress):\(port)",
                 gateway: gateway, eventLoopGroup: eventLoopGroup)
         }
-        let services: [any Service] = [network, reports, lock, enclave] + (account.map { [$0] } ?? []) + listeners
+        let services: [any Service] = [network, reports, lock, enclave] + (audit.map { [$0] } ?? []) + listeners
         guard let joining, let peers else { return services + [drain] }
         return services + fleetServices(settings, own, peers, registry, joining) + [drain]
     }
 
     private static func readiness(
-        _ settings: GatewaySettings, _ account: AccountWriter?, _ reports: EnclaveReports
+        _ settings: GatewaySettings, _ audit: AuditWriter?, _ reports: EnclaveReports
     ) -> Readiness {
         var readiness = Readiness(
             states: settings.readyStates, expectedKey: settings.expectedKey, lastWords: { reports.lastWords })
         guard settings.isReadyOnlyToSign else { return readiness }
         readiness.auditProblem = {
-            guard let account else { return "AUDIT_FILE is not set" }
-            return account.obstacle
+            guard let audit else { return "AUDIT_FILE is not set" }
+            return audit.obstacle
         }
         return readiness
     }
@@ -147,7 +147,7 @@ package enum Gateway {
         _ table: RouteTable,
         _ enclave: EnclaveClient,
         _ lock: GatewayLock,
-        _ account: AccountWriter?,
+        _ audit: AuditWriter?,
         _ registry: PrometheusRegistry,
         _ drain: Drain,
         _ logger: Logger
@@ -170,7 +170,7 @@ package enum Gateway {
             bodyBudget: BodyBudget(),
             enclave: enclave,
             lock: lock,
-            account: account,
+            audit: audit,
             drain: drain,
             metrics: GatewayMetrics(
                 routes: table.routes.map { .init(method: $0.method.rawValue, path: $0.path) },

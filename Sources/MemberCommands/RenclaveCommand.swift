@@ -66,7 +66,7 @@ struct CallerCommand: ParsableCommand {
 /// `renclave audit …`
 struct AuditCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "audit", abstract: "Check and read the account of what enclaves did.",
+        commandName: "audit", abstract: "Check and read the audit log of what enclaves did.",
         subcommands: [AuditVerifyCommand.self, AuditShowCommand.self, AuditFollowCommand.self])
 }
 

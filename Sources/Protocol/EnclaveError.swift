@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// A refusal that crosses the socket: one of a fixed set of reasons, with helpful facts and nothing derived from a
+/// A refusal that crosses the socket: one of a fixed set of codes, with helpful facts and nothing derived from a
 /// secret.
 package struct EnclaveError: Error, Codable, Equatable, Sendable {
-    /// Why the enclave refused. The gateway maps it to an HTTP status.
-    package enum Reason: UInt8, Codable, CaseIterable, Sendable {
+    /// Why the enclave refused, as a number on the socket. `Contract` maps each one to a reason of the REST API.
+    package enum Code: UInt8, Codable, CaseIterable, Sendable {
         /// This enclave does not know the operation's tag.
         case unknownOperation = 1
         /// The message could not be read.
@@ -96,42 +96,42 @@ package struct EnclaveError: Error, Codable, Equatable, Sendable {
         case badApprovalTime = 44
     }
 
-    package let reason: Reason
+    package let code: Code
     /// The field at fault, by its name in the REST API.
     package let field: String?
-    /// The state that refused, for ``Reason/wrongState``, ``Reason/sharesHeld`` and ``Reason/manifestFixed``.
+    /// The state that refused, for ``Code/wrongState``, ``Code/sharesHeld`` and ``Code/manifestFixed``.
     package let state: Phase?
-    /// The states that permit the operation, for ``Reason/wrongState``.
+    /// The states that permit the operation, for ``Code/wrongState``.
     package let allowedStates: [Phase]
     /// Set if the audit log has an entry for this refusal, which must reach the disk before the answer leaves.
     package var entered: Decision?
 
-    package init(_ reason: Reason, field: StaticString? = nil) {
-        self.reason = reason
+    package init(_ code: Code, field: StaticString? = nil) {
+        self.code = code
         self.field = field.map { "\($0)" }
         self.state = nil
         self.allowedStates = []
     }
 
     /// A refusal because of what the enclave holds, although its state permits the operation.
-    package init(_ reason: Reason, state: Phase) {
-        self.reason = reason
+    package init(_ code: Code, state: Phase) {
+        self.code = code
         self.field = nil
         self.state = state
         self.allowedStates = []
     }
 
     /// A refusal of a field inside another, such as `share_commitments.signature`.
-    package init(_ reason: Reason, inside parent: StaticString, path: String) {
-        self.reason = reason
+    package init(_ code: Code, inside parent: StaticString, path: String) {
+        self.code = code
         self.field = path.isEmpty ? "\(parent)" : "\(parent).\(path)"
         self.state = nil
         self.allowedStates = []
     }
 
     /// A refusal of one element of a list, such as `share_members[3].pub_key`.
-    package init(_ reason: Reason, field list: StaticString, index: Int, _ member: StaticString) {
-        self.reason = reason
+    package init(_ code: Code, field list: StaticString, index: Int, _ member: StaticString) {
+        self.code = code
         self.field = "\(list)[\(index)].\(member)"
         self.state = nil
         self.allowedStates = []
@@ -139,7 +139,7 @@ package struct EnclaveError: Error, Codable, Equatable, Sendable {
 
     /// A refusal because of the enclave's state.
     package init(wrongState state: Phase, allowed: [Phase]) {
-        self.reason = .wrongState
+        self.code = .wrongState
         self.field = nil
         self.state = state
         self.allowedStates = allowed

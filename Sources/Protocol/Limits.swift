@@ -65,7 +65,7 @@ package enum Limits {
     /// Bytes of a document of rules.
     package static let rulesBytes = 262_144
 
-    /// Bytes of the nonce in a head of the account.
+    /// Bytes of the nonce in a head of the audit log.
     package static let headNonceBytes = 16...64
 
     /// Addresses in one answer.

@@ -56,6 +56,8 @@ package enum WorkerLane: Sendable {
     case general
     /// One at a time: each may hold megabytes while it waits, and they could not run in parallel anyway.
     case ceremony
+    /// Work of tens of milliseconds or more, such as a PSBT with hundreds of inputs. It has workers of its own.
+    case long
 }
 
 /// The request of an operation without parameters.
@@ -158,12 +160,12 @@ extension EnclaveOperation {
     /// The rules that the enclave holds.
     package static var rules: EnclaveOperation<NoFields, RulesText> { .init("rules", 19, in: Phase.allCases) }
 
-    /// The entries of the account that are not written yet.
+    /// The entries of the audit log that are not written yet.
     package static var entries: EnclaveOperation<EntriesRequest, EntriesResult> {
         .init("entries", 20, in: Phase.allCases)
     }
 
-    /// The signed head of the account.
+    /// The signed head of the audit log.
     package static var head: EnclaveOperation<HeadRequest, WalletResult> {
         .init("head", 21, resultTag: 17, in: [.applicationReady])
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// What the gateway adds to a call that rules or the account may concern. The enclave trusts none of it.
+/// What the gateway adds to a call that rules or the audit log may concern. The enclave trusts none of it.
 package struct CallContext: Codable, Equatable, Sendable {
     /// The client's `Authorization`, if it has the scheme `Renclave`.
     package let authorization: String?
@@ -9,7 +9,7 @@ package struct CallContext: Codable, Equatable, Sendable {
     package let target: String
     /// Whether the signature stands in for a token, so that it must hold even where no rules demand one.
     package let needsCaller: Bool
-    /// The hash of the last entry in the gateway's account; nil if it keeps no account.
+    /// The hash of the last entry in the gateway's audit log; nil if it keeps no audit log.
     package let lastEntry: [UInt8]?
 
     package init(authorization: String?, target: String, needsCaller: Bool, lastEntry: [UInt8]?) {
@@ -98,7 +98,7 @@ package struct ApprovalOfShare: Sendable {
         self.rulesVersion = rulesVersion
     }
 
-    package init(_ bytes: [UInt8]) {
+    package init(packed bytes: [UInt8]) {
         signature = bytes.count == 72 ? bytes.dropLast(8) : bytes
         rulesVersion = bytes.dropFirst(signature.count).reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }

@@ -17,12 +17,12 @@ package struct SealSeedRequest: Codable, Equatable, Sendable {
 package struct SealSeedResult: Codable, Equatable, Sendable {
     package let phrase: SealedPhrase?
     package let wanted: WantedApprovals?
-    package private(set) var refusal: WalletRefusal?
+    package private(set) var refusal: RefusalMessage?
     package var decision: Decision?
     /// Whether the phrase is derived from the quorum key. An earlier enclave does not say.
     package var usesKey: Bool?
 
-    package init(_ refusal: WalletRefusal) {
+    package init(_ refusal: RefusalMessage) {
         (phrase, wanted) = (nil, nil)
         self.refusal = refusal
     }

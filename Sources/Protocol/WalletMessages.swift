@@ -27,13 +27,13 @@ package struct WalletRequest: Codable, Equatable, Sendable {
     }
 }
 
-/// The answer to a call about wallets, their rules or their account.
+/// The answer to a call about wallets, their rules or their audit log.
 package struct WalletResult: Codable, Equatable, Sendable {
     /// The JSON for the client; empty with a refusal.
     package let answer: [UInt8]
     /// Whether the wallet came from the quorum key.
     package let usesKey: Bool
-    package let refusal: WalletRefusal?
+    package let refusal: RefusalMessage?
     package let decision: Decision?
 
     package init(answer: [UInt8], usesKey: Bool, _ decision: Decision?) {
@@ -43,7 +43,7 @@ package struct WalletResult: Codable, Equatable, Sendable {
         refusal = nil
     }
 
-    package init(_ refusal: WalletRefusal, _ decision: Decision?) {
+    package init(_ refusal: RefusalMessage, _ decision: Decision?) {
         self.decision = decision
         answer = []
         usesKey = false
@@ -51,75 +51,20 @@ package struct WalletResult: Codable, Equatable, Sendable {
     }
 }
 
-/// What is wrong with a wallet, a path, or something to sign. It has its own words, because the gateway cannot read
-/// these things. It repeats names from the request, but no values.
-package struct WalletRefusal: Error, Codable, Equatable, Sendable {
-    /// The reasons, as the REST API names them.
-    package enum Reason: String, Codable, CaseIterable, Sendable {
-        case unknownField = "unknown_field"
-        case missingField = "missing_field"
-        case wrongType = "wrong_type"
-        case outOfRange = "out_of_range"
-        case badEncoding = "bad_encoding"
-        case unknownChain = "unknown_chain"
-        case badCurve = "bad_curve"
-        case badPath = "bad_path"
-        case pathTooDeep = "path_too_deep"
-        case pathNotHardened = "path_not_hardened"
-        case wrongCoinType = "wrong_coin_type"
-        case notSupported = "not_supported"
-        case badTransaction = "bad_transaction"
-        case alreadySigned = "already_signed"
-        case trailingBytes = "trailing_bytes"
-        case badChainID = "bad_chain_id"
-        case badTypedData = "bad_typed_data"
-        case rulesRequired = "rules_required"
-        case callerRequired = "caller_required"
-        case badCaller = "bad_caller"
-        case notPermitted = "not_permitted"
-        case rulesExpired = "rules_expired"
-        case olderRules = "older_rules"
-        case badRules = "bad_rules"
-        case rateLimited = "rate_limited"
-        case auditUnavailable = "audit_unavailable"
-        case approvalRequired = "approval_required"
-        case notEnoughApprovals = "not_enough_approvals"
-        case otherQuorumKey = "other_quorum_key"
-        case otherNamespace = "other_namespace"
-        case badWallet = "bad_wallet"
-        case badPhrase = "bad_phrase"
-        case sealedSeedRequired = "sealed_seed_required"
-        case missingUTXO = "missing_utxo"
-        case wrongUTXO = "wrong_utxo"
-        case foreignKey = "foreign_key"
-        case badSighash = "bad_sighash"
-        case messageIsTransaction = "message_is_transaction"
-    }
-
-    package let reason: Reason
+/// A refusal in the enclave's own words, because only the enclave reads wallets, transactions and rules.
+package struct RefusalMessage: Codable, Equatable, Sendable {
+    /// As the REST API names it.
+    package let reason: String
     package let message: String
     package let field: String?
     package let hint: String?
-    package var wanted: WantedOperation?
+    package let wanted: WantedOperation?
 
-    /// A refusal of one field.
-    ///
-    /// - Parameter flaw: completes the sentence `The field "…"`.
-    package init(_ reason: Reason, _ field: String, _ flaw: String, hint: String? = nil) {
-        self.init(reason, message: "The field \"\(field)\" \(flaw).", field: field, hint: hint)
-    }
-
-    package init(_ reason: Reason, message: String, field: String? = nil, hint: String? = nil) {
+    package init(reason: String, message: String, field: String?, hint: String?, wanted: WantedOperation?) {
         self.reason = reason
         self.message = message
         self.field = field
         self.hint = hint
+        self.wanted = wanted
     }
-}
-
-/// The chains on which a wallet has addresses.
-package enum Chain: String, CaseIterable, Sendable {
-    case bitcoin
-    case bitcoinTestnet = "bitcoin_testnet"
-    case litecoin, dogecoin, ethereum, tron, cosmos, osmosis, xrp, solana, stellar, aptos, sui
 }

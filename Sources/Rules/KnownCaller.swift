@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
+import Intent
 import Primitives
 package import Protocol
 import TextFormats
-import Wallets
 
 /// A program that the rules know by its key.
 package struct KnownCaller: Equatable, Sendable {
@@ -77,7 +78,7 @@ extension SigningRules {
         of context: CallContext?, path: String, bodyDigest: [UInt8], at now: Int64
     ) throws -> KnownCaller {
         guard let context, let header = context.authorization else {
-            throw WalletRefusal(
+            throw RequestError(
                 .callerRequired, message: "The rules demand the signature of a caller.",
                 hint:
                     "send Authorization: Renclave caller=NAME,time=MILLISECONDS,signature=BASE64URL; the tool "
@@ -85,12 +86,12 @@ extension SigningRules {
             )
         }
         guard let claim = CallSignature(header) else {
-            throw WalletRefusal(
+            throw RequestError(
                 .badCaller, message: "The header Authorization is malformed.",
                 hint: "it has caller, time and signature; the signature is 64 bytes (r and s, not DER) in base64url")
         }
         guard (claim.time - max(0, now)).magnitude <= Limits.clockSkewMilliseconds else {
-            throw WalletRefusal(
+            throw RequestError(
                 .badCaller, message: "The time of the call is more than 60 seconds from the enclave's.",
                 hint: "check the caller's clock; the enclave has \(now) milliseconds since 1970")
         }
@@ -101,7 +102,7 @@ extension SigningRules {
             let caller = callers.first(where: { $0.name == claim.caller }),
             try P256.verify(claim.signature, digest: digest, point: caller.point) == .valid
         else {
-            throw WalletRefusal(
+            throw RequestError(
                 .badCaller, message: "No caller in the rules has signed this call.",
                 hint:
                     "compare the caller's name and key with renclave rules show; the signature covers the quorum key, "

@@ -1,23 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
+package import Intent
+import Networks
 import Primitives
-package import Protocol
+import Protocol
 import Quorum
 import TextFormats
-package import Wallets
 
 /// The document in which members decide who may sign what. `docs/rules.md` describes it.
 package struct SigningRules: Sendable {
-    /// A class lends its rule. An array would copy each one, with all its sets, for every signature.
-    private final class Held: Sendable {
-        let rule: Rule
-
-        init(_ rule: Rule) {
-            self.rule = rule
-        }
-    }
-
     private static let format = "renclave/rules/v1"
 
     /// The document as it was written, and its SHA-256.
@@ -30,51 +23,52 @@ package struct SigningRules: Sendable {
     /// Milliseconds since 1970, UTC.
     package let validUntil: Int64
     package let callers: [KnownCaller]
-    private let held: [Held]
+    package let rules: [Rule]
 
-    package var rules: [Rule] { held.map(\.rule) }
-
-    /// - Throws: ``WalletRefusal`` with the reason `badRules`.
-    package init(_ bytes: [UInt8]) throws {
+    /// - Throws: ``RequestError`` with the reason `badRules`.
+    package init(_ bytes: [UInt8], addresses: @escaping RuleScope.AddressReader) throws {
         do {
             guard bytes.count <= Limits.rulesBytes else {
-                throw WalletRefusal(.badRules, message: "The rules have more than \(Limits.rulesBytes) bytes.")
+                throw RequestError(.badRules, message: "The rules have more than \(Limits.rulesBytes) bytes.")
             }
-            try self.init(bytes, JSONNode(parsing: bytes))
+            try self.init(bytes, JSONNode(parsing: bytes), addresses)
         } catch let fault as JSONFault {
-            throw WalletRefusal(.badRules, message: "The rules are not valid JSON: \(fault.words(in: bytes.span)).")
-        } catch let refusal as WalletRefusal {
-            throw WalletRefusal(.badRules, message: refusal.message, field: refusal.field, hint: refusal.hint)
+            throw RequestError(.badRules, message: "The rules are not valid JSON: \(fault.words(in: bytes.span)).")
+        } catch let refusal as RequestError {
+            throw RequestError(.badRules, field: refusal.field, message: refusal.message, hint: refusal.hint)
         }
     }
 
-    private init(_ bytes: [UInt8], _ node: JSONNode) throws {
+    private init(_ bytes: [UInt8], _ node: JSONNode, _ addresses: @escaping RuleScope.AddressReader) throws {
         let object = try node.object([
             "format", "quorum_key", "namespace", "version", "valid_until", "callers", "rules",
         ])
         guard try object.required("format").string() == Self.format else {
-            throw WalletRefusal(.badRules, "format", "must be \"\(Self.format)\"")
+            throw RequestError(.badRules, "format", "must be \"\(Self.format)\"")
         }
-        (self.bytes, hash) = (bytes, SHA256.digest(bytes))
+        self.bytes = bytes
+        hash = SHA256.digest(bytes)
         quorumKey = try object.required("quorum_key").hex(count: SHA256.byteCount)
         namespace = try object.required("namespace").string()
         // Every JSON library reads numbers of this size exactly.
         version = UInt64(try object.required("version").number(in: 1...(1 << 53)))
         let end = try object.required("valid_until").string()
         guard let moment = Moment(end.contains("T") ? end : "\(end)T00:00:00Z") else {
-            throw WalletRefusal(
+            throw RequestError(
                 .badRules, "valid_until", "must be a day such as 2027-06-30, or a time such as 2027-06-30T12:00:00Z")
         }
         validUntil = moment.milliseconds
         callers = try object.required("callers").elements(atMost: 256).map(KnownCaller.init)
         let names = Set(callers.map(\.name))
-        held = try object.required("rules").elements(atMost: 256).map { Held(try Rule($0, callers: names)) }
+        rules = try object.required("rules").elements(atMost: 256).map {
+            try Rule($0, callers: names, addresses: addresses)
+        }
         // A call's signature does not cover the caller's name.
         guard names.count == callers.count, Set(callers.map(\.point)).count == callers.count else {
-            throw WalletRefusal(.badRules, "callers", "has a name or a key twice")
+            throw RequestError(.badRules, "callers", "has a name or a key twice")
         }
         guard Set(rules.map(\.name)).count == rules.count else {
-            throw WalletRefusal(.badRules, "rules", "has a name twice")
+            throw RequestError(.badRules, "rules", "has a name twice")
         }
     }
 
@@ -85,33 +79,52 @@ package struct SigningRules: Sendable {
     package static func approvalMessage(forHash hash: [UInt8]) -> [UInt8] { Array("renclave/rules/v1\0".utf8) + hash }
 
     /// Refuses rules of another quorum.
-    package func demand(quorumKey: [UInt8], namespace: String) throws(WalletRefusal) {
+    package func require(quorumKey: [UInt8], namespace: String) throws(RequestError) {
         guard self.quorumKey == quorumKey else {
-            throw WalletRefusal(.otherQuorumKey, "quorum_key", "names another key than \(Hex.encode(quorumKey))")
+            throw RequestError(.otherQuorumKey, "quorum_key", "names another key than \(Hex.encode(quorumKey))")
         }
         guard self.namespace.utf8.elementsEqual(namespace.utf8) else {
-            throw WalletRefusal(.otherNamespace, "namespace", "is not the name of the quorum")
+            throw RequestError(.otherNamespace, "namespace", "is not the name of the quorum")
         }
     }
 
     /// Refuses rules whose time is over.
-    package func demandValid(at milliseconds: Int64) throws(WalletRefusal) {
+    package func requireValid(at milliseconds: Int64) throws(RequestError) {
         guard milliseconds >= validUntil else { return }
-        throw WalletRefusal(
+        throw RequestError(
             .rulesExpired, message: "The rules ended at \(Moment(milliseconds: validUntil).text).",
             hint: "raise \"version\" and \"valid_until\", then run renclave rules approve and renclave rules load")
     }
 
     /// The first rule of which every condition holds.
-    package func rule(for operation: WalletOperation, by caller: String) -> Rule? {
-        let effect = Effect(operation)
-        return held.first { $0.rule.obstacle(to: effect, by: caller) == nil }?.rule
+    package func rule(for use: WalletUse, by caller: String) -> Rule? {
+        rules.first { $0.firstFailure(for: use, by: caller) == nil }
     }
 
-    /// Each rule, and its first condition that fails.
-    package func obstacles(to operation: WalletOperation, by caller: String) -> [(rule: Rule, condition: Condition?)] {
-        let effect = Effect(operation)
-        return rules.map { ($0, $0.obstacle(to: effect, by: caller)) }
+    /// How each rule fares.
+    package func outcomes(for use: WalletUse, by caller: String) -> [Outcome] {
+        rules.map { rule in
+            let place = rule.firstFailure(for: use, by: caller)
+            return Outcome(
+                rule: rule, failure: place.map { type(of: rule.conditions[$0]).name },
+                progress: place ?? rule.conditions.count)
+        }
+    }
+
+    /// How far a rule gets with an operation.
+    package struct Outcome {
+        package let rule: Rule
+        /// The name of its first condition that fails; nil if it matches.
+        package let failure: String?
+        /// How many conditions hold before that.
+        package let progress: Int
+    }
+
+    /// The most accounts that deciding on an intent would derive.
+    package func cost(of intent: Intent) -> Int {
+        guard intent.transfers.contains(where: { $0.receiver.accounts != nil }) else { return 0 }
+        return rules.filter { $0.scope.network == intent.network }.flatMap(\.conditions).map { $0.cost(of: intent) }
+            .reduce(0, +)
     }
 
     /// What members must know before they approve.
@@ -120,16 +133,9 @@ package struct SigningRules: Sendable {
             ("Rules", "version \(version), valid until \(Moment(milliseconds: validUntil).text)"),
             ("Quorum key", Hex.encode(quorumKey)), ("SHA-256", Hex.encode(hash)),
         ]
-        return head + callers.map(\.words) + rules.enumerated().flatMap { [("Rule \($0 + 1)", $1.name)] + $1.words }
-    }
-}
-
-extension JSONNode {
-    /// A whole number within limits.
-    package func number(in range: ClosedRange<Int>) throws(WalletRefusal) -> Int {
-        guard kind == .number, let number = Int(String(decoding: written, as: UTF8.self)), range.contains(number) else {
-            throw refusal(.outOfRange, "must be a whole number from \(range.lowerBound) to \(range.upperBound)")
-        }
-        return number
+        return head + callers.map(\.words)
+            + rules.enumerated().flatMap { index, rule in
+                [("Rule \(index + 1)", rule.name)] + rule.statements.map { ("  \($0.label)", $0.text) }
+            }
     }
 }

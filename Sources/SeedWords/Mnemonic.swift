@@ -40,7 +40,7 @@ package struct Mnemonic: ~Copyable {
     /// The phrase in the words of a list.
     ///
     /// - Parameter separator: the text between two words.
-    /// - Throws: ``EnclaveError/Reason/outOfSecureMemory``.
+    /// - Throws: ``EnclaveError/Code/outOfSecureMemory``.
     package func phrase(
         in list: Wordlist,
         separator: [UInt8],

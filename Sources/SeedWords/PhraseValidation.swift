@@ -36,7 +36,7 @@ package struct PhraseValidation: ~Copyable {
     /// - Parameters:
     ///   - phrase: UTF-8 as received.
     ///   - language: the only list to try; if `nil`, all in the order of the REST API.
-    /// - Throws: ``EnclaveError/Reason/outOfRange`` for a phrase that is empty or not UTF-8.
+    /// - Throws: ``EnclaveError/Code/outOfRange`` for a phrase that is empty or not UTF-8.
     package mutating func verdict(
         on phrase: borrowing Span<UInt8>,
         language: SeedLanguage?

@@ -23,7 +23,7 @@ package enum SeedStretching {
     ///   - phrase: in NFKD, the words joined by one space.
     ///   - passphrase: UTF-8 as received, at most ``Limits/passphraseBytes`` bytes.
     ///   - scratch: at least ``scratchBytes`` bytes; zeroed before this returns.
-    /// - Throws: ``EnclaveError/Reason/outOfRange`` for a passphrase that is too long or not UTF-8.
+    /// - Throws: ``EnclaveError/Code/outOfRange`` for a passphrase that is too long or not UTF-8.
     package static func seed(
         phrase: borrowing SecretBytes,
         passphrase: borrowing SecretBytes,

@@ -19,7 +19,7 @@ enum RenclaveHost {
     static func main() async {
         let flags = CommandLineFlags.parse(HostFlags.self)
         let settings: GatewaySettings
-        let account: AccountFile?
+        let audit: AuditFile?
         do {
             let reader = try SettingsReader(
                 flags: flags?.bySettingName ?? [:],
@@ -27,7 +27,7 @@ enum RenclaveHost {
                 knownNames: SettingNames.all
             )
             settings = try GatewaySettings(from: reader)
-            account = try AccountFile(settings)
+            audit = try AuditFile(settings)
         } catch {
             end("\(error)", .misuse)
         }
@@ -45,16 +45,16 @@ enum RenclaveHost {
         if settings.isUnprotected {
             logger.warning("HOST_ADDRESS is not loopback, and the gateway has no authentication; set API_TOKENS_FILE")
         }
-        await run(settings, account, logger)
+        await run(settings, audit, logger)
     }
 
-    private static func run(_ settings: GatewaySettings, _ account: AccountFile?, _ logger: Logger) async {
+    private static func run(_ settings: GatewaySettings, _ audit: AuditFile?, _ logger: Logger) async {
         // One core is left for the enclave.
         let threads = min(max(1, System.coreCount - 1), Gateway.mostEventLoops)
         let eventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: threads)
         do {
             let services = try Gateway.services(
-                settings, account: account, eventLoopGroup: eventLoopGroup, logger: logger)
+                settings, audit: audit, eventLoopGroup: eventLoopGroup, logger: logger)
             var configuration = ServiceGroupConfiguration(
                 // The default name describes everything that a service holds, which is slow.
                 services: services.map { .init(service: $0, serviceName: "\(type(of: $0))") },

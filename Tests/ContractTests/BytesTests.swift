@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Testing
 import TextFormats
 
@@ -11,7 +10,7 @@ import TextFormats
 struct BytesTests {
     private func bytes(_ json: String, _ form: Bytes = Bytes("a value", 0...100)) throws(RequestError) -> [UInt8] {
         let field = Field("f", form, "")
-        return try JSONBody(ByteBuffer(string: "{\"f\":\(json)}"), Fields([field]))[field]
+        return try JSONBody(Array("{\"f\":\(json)}".utf8), Fields([field]))[field]
     }
 
     private func refusal(_ json: String, _ form: Bytes = Bytes("a value", 0...100)) -> RequestError? {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 import Testing
 import TextFormats
@@ -31,11 +30,7 @@ private struct Item: FieldSet {
 private let keys = Keys.keys
 
 private func body(_ bytes: [UInt8]) throws(RequestError) -> JSONBody {
-    // Bytes before the body, to detect offsets that are wrongly counted from the buffer's start.
-    var buffer = ByteBuffer(string: "POST ")
-    buffer.moveReaderIndex(forwardBy: 5)
-    buffer.writeBytes(bytes)
-    return try JSONBody(buffer, Fields(keys))
+    try JSONBody(bytes, Fields(keys))
 }
 
 private func body(_ text: String) throws(RequestError) -> JSONBody {
@@ -146,7 +141,7 @@ struct JSONBodyTests {
     @Test("undeclared fields of an answer are ignored, at any depth")
     func answer() throws {
         let json = #"{"new":[],"items":[{"name":"a","new":1},{"name":"b"}]}"#
-        let body = try JSONBody(answer: ByteBuffer(string: json), Fields(keys))
+        let body = try JSONBody(answer: Array(json.utf8), Fields(keys))
         #expect(try body[keys.items]?.map { try $0[Item.keys.name] } == ["a", "b"])
     }
 
@@ -222,6 +217,18 @@ struct JSONBodyFieldTests {
         #expect(error == .outOfRange("items", expected: "a list of 2 to 3"))
     }
 
+    @Test("of a text in locked memory, no secret and no undeclared field is copied, whatever its type")
+    func locked() throws {
+        for secret in [#""hunter2""#, #"["hunter2"]"#] {
+            let text = Array(#"{"other":"hunter2","passphrase":\#(secret),"language":"czech"}"#.utf8)
+            let body = try JSONBody(locked: text.span, Fields(keys), .answer)
+            #expect(try body[keys.language] == "czech" && body.has(keys.passphrase))
+            #expect(!String(decoding: body.node.written, as: UTF8.self).contains("hunter2"))
+            let found = (try? body.place(ofSecret: keys.passphrase))?.unescaped(in: text.span)
+            #expect(found == (secret.hasPrefix("[") ? nil : Array("hunter2".utf8)))
+        }
+    }
+
     @Test("a written object can be read back")
     func roundTrip() throws {
         var object = JSONObject()
@@ -233,10 +240,8 @@ struct JSONBodyFieldTests {
         object.write(keys.words, [])
         let json = object.finished()
         #expect(
-            json
-                == ByteBuffer(
-                    string: #"{"strength":128,"passphrase":"\"\\\n\u0001é","is_new":false,"#
-                        + #""items":[{"name":"a"},{"name":"b"}],"words":[]}"#))
+            String(decoding: json, as: UTF8.self) == #"{"strength":128,"passphrase":"\"\\\n\u0001é","is_new":false,"#
+                + #""items":[{"name":"a"},{"name":"b"}],"words":[]}"#)
         let body = try JSONBody(json, Fields(keys))
         #expect(try body[keys.passphrase]?.bytes == Array("\"\\\n\u{1}é".utf8))
         #expect(try body[keys.isNew] == false)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 import Testing
 
@@ -10,7 +9,7 @@ import Testing
 @Suite("requests for seeds")
 struct SeedRequestTests {
     private func request(_ json: String) throws(RequestError) -> SeedRequest {
-        try SeedRequest(ByteBuffer(string: json))
+        try SeedRequest(Array(json.utf8))
     }
 
     @Test(
@@ -121,7 +120,7 @@ struct SeedRequestTests {
         #expect(read.strength == .bits160 && read.language == .czech)
         #expect(read.passphrase?.bytes == request.passphrase?.bytes)
         #expect(read.origin?.type == "t\n" && read.origin?.data == "d")
-        #expect(SeedRequest().json == ByteBuffer(string: "{}"))
+        #expect(SeedRequest().json == Array("{}".utf8))
     }
 
     @Test(
@@ -132,7 +131,7 @@ struct SeedRequestTests {
             #"{"seed_data":"winner","seed_data":"winner"}"#, #"{"seed_type":["winner"],"seed_data":"winner"}"#,
         ])
     func silence(body: String) throws {
-        let error = try #require(throws: RequestError.self) { try SeedRequest(ByteBuffer(string: body)) }
+        let error = try #require(throws: RequestError.self) { try SeedRequest(Array(body.utf8)) }
         #expect(!String(describing: error).contains("winner"))
     }
 }

@@ -26,7 +26,7 @@ extension TwoProcesses {
 
         private static func expectRefusal(
             _ connection: FrameConnection,
-            _ reason: EnclaveError.Reason,
+            _ reason: EnclaveError.Code,
             identifier: UInt64
         ) throws {
             let frame = try connection.next()

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 import Testing
 
@@ -13,7 +12,7 @@ private typealias Samples = QuorumSamples
 @Suite("requests for attestation documents")
 struct AttestationBodyTests {
     private func request(_ json: String) throws(RequestError) -> AttestationRequest {
-        try AttestationRequest(ByteBuffer(string: json))
+        try AttestationRequest(Array(json.utf8))
     }
 
     private static let register = QuorumSamples.list(7, 48)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 import Testing
 
@@ -13,7 +12,7 @@ private typealias Samples = QuorumSamples
 @Suite("requests for boot-standard")
 struct BootStandardBodyTests {
     private func request(_ json: String) throws(RequestError) -> BootStandardRequest {
-        try BootStandardRequest(ByteBuffer(string: json))
+        try BootStandardRequest(Array(json.utf8))
     }
 
     private func json(_ changes: [String: String?] = [:]) -> String {

@@ -26,7 +26,7 @@ struct EnclaveInfoAnswerTests {
         let table = RouteTable(routes.routes)
         guard case .route(let index) = table.match(.get, path),
             case .call(let call) = try table.routes[index].begin(
-                Received(query: query, body: ByteBuffer(), requestIdentifier: "r"))
+                Received(query: query, body: [], requestIdentifier: "r"))
         else { throw EnclaveCallError.wrongAnswer }
         return String(buffer: try call.answer(outcome).body)
     }

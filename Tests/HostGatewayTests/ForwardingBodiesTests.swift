@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 import Testing
 
@@ -26,7 +25,7 @@ struct ForwardingBodiesTests {
 
     private func manifest(_ changes: [String: String?] = [:]) throws(RequestError) -> ShareManifestRequest {
         try ShareManifestRequest(
-            ByteBuffer(string: Samples.object([("manifest_envelope", "{ \"a\":[1 ] }")], changing: changes)))
+            Array((Samples.object([("manifest_envelope", "{ \"a\":[1 ] }")], changing: changes)).utf8))
     }
 
     @Test("a shared manifest is passed on byte for byte, with its commitments")
@@ -53,9 +52,10 @@ struct ForwardingBodiesTests {
 
     private func export(_ changes: [String: String?] = [:]) throws(RequestError) -> ExportKeyRequest {
         try ExportKeyRequest(
-            ByteBuffer(
-                string: Samples.object(
-                    [("manifest_envelope", "{}"), ("attestation_doc", "[1]")], changing: changes)))
+            Array(
+                Samples.object(
+                    [("manifest_envelope", "{}"), ("attestation_doc", "[1]")], changing: changes
+                ).utf8))
     }
 
     @Test("an attestation document may be a list, hex or base64, up to 16384 bytes")
@@ -84,10 +84,11 @@ struct ForwardingBodiesTests {
 
     private func inject(_ changes: [String: String?] = [:]) throws(RequestError) -> InjectKeyRequest {
         try InjectKeyRequest(
-            ByteBuffer(
-                string: Samples.object(
+            Array(
+                Samples.object(
                     [("encrypted_quorum_key", Samples.list(5, 129)), ("signature", Samples.list(6, 64))],
-                    changing: changes)))
+                    changing: changes
+                ).utf8))
     }
 
     @Test("a key of any length is passed on, so that the enclave can say what is wrong with it")

@@ -18,7 +18,7 @@ struct ForwardingRoutesTests {
     private func call(_ path: String, _ body: String) throws -> EnclaveCall {
         guard case .route(let index) = table.match(.post, path),
             case .call(let call) = try table.routes[index].begin(
-                Received(query: "", body: ByteBuffer(string: body), requestIdentifier: "r-7"))
+                Received(query: "", body: Array(body.utf8), requestIdentifier: "r-7"))
         else { throw EnclaveCallError.wrongAnswer }
         return call
     }

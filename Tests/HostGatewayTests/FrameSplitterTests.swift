@@ -44,8 +44,8 @@ struct FrameSplitterTests {
                 if case .reply(7, let payload) = frame.message {
                     let result = try payload.result(of: .generateSeed)
                     let answer = EnclaveAnswer(payload, secrets: frame.secrets)
-                    #expect(answer.bytes(of: result.phrase) == ByteBuffer(string: "words"))
-                    #expect(answer.bytes(of: result.entropy) == ByteBuffer(repeating: 0xEE, count: 16))
+                    #expect(answer.bytes(of: result.phrase) == Array("words".utf8))
+                    #expect(answer.bytes(of: result.entropy) == Array(repeating: 0xEE, count: 16))
                 }
             }
         }
@@ -56,7 +56,7 @@ struct FrameSplitterTests {
         switch message {
         case .welcome: "welcome"
         case .reply(7, _): "seed 7"
-        case .reply(8, let payload): "\(try #require(try payload.refusal).reason) 8"
+        case .reply(8, let payload): "\(try #require(try payload.refusal).code) 8"
         case .reply(9, let payload): "\(try #require(try payload.result(of: .validateSeed).flaw)) 9"
         default: "another"
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Protocol
 import Testing
 
@@ -41,7 +42,10 @@ struct GatewayMetricsTests {
             var decision = Decision()
             (decision.caller, decision.chain) = (caller, "solana")
             metrics.rules.count(decision, refusal: nil)
-            metrics.rules.count(decision, refusal: Refusal(WalletRefusal(.notPermitted, message: ""), decision))
+            metrics.rules.count(
+                decision,
+                refusal: Refusal(
+                    RefusalMessage(reason: "not_permitted", message: "", field: nil, hint: nil, wanted: nil), decision))
         }
         #expect(series.flatMap(lines) == series.map { "\($0) 2" })
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 import Testing
 
@@ -13,7 +12,7 @@ private typealias Samples = QuorumSamples
 @Suite("requests for a genesis")
 struct GenesisRequestTests {
     private func request(_ json: String) throws(RequestError) -> GenesisBody {
-        try GenesisBody(ByteBuffer(string: json))
+        try GenesisBody(Array(json.utf8))
     }
 
     @Test("the flat form and the envelope give the same request")

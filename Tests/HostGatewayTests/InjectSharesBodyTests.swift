@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 import Testing
 
@@ -13,7 +12,7 @@ private typealias Samples = QuorumSamples
 @Suite("requests for inject-shares")
 struct SharesBodyTests {
     private func body(_ json: String) throws(RequestError) -> SharesBody {
-        try SharesBody(ByteBuffer(string: json))
+        try SharesBody(Array(json.utf8))
     }
 
     @Test("plain and sealed shares are read in order, the plain ones as secrets")

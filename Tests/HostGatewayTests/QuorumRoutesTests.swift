@@ -20,7 +20,7 @@ struct QuorumRoutesTests {
     private func call(_ method: HTTPRequest.Method, _ path: String, _ body: String = "") throws -> EnclaveCall {
         guard case .route(let index) = table.match(method, path),
             case .call(let call) = try table.routes[index].begin(
-                Received(query: "", body: ByteBuffer(string: body), requestIdentifier: "r"))
+                Received(query: "", body: Array(body.utf8), requestIdentifier: "r"))
         else { throw EnclaveCallError.wrongAnswer }
         return call
     }

@@ -44,8 +44,8 @@ struct RefusalTests {
             (.badCiphertext, 422, "bad_ciphertext"), (.keyMismatch, 422, "key_mismatch"),
             (.badBody, 400, "out_of_range"), (.unknownApprover, 422, "unknown_member"),
             (.badApproval, 422, "bad_approval"), (.badApprovalTime, 422, "bad_approval"),
-        ] as [(EnclaveError.Reason, Int, String)])
-    func enclave(reason: EnclaveError.Reason, status: Int, word: String) {
+        ] as [(EnclaveError.Code, Int, String)])
+    func enclave(reason: EnclaveError.Code, status: Int, word: String) {
         let refusal = Refusal(EnclaveError(reason))
         #expect(refusal.status.code == status)
         #expect(refusal.reason == word)
@@ -55,7 +55,7 @@ struct RefusalTests {
 
     @Test("every reason of the enclave and the gateway is in the contract")
     func all() {
-        for reason in EnclaveError.Reason.allCases { expectInContract(Refusal(EnclaveError(reason))) }
+        for reason in EnclaveError.Code.allCases { expectInContract(Refusal(EnclaveError(reason))) }
         for reason in Reason.allCases { expectInContract(Refusal(RequestError(reason, message: "x"))) }
     }
 
@@ -83,8 +83,8 @@ struct RefusalTests {
 
     @Test(
         "if the manifest cannot be replaced, the refusal names the state and what to do",
-        arguments: [EnclaveError.Reason.sharesHeld, .manifestFixed])
-    func notReplaced(reason: EnclaveError.Reason) {
+        arguments: [EnclaveError.Code.sharesHeld, .manifestFixed])
+    func notReplaced(reason: EnclaveError.Code) {
         let refusal = Refusal(EnclaveError(reason))
         #expect(refusal.state == .waitingForQuorumShards)
         #expect(refusal.allowedStates == [.waitingForBootInstruction])
@@ -101,8 +101,8 @@ struct RefusalTests {
 
     @Test("every reason has its own message")
     func sentences() {
-        let unspecific: Set<EnclaveError.Reason> = [.unknownOperation, .malformedMessage, .internalFailure]
-        let sentences = EnclaveError.Reason.allCases.filter { !unspecific.contains($0) }.map {
+        let unspecific: Set<EnclaveError.Code> = [.unknownOperation, .malformedMessage, .internalFailure]
+        let sentences = EnclaveError.Code.allCases.filter { !unspecific.contains($0) }.map {
             Refusal(EnclaveError($0)).message
         }
         #expect(Set(sentences).count == sentences.count)
@@ -116,8 +116,8 @@ struct RefusalTests {
             (.notASetupDocument, "/enclave/share-manifest"), (.staleAttestation, "from the waiting enclave"),
             (.expiredAttestation, "from the waiting enclave"), (.untrustedAttestation, "attestation_root"),
             (.manifestMismatch, "/enclave/manifest"), (.badCiphertext, "export it again"),
-        ] as [(EnclaveError.Reason, String)])
-    func hints(reason: EnclaveError.Reason, words: String) {
+        ] as [(EnclaveError.Code, String)])
+    func hints(reason: EnclaveError.Code, words: String) {
         #expect(Refusal(EnclaveError(reason)).hint?.contains(words) == true)
     }
 
@@ -130,7 +130,7 @@ struct RefusalTests {
 
     @Test("an error names the invalid field")
     func field() {
-        for reason in [EnclaveError.Reason.badPublicKey, .duplicateMember, .badManifest] {
+        for reason in [EnclaveError.Code.badPublicKey, .duplicateMember, .badManifest] {
             let refusal = Refusal(EnclaveError(reason, field: "share_members", index: 3, "pub_key"))
             #expect(refusal.field == "share_members[3].pub_key")
             #expect(refusal.message.hasPrefix("The field \"share_members[3].pub_key\" "))

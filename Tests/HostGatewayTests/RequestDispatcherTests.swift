@@ -13,7 +13,7 @@ import Testing
 struct RequestDispatcherTests {
     private static func route(_ method: HTTPRequest.Method, _ path: String) -> Route {
         Route(.test(method, path)) { call in
-            let text = "\(call.query)|\(String(buffer: call.body))|\(call.requestIdentifier)"
+            let text = "\(call.query)|\(String(decoding: call.body, as: UTF8.self))|\(call.requestIdentifier)"
             return .answer(Answer(body: ByteBuffer(string: text)))
         }
     }

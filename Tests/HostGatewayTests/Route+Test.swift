@@ -10,7 +10,9 @@ import NIOHTTP1
 extension Call {
     /// A call that exists only in tests.
     static func test(_ method: HTTPRequest.Method, _ path: String, access: Access = .gateway) -> Call {
-        Call(method == .get ? .get : .post, path, "", answer: .document("text/plain"), access: access)
+        Call(
+            method == .get ? .get : .post, path, "", answer: .document("text/plain"), access: access, roles: [],
+            needsEntry: false)
     }
 }
 

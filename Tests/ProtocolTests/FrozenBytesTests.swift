@@ -99,9 +99,9 @@ struct FrozenBytesTests {
                 "injectKey", "sealSeed", "changeMembers", "wallet", "loadRules", "rules", "entries", "head", "members",
                 "learnMembers",
             ])
-        #expect(EnclaveError.Reason.allCases.map(\.rawValue) == Array(1...44))
+        #expect(EnclaveError.Code.allCases.map(\.rawValue) == Array(1...44))
         #expect(
-            EnclaveError.Reason.allCases.map { "\($0)" } == [
+            EnclaveError.Code.allCases.map { "\($0)" } == [
                 "unknownOperation", "malformedMessage", "wrongState", "outOfRange", "tooLarge", "busy",
                 "entropyFailed", "outOfSecureMemory", "deadlineExceeded", "internalFailure", "badPublicKey",
                 "duplicateMember", "namespaceMismatch", "badManifest", "pivotMismatch", "measurementMismatch",

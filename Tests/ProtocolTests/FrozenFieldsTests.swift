@@ -73,7 +73,8 @@ struct FrozenFieldsTests {
 
     @Test("a wallet's refusal keeps its bytes")
     func walletRefusal() throws {
-        let refused = WalletResult(WalletRefusal(.badPath, message: "m", hint: "h"), nil)
+        let refused = WalletResult(
+            RefusalMessage(reason: "bad_path", message: "m", field: nil, hint: "h", wanted: nil), nil)
         try expect(
             reply: Payload(.wallet, result: refused), [17], counted(), [0], present,
             counted(text("bad_path"), text("m"), absent, present, text("h")))

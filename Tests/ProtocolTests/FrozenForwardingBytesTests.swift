@@ -104,8 +104,8 @@ struct FrozenForwardingBytesTests {
         #expect(error.field == nil)
     }
 
-    @Test("each reason is encoded as its number", arguments: EnclaveError.Reason.allCases)
-    func reason(reason: EnclaveError.Reason) throws {
+    @Test("each reason is encoded as its number", arguments: EnclaveError.Code.allCases)
+    func reason(reason: EnclaveError.Code) throws {
         let message = Message.reply(identifier: 1, Payload(refusal: EnclaveError(reason)))
         let bytes = Self.reply + [0, reason.rawValue, 0, 0, 0, 0, 0, 0]
         #expect(try message.encoded(version: 1) == bytes)

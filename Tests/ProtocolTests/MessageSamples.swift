@@ -181,12 +181,12 @@ extension MessageSamples {
         case 0:
             EnclaveError(wrongState: element(Phase.allCases), allowed: Phase.allCases.shuffled(using: &generator))
         case 1:
-            EnclaveError(element(EnclaveError.Reason.allCases), state: element(Phase.allCases))
+            EnclaveError(element(EnclaveError.Code.allCases), state: element(Phase.allCases))
         case 2:
-            EnclaveError(element(EnclaveError.Reason.allCases), field: "share_members", index: 3, "pub_key")
+            EnclaveError(element(EnclaveError.Code.allCases), field: "share_members", index: 3, "pub_key")
         default:
             EnclaveError(
-                element(EnclaveError.Reason.allCases), field: maybe { $0.element(["passphrase", "language"]) })
+                element(EnclaveError.Code.allCases), field: maybe { $0.element(["passphrase", "language"]) })
         }
     }
 }

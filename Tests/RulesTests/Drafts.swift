@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
+import Client
+import Contract
 import Quorum
 import Rules
 import TextFormats
 import VectorKit
-import Wallets
 
 /// A rule as words: each field with its values.
 typealias RuleDraft = [String: [String]]

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
+import Client
+import Contract
 import Protocol
 import Rules
 import Testing
 import VectorKit
-import Wallets
 
 @Suite("Rules decide")
 struct RulesTests {
@@ -32,7 +34,7 @@ struct RulesTests {
     func model() throws {
         var random = SeededGenerator(seed: 18)
         let drafts = (0..<400).map { _ in random.operation() }
-        let operations = try drafts.map { try WalletOperation(JSONNode(parsing: Array($0.json.utf8))) }
+        let operations = try drafts.map { try WalletOperation(JSONNode(parsing: Array($0.json.utf8))).use }
         var permitted = 0
         for _ in 0..<250 {
             let written = (0..<6).map { _ in random.rule() }
@@ -69,18 +71,18 @@ struct RulesTests {
         var rule = Self.payout
         #expect(try World.rules([rule]).rules.count == 1)
         rule[field] = values
-        let refusal = try #require(throws: WalletRefusal.self) { try World.rules([rule]) }
+        let refusal = try #require(throws: RequestError.self) { try World.rules([rule]) }
         #expect(refusal.reason == .badRules && refusal.message.contains(field))
     }
 
     @Test("rules end at their time, and belong to one key and one namespace")
     func bounds() throws {
         let rules = try World.rules([Self.payout])
-        try rules.demandValid(at: rules.validUntil - 1)
-        try rules.demand(quorumKey: rules.quorumKey, namespace: "test")
-        #expect(throws: WalletRefusal.self) { try rules.demandValid(at: rules.validUntil) }
-        #expect(throws: WalletRefusal.self) { try rules.demand(quorumKey: rules.hash, namespace: "test") }
-        #expect(throws: WalletRefusal.self) { try rules.demand(quorumKey: rules.quorumKey, namespace: "Test") }
+        try rules.requireValid(at: rules.validUntil - 1)
+        try rules.require(quorumKey: rules.quorumKey, namespace: "test")
+        #expect(throws: RequestError.self) { try rules.requireValid(at: rules.validUntil) }
+        #expect(throws: RequestError.self) { try rules.require(quorumKey: rules.hash, namespace: "test") }
+        #expect(throws: RequestError.self) { try rules.require(quorumKey: rules.quorumKey, namespace: "Test") }
     }
 
     @Test("a rate limit admits its calls at once, and the next ones a minute later")

@@ -3,6 +3,7 @@
 """The programs answer as the released ones did. Tests/Fixtures/README.md describes the recorded answers."""
 
 import json
+import re
 
 import pytest
 from instances import ROOT, ask
@@ -18,6 +19,8 @@ def recorded(name):
 
 
 def steady(answer):
+    if isinstance(answer, str):  # the list of chains grows
+        return re.sub(r"the chains are [^;]*", "the chains are …", answer)
     if not isinstance(answer, dict):
         return answer
     return {name: "…" if name in RANDOM else steady(value) for name, value in answer.items() if name != "words"}
@@ -53,7 +56,8 @@ def decisions(instance, members, rules, requests):
     """For each request, the status, the refusal, and the rule and text of its entry in the audit log."""
     members.load(instance, *rules)
     answers = [post(instance, request["path"], request["body"], members) for request in requests]
-    entries = map(json.loads, (members.trial.folder / "first.jsonl").read_text().splitlines()[-len(requests):])
+    log = map(json.loads, (members.trial.folder / "first.jsonl").read_text().splitlines())
+    entries = [entry for entry in log if "caller" in entry][-len(requests):]
     return [[answer["status"], answer.get("error"), entry["kind"], entry.get("rule"), entry["text"]]
             for answer, entry in zip(answers, entries, strict=True)]
 

@@ -19,7 +19,7 @@ groups:
         expr: renclave_audit_writable == 0 or renclave_audit_lag_seconds > 30
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "The account is not written, so nothing is signed. Check the disk and the enclave."}
+        annotations: {summary: "The audit log is not written, so nothing is signed. Check the disk and the enclave."}
       - alert: RenclaveUnprotected
         expr: renclave_gateway_unprotected == 1
         for: 5m

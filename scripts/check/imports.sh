@@ -35,7 +35,7 @@ tool_libraries="^(?!($common|$secrets|libz\.so\.1)$)"
 gateway_symbols='^(sodium_|crypto_|EVP_|OPENSSL_(?!memory_(alloc|free|get_size)$)|utf8proc_|renclave_(p256|aes256gcm)_)'
 gateway_symbols+='|^\$s(11EnclaveCore|14EnclaveCommand|12SecretMemory|6Quorum|11Attestation|16NitroAttestation'
 gateway_symbols+='|19EmulatedAttestation|7CSodium|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
-gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|5Rules)|^(secp256k1|renclave_k256)_'
+gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|6Chains|5Rules|8AuditLog)|^(secp256k1|renclave_k256)_'
 # Symbols that must not be in an enclave: network code.
 enclave_symbols='^\$s[0-9]+_?(NIO|AsyncHTTPClient|HostGateway|TAPNetwork)'
 enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'
@@ -75,7 +75,14 @@ foreign_headers() {
         grep -vE "^$1/((CSodium|CUTF8Proc)/|CPrimitives/[^/]*:.*openssl)"
 }
 
+# Prints the dependencies that would break the layers of docs/architecture.md.
+crossed_layers() {
+    allowed_imports |
+        grep -xE '(Rules|Intent) (Chains|Wallets)|Chains Rules|Contract NIO.*|Enclave(Core|Command) Client'
+}
+
 check_sources() {
+    refuse "dependencies across the layers" "$(crossed_layers)"
     refuse "imports that Package.swift does not list, or of Foundation or Dispatch" "$(foreign_imports Sources)"
     refuse "headers of libraries for secrets" "$(foreign_headers Sources)"
 }

@@ -8,7 +8,8 @@ package enum ManifestKeys {
     /// The declaration of `GET /enclave/manifest`.
     package static let call = Call(
         .get, "/enclave/manifest", "Returns the manifest that the enclave holds.", answer: .object(Fields(answer)),
-        reasons: [.noManifest])
+        reasons: [.noManifest],
+        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
     /// The request of `boot-standard` and `share-manifest`.
     static let request = Request()
@@ -43,7 +44,8 @@ package enum BootStandard {
         reasons: [
             .wrongState, .badCommitments, .badManifest, .pivotMismatch, .measurementMismatch, .notEnoughApprovals,
             .manifestMismatch,
-        ])
+        ],
+        roles: [.member], needsEntry: true)
 
     /// The answer.
     package static let answer = Answer()

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 
 /// `POST /enclave/change-members`.
@@ -13,7 +12,8 @@ package enum ChangeMembers {
         reasons: [
             .wrongState, .badManifest, .otherQuorumKey, .otherNamespace, .lowerNonce, .measurementMismatch,
             .unknownMember, .badApproval, .notEnoughApprovals, .badCommitments, .entropyFailed,
-        ])
+        ],
+        roles: [.member], needsEntry: true)
 
     static let request = Request()
     /// The answer.
@@ -65,7 +65,8 @@ package enum PresentMembers {
     /// `GET /enclave/members`.
     package static let call = Call(
         .get, "/enclave/members", "Returns the manifest of the members whose approvals count.",
-        answer: .object(Fields(ManifestKeys.answer)), reasons: [.wrongState])
+        answer: .object(Fields(ManifestKeys.answer)), reasons: [.wrongState],
+        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
     /// `POST /enclave/members`.
     package static let tell = Call(
@@ -75,14 +76,15 @@ package enum PresentMembers {
         reasons: [
             .wrongState, .badManifest, .manifestMismatch, .otherQuorumKey, .otherNamespace, .lowerNonce,
             .badCommitments,
-        ])
+        ],
+        roles: [.member, .peer], needsEntry: false)
 }
 
 extension ChangeMembersRequest: BodyOfCall {
     /// Reads a body. The enclave checks the approvals.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         let (body, keys) = (try JSONBody(bytes, ChangeMembers.call.request), ChangeMembers.request)
         var approvals: [Approval] = []
         for approval in try body[keys.approvals] {

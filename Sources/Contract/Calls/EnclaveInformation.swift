@@ -10,7 +10,8 @@ package struct EnclaveInformation: FieldSet {
     /// The declaration.
     package static let call = Call(
         .get, "/enclave/info", "Returns what the enclave says about itself.", answer: .object(Fields(keys)),
-        access: .enclave)
+        access: .enclave,
+        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
     package let isHealthy = Field("healthy", Truth(), "As in `/health`.")
     package let version = Field("version", Text(), "The version of the enclave.")

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 
 extension JSONBody {
     /// Reads the body of a refusal; undeclared fields are ignored.
     ///
     /// Throws `invalid_json`, `wrong_type` or `duplicate_key`.
-    package init(refusal bytes: ByteBuffer) throws(RequestError) {
+    package init(refusal bytes: [UInt8]) throws(RequestError) {
         try self.init(answer: bytes, Fields(ErrorAnswer.keys))
     }
 }

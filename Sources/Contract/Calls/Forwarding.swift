@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 
 /// `POST /enclave/share-manifest`.
@@ -14,7 +13,8 @@ package enum ShareManifest {
         reasons: [
             .wrongState, .badCommitments, .badManifest, .pivotMismatch, .measurementMismatch, .notEnoughApprovals,
             .manifestMismatch, .otherQuorumKey,
-        ])
+        ],
+        roles: [.peer], needsEntry: true)
 
     /// The answer.
     package static let answer = Answer()
@@ -34,7 +34,8 @@ package enum ExportChallengeCall {
     /// The declaration.
     package static let call = Call(
         .post, "/enclave/export-challenge", "Returns a nonce that proves that an attestation document is fresh.",
-        body: .optional(.none), answer: .wrapped("ExportChallengeResponse", Fields(answer)), reasons: [.wrongState])
+        body: .optional(.none), answer: .wrapped("ExportChallengeResponse", Fields(answer)), reasons: [.wrongState],
+        roles: [.peer], needsEntry: false)
 
     /// The answer.
     package static let answer = Answer()
@@ -58,7 +59,8 @@ package enum ExportKey {
             .wrongState, .badAttestation, .untrustedAttestation, .expiredAttestation, .badNonce, .staleAttestation,
             .notASetupDocument, .badManifest, .manifestMismatch, .measurementMismatch, .debugEnclave, .otherQuorumKey,
             .otherNamespace, .otherManifestSet, .shareSetChanged, .lowerNonce, .notEnoughApprovals, .entropyFailed,
-        ])
+        ],
+        roles: [.peer], needsEntry: true)
 
     static let request = Request()
 
@@ -78,7 +80,7 @@ extension ExportKeyRequest: BodyOfCall {
     /// Reads a body. The enclave verifies the document.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         let body = try JSONBody(bytes, ExportKey.call.request)
         self.init(
             manifestEnvelope: try body[ExportKey.request.manifest], document: try body[ExportKey.request.document],
@@ -116,7 +118,8 @@ package enum InjectKey {
         .post, "/enclave/inject-key", "Loads the quorum key that another enclave exported.",
         body: .required(Fields(ForwardedKey.keys)), sample: "@key.json",
         answer: .wrapped("InjectKeyResponse", Fields(answer)),
-        reasons: [.wrongState, .badSignature, .badCiphertext, .keyMismatch])
+        reasons: [.wrongState, .badSignature, .badCiphertext, .keyMismatch],
+        roles: [.peer], needsEntry: true)
 
     /// The answer.
     package static let answer = Answer()
@@ -132,7 +135,7 @@ extension InjectKeyRequest: BodyOfCall {
     /// Reads a body.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         try self.init(JSONBody(bytes, InjectKey.call.request))
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 
 /// `POST /enclave/generate-attestation`.
@@ -11,7 +10,8 @@ package enum GenerateAttestation {
         .post, "/enclave/generate-attestation", "Returns a signed document that says what runs in the enclave.",
         body: .optional(Fields(request)), sample: #"'{"nonce":"00ff"}'"#,
         answer: .wrapped("GenerateAttestationResponse", Fields(answer)),
-        reasons: [.wrongState, .manifestMismatch, .measurementMismatch])
+        reasons: [.wrongState, .manifestMismatch, .measurementMismatch],
+        roles: [.seed, .member, .peer], needsEntry: false)
 
     /// The request.
     static let request = Request()
@@ -61,7 +61,7 @@ extension AttestationRequest: BodyOfCall {
     /// Reads a body. Absent and empty values are not compared with those of the enclave.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         let body = try JSONBody(bytes, GenerateAttestation.call.request)
         // Clients often send zeros for an unknown hash; no manifest has this hash.
         let hash = try body[Self.keys.manifestHash].flatMap { $0.allSatisfy { $0 == 0 } ? nil : $0 }
@@ -84,7 +84,7 @@ extension AttestationRequest: BodyOfCall {
     }
 
     /// The name that the client used for a field: registers can be separate fields.
-    package static func name(of field: String, in bytes: ByteBuffer) -> String {
+    package static func name(of field: String, in bytes: [UInt8]) -> String {
         guard let index = Self.keys.named.indices.first(where: { field == "\(Self.keys.registers.name)[\($0)]" }),
             let body = try? JSONBody(bytes, GenerateAttestation.call.request), body.has(Self.keys.named[index])
         else { return field }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 
 /// `POST /generate-seed`.
@@ -13,30 +12,31 @@ package enum GenerateSeed {
         answer: .either(Fields(answer), or: Fields(SealedSeed.answer)),
         reasons: [
             .wrongState, .entropyFailed, .sealedSeedRequired, .badPublicKey, .noManifest,
-        ] + .anyCaller + .anyOperation)
+        ] + .anyCaller + .anyOperation,
+        roles: [.seed], needsEntry: false)
 
     /// The request.
-    static let request = Request()
+    package static let request = Request()
     /// The answer.
     package static let answer = Answer()
 
     /// The request.
     package struct Request: FieldSet {
-        let strength = Field(
+        package let strength = Field(
             "strength", Choice<SeedStrength>().optional,
             "Bits of entropy, for 12, 15, 18, 21 or 24 words. If absent: 256.")
-        let passphrase = Field(
+        package let passphrase = Field(
             "passphrase", Secret(0...Limits.passphraseBytes).optional,
             "The BIP39 passphrase of the seed.")
-        let language = Field(
+        package let language = Field(
             "language", Choice<SeedLanguage>().optional, "The word list. If absent: `english`.")
-        let seedType = Field(
+        package let seedType = Field(
             "seed_type", Text(Limits.seedTypeBytes).optional,
             "Derives the phrase from the quorum key, together with `seed_data`.")
-        let seedData = Field(
+        package let seedData = Field(
             "seed_data", Text(Limits.seedDataBytes).optional, "Required with `seed_type`, and not allowed without it.")
 
-        let recipient = Field(
+        package let recipient = Field(
             "recipient", Bytes("a public key", Limits.publicKeyBytes).optional,
             "Your public key. The answer is encrypted to it, so the gateway cannot read it. Required in production."
         )
@@ -116,7 +116,7 @@ extension SeedRequest {
     /// The answer in JSON. It is written in this module, where the compiler can specialise each field.
     ///
     /// - Parameter secret: gives the bytes of a secret field.
-    package func answer(_ result: SeedResult, secret: (SecretField) -> ByteBuffer) -> ByteBuffer {
+    package func answer(_ result: SeedResult, secret: (SecretField) -> [UInt8]) -> [UInt8] {
         var object = JSONObject()
         var keys: GenerateSeed.Answer { GenerateSeed.answer }
         object.write(keys.phrase, words: secret(result.phrase))
@@ -145,34 +145,24 @@ extension SeedRequest: BodyOfCall {
     /// Reads the body. `seed_type` or `seed_data` means that a derived phrase is requested.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         try self.init(JSONBody(bytes, GenerateSeed.call.request))
     }
 
     /// Reads the body, unless it names a recipient: only the enclave reads the values of such a body.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package static func unlessSealed(_ bytes: ByteBuffer) throws(RequestError) -> SeedRequest? {
+    package static func unlessSealed(_ bytes: [UInt8]) throws(RequestError) -> SeedRequest? {
         let body = try JSONBody(bytes, GenerateSeed.call.request)
         return body.has(keys.recipient) ? nil : try SeedRequest(body)
     }
 
-    init(_ body: JSONBody) throws(RequestError) {
+    /// Reads a checked body.
+    package init(_ body: JSONBody) throws(RequestError) {
         strength = try body[Self.keys.strength]
         language = try body[Self.keys.language]
         passphrase = try body[Self.keys.passphrase]
-        let (type, data) = (try body[Self.keys.seedType], try body[Self.keys.seedData])
-        let (hasApprovals, hasTime) = (body.has(Self.keys.approvals), body.has(Self.keys.validUntil))
-        if hasApprovals || hasTime {
-            guard body.has(Self.keys.recipient) else { throw .missingField(body.path(Self.keys.recipient)) }
-            guard hasTime else { throw .missingField(body.path(Self.keys.validUntil)) }
-        }
-        guard type != nil || data != nil || hasTime else {
-            origin = nil
-            return
-        }
-        origin = Origin(
-            type: try body.require(type, Self.keys.seedType), data: try body.require(data, Self.keys.seedData))
+        origin = try Origin(body)
     }
 
     package var capacity: Int { 512 + 6 * ((passphrase?.count ?? 0) + (origin?.data.utf8.count ?? 0)) }
@@ -184,5 +174,20 @@ extension SeedRequest: BodyOfCall {
         object.write(Self.keys.language, language)
         object.write(Self.keys.seedType, origin?.type)
         object.write(Self.keys.seedData, origin?.data)
+    }
+}
+
+extension SeedRequest.Origin {
+    /// Reads what a phrase is derived from; nil for a random phrase. Only a derived one can have approvals.
+    package init?(_ body: JSONBody) throws(RequestError) {
+        let keys = GenerateSeed.request
+        let (type, data) = (try body[keys.seedType], try body[keys.seedData])
+        let hasTime = body.has(keys.validUntil)
+        if body.has(keys.approvals) || hasTime {
+            guard body.has(keys.recipient) else { throw .missingField(body.path(keys.recipient)) }
+            guard hasTime else { throw .missingField(body.path(keys.validUntil)) }
+        }
+        guard type != nil || data != nil || hasTime else { return nil }
+        self.init(type: try body.require(type, keys.seedType), data: try body.require(data, keys.seedData))
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 
 /// The request of `POST /enclave/genesis-boot`, in either of its forms.
@@ -17,7 +16,7 @@ package struct GenesisBody: Sendable {
     /// Reads a body. One with the field `parameters` is an envelope.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         let body = try JSONBody(bytes, GenesisBoot.call.request)
         let (flat, envelope) = (GenesisBoot.Flat.keys, GenesisBoot.Envelope.keys)
         isEnvelope = body.has(envelope.parameters)
@@ -122,7 +121,7 @@ package struct GenesisBody: Sendable {
 
 extension GenesisBootRequest {
     /// The body in the usual form.
-    package var json: ByteBuffer {
+    package var json: [UInt8] {
         var object = JSONObject(capacity: 1024)
         let keys = GenesisBoot.Flat.keys
         writeSets(to: &object) { object in
@@ -142,7 +141,7 @@ extension GenesisBootRequest {
     /// zeros, an absent recovery key as `null`.
     ///
     /// - Parameter milliseconds: the time of the request, since 1970.
-    package func envelope(milliseconds: UInt64, organization: String) -> ByteBuffer {
+    package func envelope(milliseconds: UInt64, organization: String) -> [UInt8] {
         var object = JSONObject(capacity: 1024)
         let envelope = GenesisBoot.Envelope.keys
         object.write(envelope.type, .genesis)

@@ -15,12 +15,14 @@ package enum GenesisBoot {
         answer: .object(Fields(answer)),
         reasons: [
             .badPublicKey, .duplicateMember, .pivotMismatch, .wrongState, .entropyFailed,
-        ])
+        ],
+        roles: [], needsEntry: true)
 
     /// The declaration of the call that repeats the answer.
     package static let again = Call(
         .get, "/enclave/genesis", "Returns the answer of the last genesis again, until the enclave holds the key.",
-        answer: .object(Fields(answer)), reasons: [.noGenesis])
+        answer: .object(Fields(answer)), reasons: [.noGenesis],
+        roles: [.member], needsEntry: false)
 
     /// The answer.
     package static let answer = Answer()

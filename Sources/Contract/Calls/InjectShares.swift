@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 import TextFormats
 
@@ -14,7 +13,8 @@ package enum InjectShares {
         reasons: [
             .wrongState, .manifestNotApproved, .namespaceMismatch, .unknownMember, .badShare, .shareStillEncrypted,
             .sealedShareRequired, .approvalRequired, .badApproval, .keyMismatch,
-        ])
+        ],
+        roles: [.member], needsEntry: true)
 
     /// The request.
     static let request = Request()
@@ -135,7 +135,7 @@ extension OfferedShare {
         case .sealed(let share, let approval):
             object.write(keys.sealed, share)
             guard let approval else { return }
-            object.write(keys.approval) { ApprovalOfShare(approval).write(to: &$0) }
+            object.write(keys.approval) { ApprovalOfShare(packed: approval).write(to: &$0) }
         }
     }
 }
@@ -155,7 +155,7 @@ package struct SharesBody: BodyOfCall {
     /// Reads a body.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         let body = try JSONBody(bytes, InjectShares.call.request)
         namespaceName = try body[NamespaceKeys.name]
         namespaceNonce = try body[NamespaceKeys.nonce]
@@ -168,9 +168,8 @@ package struct SharesBody: BodyOfCall {
     package static func shares(in file: [UInt8]) throws(RequestError) -> [OfferedShare] {
         let text = file.dropFirst(SavedText.markLength(file.span))
         let isList = text.first { !SavedText.isWhiteSpace($0) } == UInt8(ascii: "[")
-        var body = ByteBuffer(string: isList ? #"{"shares":"# : #"{"shares":["#)
-        body.writeBytes(text)
-        body.writeString(isList ? "}" : "]}")
+        let (start, end) = isList ? (#"{"shares":"#, "}") : (#"{"shares":["#, "]}")
+        let body = Array(start.utf8) + text + end.utf8
         return try shares(of: JSONBody(body, InjectShares.call.request))
     }
 
@@ -212,7 +211,7 @@ extension ApprovalOfShare: BodyOfCall {
     private static var keys: InjectShares.Approval { .keys }
 
     /// Reads the file of an approval.
-    package init(_ bytes: ByteBuffer) throws(RequestError) { try self.init(JSONBody(bytes, Fields(Self.keys))) }
+    package init(_ bytes: [UInt8]) throws(RequestError) { try self.init(JSONBody(bytes, Fields(Self.keys))) }
 
     fileprivate init(_ body: JSONBody) throws(RequestError) {
         try self.init(signature: body[Self.keys.signature], rulesVersion: UInt64(body[Self.keys.rulesVersion] ?? 0))

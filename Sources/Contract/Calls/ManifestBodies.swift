@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 
 extension BootStandardRequest: BodyOfCall {
     /// Reads a body. The manifest and the commitments are passed on unchanged: only the enclave reads them.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         let (body, keys) = (try JSONBody(bytes, BootStandard.call.request), ManifestKeys.request)
         self.init(
             manifestEnvelope: try body[keys.envelope],
@@ -28,7 +27,7 @@ extension ShareManifestRequest: BodyOfCall {
     /// Reads a body, which has the same fields as for `boot-standard`.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         try self.init(JSONBody(bytes, ShareManifest.call.request))
     }
 

@@ -3,7 +3,7 @@
 
 import Protocol
 
-/// The calls for the rules and the account. The enclave reads their bodies and writes their answers.
+/// The calls for the rules and the audit log. The enclave reads their bodies and writes their answers.
 package enum RulesCalls {
     /// The rules as a text, because approvals cover its exact bytes.
     package static let document = Field(
@@ -15,7 +15,7 @@ package enum RulesCalls {
     /// The proof of an entry.
     package static let receipt = Field(
         "receipt", Sealed().optional,
-        "If the account has an entry for it: that entry's `run`, `number`, `hash` and `signature`.")
+        "If the audit log has an entry for it: that entry's `run`, `number`, `hash` and `signature`.")
     /// The version of loaded rules.
     package static let version = Field("version", Whole<Int64>(), "The version of the rules.")
 
@@ -28,12 +28,14 @@ package enum RulesCalls {
             .wrongState, .badRules, .olderRules, .rulesExpired, .otherQuorumKey, .otherNamespace, .unknownMember,
             .badApproval,
             .notEnoughApprovals,
-        ])
+        ],
+        roles: [.member], needsEntry: true)
 
     /// `GET /rules`.
     package static let held = Call(
         .get, "/rules", "Gives the rules that the enclave holds, in the form in which they are loaded.",
-        answer: .object(Fields([document.optional, approvals.optional])))
+        answer: .object(Fields([document.optional, approvals.optional])),
+        roles: [.monitor, .member, .peer], needsEntry: false)
 
     /// Rules with the approvals that are known so far.
     package struct Offer: FieldSet {
@@ -54,16 +56,18 @@ package enum RulesCalls {
     package static let offer = Call(
         .post, "/rules/offers", "Leaves rules with the gateway, for the member whose share completes the key.",
         body: .required(Fields(Offer.keys)), sample: "@approved-rules.json",
-        answer: .object(Fields([offerCount])), access: .gateway)
+        answer: .object(Fields([offerCount])), access: .gateway,
+        roles: [.member], needsEntry: false)
 
     /// `GET /rules/offers`.
     package static let offered = Call(
         .get, "/rules/offers", "Gives the rules that members have left with the gateway.",
-        answer: .object(Fields([offers])), access: .gateway)
+        answer: .object(Fields([offers])), access: .gateway,
+        roles: [.member], needsEntry: false)
 
     /// `GET /audit/head`.
     package static let head = Call(
-        .get, "/audit/head", "Gives the enclave's signed word about the last entry of its account.",
+        .get, "/audit/head", "Gives the enclave's signed word about the last entry of its audit log.",
         option: ("nonce", "Required: 16 to 64 fresh random bytes in hexadecimal digits."),
         answer: .object(
             Fields([
@@ -72,7 +76,8 @@ package enum RulesCalls {
                 Field("hash", Digits(32), "Of the last entry."),
                 Field("nonce", Digits(Limits.headNonceBytes), "From the request."),
                 Field("signature", Digits(64), "By the enclave's live key."),
-            ])), reasons: [.outOfRange, .wrongState, .auditUnavailable])
+            ])), reasons: [.outOfRange, .wrongState, .auditUnavailable],
+        roles: [.monitor, .member], needsEntry: false)
 
     /// What `GET /enclave/info` says about the rules.
     package struct Status: FieldSet {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
+package import TextFormats
 
 /// What `POST /generate-seed` has in addition if the phrase is encrypted to a key of the client.
 package enum SealedSeed {
@@ -27,7 +27,7 @@ package enum SealedSeed {
         package static let keys = Approval()
 
         let memberAlias = Field(
-            "member_alias", Text(Limits.aliasBytes, isVisible: true), "Who approves: a member of the manifest set.")
+            "member_alias", Text(Limits.aliasBytes), "Who approves: a member of the manifest set.")
         let signature = Field("signature", Bytes("a signature", 64), "The signature by the member's key.")
     }
 
@@ -66,8 +66,11 @@ package struct OperationApproval: Equatable, Sendable {
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
     package init(file: [UInt8]) throws(RequestError) {
-        try self.init(JSONBody(ByteBuffer(bytes: file), Fields(SealedSeed.Approval.keys)))
+        try self.init(JSONBody(file, Fields(SealedSeed.Approval.keys)))
     }
+
+    /// The element as JSON.
+    package var json: JSONValue { .fields(["member_alias": .string(memberAlias), "signature": .hex(signature)]) }
 
     /// Writes the element's fields.
     package func write(to object: inout JSONObject) {
@@ -76,8 +79,7 @@ package struct OperationApproval: Equatable, Sendable {
     }
 }
 
-/// A request of `POST /generate-seed` with a recipient. Clients write it, and the enclave reads it; the gateway reads
-/// it only to explain what the enclave has refused.
+/// A request of `POST /generate-seed` with a recipient. Clients write it.
 package struct SealedSeedRequest: Sendable {
     package let seed: SeedRequest
     /// 130 bytes.
@@ -102,7 +104,7 @@ extension SealedSeedRequest: BodyOfCall {
     /// Reads the body.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         let body = try JSONBody(bytes, GenerateSeed.call.request)
         seed = try SeedRequest(body)
         recipient = try body.require(try body[Self.keys.recipient], Self.keys.recipient)
@@ -120,5 +122,14 @@ extension SealedSeedRequest: BodyOfCall {
         object.write(Self.keys.recipient, recipient)
         object.write(Self.keys.approvals, approvals.isEmpty ? nil : approvals) { $1.write(to: &$0) }
         object.write(Self.keys.validUntil, validUntil)
+    }
+}
+
+extension JSONObject {
+    /// Writes the answer of an export.
+    package mutating func write(_ phrase: SealedPhrase, receipt: Receipt?) {
+        write(SealedSeed.answer.phrase, Hex.encode(phrase.envelope))
+        write(SealedSeed.answer.proof, phrase.proof)
+        write(SealedSeed.answer.receipt, receipt?.json.compact())
     }
 }

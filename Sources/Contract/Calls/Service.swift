@@ -15,7 +15,8 @@ package enum Service {
         /// The declaration.
         package static let call = Call(
             .get, "/health", "Answers 200 while the enclave answers and is not in `UnrecoverableError`, otherwise 503.",
-            answer: .report(Fields(keys)), access: .gateway)
+            answer: .report(Fields(keys)), access: .gateway,
+            roles: nil, needsEntry: false)
 
         package let status = Field("status", Word("healthy", "unhealthy"), "Whether the enclave can serve.")
         package let enclave = Field("enclave", Word("connected", "unreachable"), "Whether the enclave answers.")
@@ -33,7 +34,8 @@ package enum Service {
         /// The declaration.
         package static let call = Call(
             .get, "/livez", "Answers 200 while the gateway runs, whatever the enclave does.",
-            answer: .object(Fields(keys)), access: .gateway)
+            answer: .object(Fields(keys)), access: .gateway,
+            roles: nil, needsEntry: false)
 
         package let status = Field("status", Word("alive"), "Always the same.")
         package let version = Service.version
@@ -47,7 +49,8 @@ package enum Service {
         /// The declaration.
         package static let call = Call(
             .get, "/readyz", "Answers 200 if the instance can serve requests, otherwise 503.",
-            option: ("verbose", "Lists each check."), answer: .report(Fields(keys)), access: .gateway)
+            option: ("verbose", "Lists each check."), answer: .report(Fields(keys)), access: .gateway,
+            roles: nil, needsEntry: false)
 
         package let isReady = Field("ready", Truth(), "Whether all checks passed.")
         package let reason = Field(
@@ -90,7 +93,8 @@ package enum Service {
         /// The declaration.
         package static let call = Call(
             .get, "/info", "Shows what the service can do, even while the enclave does not answer.",
-            answer: .object(Fields(keys)), access: .gateway)
+            answer: .object(Fields(keys)), access: .gateway,
+            roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
         package let version = Service.version
         package let service = Field("service", Text(), "A constant by which older clients recognise the service.")
@@ -113,10 +117,12 @@ package enum Service {
     /// `GET /metrics`.
     package static let metrics = Call(
         .get, "/metrics", "Returns the metrics in the Prometheus text format, version 0.0.4.",
-        answer: .document("text/plain"), access: .gateway)
+        answer: .document("text/plain"), access: .gateway,
+        roles: [.monitor], needsEntry: false)
 
     /// `GET /openapi.json`.
     package static let openAPI = Call(
         .get, "/openapi.json", "Returns this API as an OpenAPI 3.1 document.",
-        answer: .document("application/json"), access: .gateway)
+        answer: .document("application/json"), access: .gateway,
+        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 
 /// `POST /validate-seed`.
@@ -9,7 +8,8 @@ package enum ValidateSeed {
     /// The declaration.
     package static let call = Call(
         .post, "/validate-seed", "Checks whether a phrase is valid; an invalid phrase is an answer, not an error.",
-        body: .required(Fields(request)), sample: #"'{"seed_phrase":"…"}'"#, answer: .object(Fields(answer)))
+        body: .required(Fields(request)), sample: #"'{"seed_phrase":"…"}'"#, answer: .object(Fields(answer)),
+        roles: [.seed], needsEntry: false)
 
     /// The request.
     static let request = Request()
@@ -62,7 +62,7 @@ extension PhraseRequest: BodyOfCall {
     /// Reads the body.
     ///
     /// - Throws: ``RequestError`` for the first invalid field.
-    package init(_ bytes: ByteBuffer) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         let body = try JSONBody(bytes, ValidateSeed.call.request)
         phrase = try body[Self.keys.phrase]
         language = try body[Self.keys.language]

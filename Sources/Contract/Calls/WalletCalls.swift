@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
+package import Networks
 package import Protocol
 
-/// The calls that use a wallet. The enclave reads their bodies and writes their answers. The gateway uses these
-/// declarations only to explain a body that the enclave has refused.
+/// The calls that use a wallet. The gateway passes their bodies on as they came, and the enclave reads them by these
+/// declarations.
 package enum WalletCalls {
     /// The fields that name a wallet.
     package struct Source: FieldSet {
         package let wallet = Field("wallet", Text().optional, "A sealed wallet from `POST /wallets`.")
-        let otherName = Field("encrypted_seed_phrase", Text().optional, "Another name for `wallet`.")
+        package let otherName = Field("encrypted_seed_phrase", Text().optional, "Another name for `wallet`.")
         package let seedType = GenerateSeed.request.seedType
         package let seedData = GenerateSeed.request.seedData
         package let strength = Field(
@@ -40,11 +40,11 @@ package enum WalletCalls {
         )
         package let recipient = Field(
             "recipient", Bytes("a public key", Limits.publicKeyBytes), "The phrase is encrypted to it.")
-        package let chain = Field("chain", Choice<Chain>().optional, "If absent, the coin type of `path` decides.")
+        package let chain = Field("chain", NetworkName().optional, "If absent, the coin type of `path` decides.")
         package let path = Field(
             "path", Text(Limits.pathBytes).optional,
             "Up to 10 steps, hardened with `'` or `h`. If absent: the chain's first one.")
-        let curve = Field(
+        package let curve = Field(
             "curve", Word("secp256k1", "ed25519", "CURVE_SECP256K1", "CURVE_ED25519").optional,
             "Must be the chain's curve.")
         package let count = Field(
@@ -52,20 +52,25 @@ package enum WalletCalls {
             "Asks for several addresses. It raises the last step, on Ed25519 the third.")
         package let approvals = GenerateSeed.request.approvals
         package let validUntil = GenerateSeed.request.validUntil
-        /// What can be signed.
-        package let contents = [
-            Field(
-                "transaction", Unread().optional,
-                "Ethereum: an object as for `eth_signTransaction`, or the unsigned bytes in hexadecimal digits. "
-                    + "Bitcoin: a "
-                    + "PSBT in base64. Solana: a serialized message in base64."),
-            Field("message", Unread().optional, "A text, or bytes as `{\"hex\":…}`."),
-            Field("typed_data", Unread().optional, "Ethereum: the object of EIP-712."),
-            Field(
-                "digest", Unread().optional,
-                "32 bytes in hexadecimal digits, for chains that the enclave "
-                    + "cannot read."),
-        ]
+        let transaction = Field(
+            "transaction", Unread().optional,
+            "Ethereum: an object as for `eth_signTransaction`, or the unsigned bytes in hexadecimal digits. Bitcoin: "
+                + "a PSBT. Solana: a transaction, or its message. Both in base64.")
+        let message = Field("message", Unread().optional, "A text, or bytes as `{\"hex\":…}`.")
+        let typedData = Field(
+            "typed_data", Unread().optional, "Ethereum: the object of EIP-712, or its JSON as a text.")
+        let digest = Field(
+            "digest", Unread().optional, "32 bytes in hexadecimal digits, for chains that the enclave cannot read.")
+
+        /// The field that holds what is signed.
+        package func content(_ kind: SigningKind) -> Field<Maybe<Unread>> {
+            switch kind {
+            case .transaction: transaction
+            case .message: message
+            case .typedData: typedData
+            case .digest: digest
+            }
+        }
     }
 
     /// The fields of the answers.
@@ -89,9 +94,13 @@ package enum WalletCalls {
         package let proof = Field(
             "proof", Digits(64).optional, "The enclave's signature over request and answer; absent without a manifest.")
         package let psbt = Field("psbt", Text().optional, "The PSBT with its signatures, in base64.")
-        let hint = Field("hint", Text().optional, "A warning if the enclave cannot sign for this path.")
-        let path = Field("path", Text(), "The path of the key.")
-        let publicKey = Field("public_key", Digits(32...33), "The public key; on secp256k1 compressed.")
+        package let hint = Field("hint", Text().optional, "A warning if the enclave cannot sign for this path.")
+        package let remark = Field(
+            "hint", Text().optional, "A warning if something was signed in another way than it may be meant.")
+        package let curve = Field("curve", Text(), "As in the request, or the chain's.")
+        package let chain = Field("chain", NetworkName(), "The chain of the address.")
+        package let path = Field("path", Text(), "The path of the key.")
+        package let publicKey = Field("public_key", Digits(32...33), "The public key; on secp256k1 compressed.")
     }
 
     /// The fields that name a wallet.
@@ -119,13 +128,15 @@ package enum WalletCalls {
                 source.passphrase,
             ])),
         answer: .object(Fields([answer.wallet, answer.identifier, answer.fingerprint, request.label, answer.proof])),
-        reasons: [.wrongState, .entropyFailed, .badPhrase, .sealedSeedRequired] + .anyCaller)
+        reasons: [.wrongState, .entropyFailed, .badPhrase, .sealedSeedRequired] + .anyCaller,
+        roles: [.seed], needsEntry: false)
 
     static let export = Call(
         .post, "/wallets/export", "Encrypts the phrase of a wallet to a recipient.",
         body: body([request.recipient, request.approvals, request.validUntil]),
         sample: #"'{"wallet":"rw1_…","recipient":"04…"}'"#, answer: .object(Fields(SealedSeed.answer)),
-        reasons: sourceReasons + [.badPublicKey, .entropyFailed] + .anyOperation)
+        reasons: sourceReasons + [.badPublicKey, .entropyFailed] + .anyOperation,
+        roles: [.seed], needsEntry: true)
 
     static let address = Call(
         .post, "/derive-address", "Gives addresses of a wallet.",
@@ -133,11 +144,11 @@ package enum WalletCalls {
         sample: #"'{"wallet":"rw1_…","chain":"ethereum"}'"#,
         answer: .object(
             Fields([
-                answer.address, answer.path, Field("curve", Text(), "As in the request, or the chain's."),
-                Field("chain", Choice<Chain>(), "The chain of the address."), answer.publicKey, answer.addresses,
+                answer.address, answer.path, answer.curve, answer.chain, answer.publicKey, answer.addresses,
                 answer.hint,
                 answer.proof,
-            ])), reasons: pathReasons + [.badCurve])
+            ])), reasons: pathReasons + [.badCurve],
+        roles: [.seed], needsEntry: false)
 
     static let account = Call(
         .post, "/derive-account", "Gives the extended public key of an account, for a watch-only wallet.",
@@ -147,25 +158,28 @@ package enum WalletCalls {
                 answer.xpub, answer.path, answer.fingerprint, answer.descriptor, answer.changeDescriptor, answer.hint,
                 answer.proof,
             ])),
-        reasons: pathReasons + [.notSupported])
+        reasons: pathReasons + [.notSupported],
+        roles: [.seed], needsEntry: false)
 
     static let sign = Call(
         .post, "/sign", "Signs a transaction, a message, typed data or a digest.",
         body: body(
-            [Field("chain", Choice<Chain>(), "Every EVM chain is `ethereum`."), request.path] + request.contents + [
-                request.approvals, request.validUntil,
-            ]),
+            [Field("chain", NetworkName(), "Every EVM chain is `ethereum`."), request.path]
+                + SigningKind.allCases.map(request.content) + [
+                    request.approvals, request.validUntil,
+                ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
         answer: .object(
             Fields([
                 answer.signature, answer.psbt,
                 answer.publicKey,
-                answer.address, answer.transaction, answer.transactionID, RulesCalls.receipt,
+                answer.address, answer.transaction, answer.transactionID, answer.remark, RulesCalls.receipt,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,
             .missingUTXO, .wrongUTXO, .foreignKey, .badSighash, .messageIsTransaction, .entropyFailed,
-        ] + .anyOperation)
+        ] + .anyOperation,
+        roles: [.seed], needsEntry: true)
 }
 
 extension WalletRequest.Call {
@@ -185,7 +199,7 @@ extension Call {
     /// Reads every field of a body.
     ///
     /// - Throws: ``RequestError`` for the first invalid one.
-    package func check(_ bytes: ByteBuffer) throws(RequestError) {
+    package func check(_ bytes: [UInt8]) throws(RequestError) {
         try JSONBody(bytes, request).check(request)
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 package import TextFormats
 
@@ -34,40 +33,40 @@ package struct Bytes: Form {
         range.count == 1 ? "\(range.lowerBound) bytes" : "\(range.lowerBound) to \(range.upperBound) bytes"
     }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> [UInt8] {
-        guard let place else { throw .missingField(body.path(name, nil)) }
-        switch place.kind {
-        case .array: return try integers(place, in: body)
-        case .string: return try text(place, in: body)
-        default: throw .wrongType(body.path(place), expected: "a list of integers, or a string in hex or base64")
+    package func read(_ node: JSONNode) throws(RequestError) -> [UInt8] {
+        switch node.kind {
+        case .array: return try integers(node)
+        case .string: return try text(node)
+        default: throw .wrongType(node.path, expected: "a list of integers, or a string in hex or base64")
         }
     }
 
     /// The text is only copied if it has escapes (some clients write `\/`) or spaces. In a field of fixed length, white
     /// space is ignored, because the text may be the content of a file.
-    private func text(_ place: Place, in body: JSONBody) throws(RequestError) -> [UInt8] {
-        let text = body.bytes.readableBytesUInt8Span.extracting(place.range.lowerBound + 1..<place.range.upperBound - 1)
+    private func text(_ node: JSONNode) throws(RequestError) -> [UInt8] {
+        let whole = node.text
+        let text = whole.span.extracting(node.range.lowerBound + 1..<node.range.upperBound - 1)
         guard text.indices.contains(where: { text[$0] == UInt8(ascii: "\\") || text[$0] == 0x20 }) else {
-            return try bytes(of: text, place, in: body)
+            return try bytes(of: text, node)
         }
-        let plain = JSONText(string: place.range).unescaped(in: body.bytes.readableBytesUInt8Span)
+        let plain = try node.utf8()
         return try bytes(
-            of: (range.count == 1 ? plain.filter { !SavedText.isWhiteSpace($0) } : plain).span, place, in: body)
+            of: (range.count == 1 ? plain.filter { !SavedText.isWhiteSpace($0) } : plain).span, node)
     }
 
     private func bytes(
-        of text: borrowing Span<UInt8>, _ place: Place, in body: JSONBody
+        of text: borrowing Span<UInt8>, _ node: JSONNode
     ) throws(RequestError) -> [UInt8] {
         // Clients sometimes encode the hexadecimal digits again, as base64. The length then shows the mistake.
         guard let bytes = ByteText.decode(text, count: range) ?? Base64.decode(text).flatMap(Self.ifDigits) else {
             throw .badEncoding(
-                body.path(place), expected: "hex with an even number of digits, or base64 after \"base64:\"")
+                node.path, expected: "hex with an even number of digits, or base64 after \"base64:\"")
         }
         guard isAllowed(bytes.count) else {
             let isDigits = Self.ifDigits(bytes) != nil
             let isSecretKey = range.lowerBound == Limits.publicKeyBytes && bytes.count == 32
             throw wrongNumber(
-                bytes.count, body.path(place),
+                bytes.count, node.path,
                 hint: isDigits
                     ? "this is hex encoded again as base64; send the hex digits themselves"
                     : isSecretKey ? "a secret key has 32 bytes; send the public key, which is in NAME.pub" : nil)
@@ -80,27 +79,28 @@ package struct Bytes: Form {
     }
 
     /// Counts all integers, but keeps no more than the field allows.
-    private func integers(_ place: Place, in body: JSONBody) throws(RequestError) -> [UInt8] {
-        let span = body.bytes.readableBytesUInt8Span
-        if let bytes = ByteList.plain(span.extracting(place.range), atMost: range.upperBound), isAllowed(bytes.count) {
+    private func integers(_ node: JSONNode) throws(RequestError) -> [UInt8] {
+        let whole = node.text
+        let span = whole.span
+        if let bytes = ByteList.plain(span.extracting(node.range), atMost: range.upperBound), isAllowed(bytes.count) {
             return bytes
         }
         let most = max(range.upperBound, other ?? 0)
-        var walker = JSONWalker(in: place.range)
+        var walker = JSONWalker(in: node.range)
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(min(most, place.range.count / 2))
+        bytes.reserveCapacity(min(most, node.range.count / 2))
         var count = 0
         while let element = walker.nextElement(span) {
-            guard element.kind == .number else { throw .wrongType(body.path(place), expected: "a list of integers") }
+            guard element.kind == .number else { throw .wrongType(node.path, expected: "a list of integers") }
             let number = JSONNumber(reading: span.extracting(element.range))
-            guard number != .fractional else { throw .wrongType(body.path(place), expected: "a list of integers") }
+            guard number != .fractional else { throw .wrongType(node.path, expected: "a list of integers") }
             guard case .value(let value) = number, let byte = UInt8(exactly: value) else {
-                throw .badEncoding(body.path(place), expected: "a list of integers from 0 to 255")
+                throw .badEncoding(node.path, expected: "a list of integers from 0 to 255")
             }
             if count < most { bytes.append(byte) }
             count += 1
         }
-        guard isAllowed(count) else { throw wrongNumber(count, body.path(place), hint: nil) }
+        guard isAllowed(count) else { throw wrongNumber(count, node.path, hint: nil) }
         return bytes
     }
 
@@ -115,8 +115,8 @@ package struct Bytes: Form {
             hint: hint)
     }
 
-    package func write(_ value: [UInt8], to buffer: inout ByteBuffer) {
-        buffer.writeWithOutputRawSpan(minimumWritableBytes: ByteList.longestText(for: value.count)) {
+    package func write(_ value: [UInt8], to buffer: inout [UInt8]) {
+        buffer.append(atMost: ByteList.longestText(for: value.count)) {
             ByteList.append(value, to: &$0)
         }
     }
@@ -157,11 +157,11 @@ package struct Hidden: Form {
     package var rule: String { form.rule }
     package func schema(_ side: Side) -> JSONValue { form.schema(side) }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> RedactedText {
-        RedactedText(try form.read(place, of: name, in: body))
+    package func read(_ node: JSONNode) throws(RequestError) -> RedactedText {
+        RedactedText(try form.read(node))
     }
 
-    package func write(_ value: RedactedText, to buffer: inout ByteBuffer) {
+    package func write(_ value: RedactedText, to buffer: inout [UInt8]) {
         form.write(value.bytes, to: &buffer)
     }
 }
@@ -189,15 +189,15 @@ package struct Digits: Form {
         ["type": "string", "pattern": .string("^([0-9a-f]{2}){\(range.lowerBound),\(range.upperBound)}$")]
     }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> [UInt8] {
-        let text = try Text().read(place, of: name, in: body)
+    package func read(_ node: JSONNode) throws(RequestError) -> [UInt8] {
+        let text = try Text().read(node)
         guard let bytes = Hex.decode(text), Hex.encode(bytes) == text, range.contains(bytes.count) else {
-            throw .outOfRange(body.path(name, place?.index), expected: rule)
+            throw .outOfRange(node.path, expected: rule)
         }
         return bytes
     }
 
-    package func write(_ value: [UInt8], to buffer: inout ByteBuffer) {
+    package func write(_ value: [UInt8], to buffer: inout [UInt8]) {
         buffer.writeJSON(Hex.encode(value))
     }
 }
@@ -210,14 +210,14 @@ package struct Time: Form {
 
     package func schema(_ side: Side) -> JSONValue { ["type": "string", "format": "date-time"] }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Moment {
-        guard let moment = Moment(try Text().read(place, of: name, in: body)) else {
-            throw .outOfRange(body.path(name, place?.index), expected: rule)
+    package func read(_ node: JSONNode) throws(RequestError) -> Moment {
+        guard let moment = Moment(try Text().read(node)) else {
+            throw .outOfRange(node.path, expected: rule)
         }
         return moment
     }
 
-    package func write(_ value: Moment, to buffer: inout ByteBuffer) {
+    package func write(_ value: Moment, to buffer: inout [UInt8]) {
         buffer.writeJSON(value.rfc3339)
     }
 }

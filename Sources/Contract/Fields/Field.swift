@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import TextFormats
 
 /// A field of a JSON object in a request or an answer: the key with which both sides read and write it.
@@ -23,20 +22,24 @@ package struct Field<Content: Form>: Sendable {
 /// The allowed values of a field, and how they are read and written.
 package protocol Form<Value>: Sendable {
     associatedtype Value
+    /// What an absent field is read as; nil if the field is required.
+    var valueIfAbsent: Value? { get }
     /// Whether the field is required.
     var isRequired: Bool { get }
+    /// Whether the enclave must keep the value in locked memory.
+    var isSecret: Bool { get }
     /// The allowed values, for errors and tables: `from 1 to 255`.
     var rule: String { get }
     /// The fields of an object, or of the objects of a list.
     var nested: Fields? { get }
     /// The allowed values as JSON Schema 2020-12.
     func schema(_ side: Side) -> JSONValue
-    /// Reads the value. `place` is nil for an absent field.
+    /// Reads the value.
     ///
     /// - Throws: `missing_field`, `wrong_type`, `out_of_range`, `bad_encoding`; for nested fields also `unknown_field`.
-    func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Value
+    func read(_ node: JSONNode) throws(RequestError) -> Value
     /// Writes the value, without the field's name.
-    func write(_ value: Value, to buffer: inout ByteBuffer)
+    func write(_ value: Value, to buffer: inout [UInt8])
     /// Whether the field is written at all.
     func isPresent(_ value: Value) -> Bool
 }
@@ -44,6 +47,10 @@ package protocol Form<Value>: Sendable {
 extension Form {
     /// By default, a field is required.
     package var isRequired: Bool { true }
+    /// By default, a field is required.
+    package var valueIfAbsent: Value? { nil }
+    /// By default, a value is not secret.
+    package var isSecret: Bool { false }
     /// By default, a value has no fields.
     package var nested: Fields? { nil }
     /// By default, a field is always written.
@@ -56,16 +63,6 @@ extension Form {
 package enum Side: Sendable {
     case request
     case answer
-}
-
-/// A value in the body, with its name for errors.
-package struct Place {
-    let name: String
-    /// The position in a list.
-    let index: Int?
-    let kind: JSONKind
-    /// Offsets from the body's first byte, including the quotes of a string.
-    let range: Range<Int>
 }
 
 // MARK: All fields of an object
@@ -99,12 +96,16 @@ package struct Fields: Sendable {
     package let all: [any DeclaredField]
     /// Their names.
     package let names: [String]
+    /// The names of those that are secret.
+    let secrets: [String]
     let combinations: [Combination]
 
-    init(_ all: [any DeclaredField], combinations: [Combination] = []) {
+    /// These fields.
+    package init(_ all: [any DeclaredField], combinations: [Combination] = []) {
         self.all = all
         self.combinations = combinations
         names = all.map(\.name)
+        secrets = all.filter(\.anyForm.isSecret).map(\.name)
     }
 
     init<Keys: FieldSet>(_ keys: Keys) {
@@ -139,6 +140,8 @@ package struct Maybe<Wrapped: Form>: Form {
     let form: Wrapped
 
     package var isRequired: Bool { false }
+    package var valueIfAbsent: Wrapped.Value?? { .some(nil) }
+    package var isSecret: Bool { form.isSecret }
     package var rule: String { form.rule }
     package var nested: Fields? { form.nested }
 
@@ -146,12 +149,12 @@ package struct Maybe<Wrapped: Form>: Form {
         side == .answer ? form.schema(side) : form.schema(side).orNull
     }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Wrapped.Value? {
-        guard let place, place.kind != .null else { return nil }
-        return try form.read(place, of: name, in: body)
+    package func read(_ node: JSONNode) throws(RequestError) -> Wrapped.Value? {
+        guard node.kind != .null else { return nil }
+        return try form.read(node)
     }
 
-    package func write(_ value: Wrapped.Value?, to buffer: inout ByteBuffer) {
+    package func write(_ value: Wrapped.Value?, to buffer: inout [UInt8]) {
         if let value { form.write(value, to: &buffer) }
     }
 
@@ -178,20 +181,21 @@ extension Field {
 package struct OrNull<Wrapped: Form>: Form {
     let form: Wrapped
 
+    package var valueIfAbsent: Wrapped.Value?? { .some(nil) }
     package var rule: String { "\(form.rule), or `null`" }
     package var nested: Fields? { form.nested }
 
     package func schema(_ side: Side) -> JSONValue { form.schema(side).orNull }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Wrapped.Value? {
-        try Maybe(form: form).read(place, of: name, in: body)
+    package func read(_ node: JSONNode) throws(RequestError) -> Wrapped.Value? {
+        try Maybe(form: form).read(node)
     }
 
-    package func write(_ value: Wrapped.Value?, to buffer: inout ByteBuffer) {
+    package func write(_ value: Wrapped.Value?, to buffer: inout [UInt8]) {
         if let value {
             form.write(value, to: &buffer)
         } else {
-            buffer.writeStaticString("null")
+            buffer += "null".utf8
         }
     }
 }

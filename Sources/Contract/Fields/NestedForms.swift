@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import TextFormats
 
 /// An object of declared fields.
@@ -22,13 +21,13 @@ package struct Object: Form {
     package func schema(_ side: Side) -> JSONValue { fields.schema(side) }
 
     /// Reads the object. Its own fields then read its values.
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> JSONBody {
-        try body.object(try body.require(place, name, .object, "an object"), fields)
+    package func read(_ node: JSONNode) throws(RequestError) -> JSONBody {
+        try node.object(fields)
     }
 
     /// Writes an object as it was read.
-    package func write(_ value: JSONBody, to buffer: inout ByteBuffer) {
-        buffer.writeImmutableBuffer(value.bytes)
+    package func write(_ value: JSONBody, to buffer: inout [UInt8]) {
+        buffer += value.node.written
     }
 }
 
@@ -39,27 +38,26 @@ package struct Sealed: Form {
     package var rule: String { "an object" }
     package func schema(_ side: Side) -> JSONValue { ["type": "object"] }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> [UInt8] {
-        body.bytes(of: try body.require(place, name, .object, "an object"))
+    package func read(_ node: JSONNode) throws(RequestError) -> [UInt8] {
+        try node.require(.object, "an object")
+        return node.written
     }
 
-    package func write(_ value: [UInt8], to buffer: inout ByteBuffer) {
-        buffer.writeBytes(value)
+    package func write(_ value: [UInt8], to buffer: inout [UInt8]) {
+        buffer += value
     }
 }
 
-/// A text or an object that only the enclave reads. The value is its JSON.
+/// A text or an object whose form depends on the chain, so that only the chain's reader checks it.
 package struct Unread: Form {
     package var rule: String { "a text or an object" }
+
     package func schema(_ side: Side) -> JSONValue { ["type": ["string", "object"]] }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> [UInt8] {
-        body.bytes(
-            of: try body.require(place, name, place?.kind == .object ? .object : .string, "a string or an object"))
-    }
+    package func read(_ node: JSONNode) throws(RequestError) -> JSONNode { node }
 
-    package func write(_ value: [UInt8], to buffer: inout ByteBuffer) {
-        buffer.writeBytes(value)
+    package func write(_ value: JSONNode, to buffer: inout [UInt8]) {
+        buffer += value.written
     }
 }
 
@@ -88,29 +86,28 @@ package struct List<Element: Form>: Form {
             .adding("maxItems", range.map { .number($0.upperBound) })
     }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> [Element.Value] {
-        let place = try body.require(place, name, .array, "a list")
-        let places = body.elements(of: place, atMost: range?.upperBound ?? .max)
-        guard range?.contains(places.count) ?? true else { throw .outOfRange(body.path(place), expected: rule) }
+    package func read(_ node: JSONNode) throws(RequestError) -> [Element.Value] {
+        let places = try node.elements(stoppingAfter: range?.upperBound ?? .max)
+        guard range?.contains(places.count) ?? true else { throw .outOfRange(node.path, expected: rule) }
         var values: [Element.Value] = []
         values.reserveCapacity(places.count)
-        for place in places { values.append(try element.read(place, of: name, in: body)) }
+        for place in places { values.append(try element.read(place)) }
         return values
     }
 
-    package func write(_ value: [Element.Value], to buffer: inout ByteBuffer) {
+    package func write(_ value: [Element.Value], to buffer: inout [UInt8]) {
         buffer.writeList(value) { element.write($1, to: &$0) }
     }
 }
 
-extension ByteBuffer {
+extension [UInt8] {
     /// Writes a JSON list.
-    mutating func writeList<Element>(_ elements: [Element], _ write: (inout ByteBuffer, Element) -> Void) {
-        writeInteger(UInt8(ascii: "["))
+    mutating func writeList<Item>(_ elements: [Item], _ write: (inout [UInt8], Item) -> Void) {
+        append(UInt8(ascii: "["))
         for (index, element) in elements.enumerated() {
-            if index > 0 { writeInteger(UInt8(ascii: ",")) }
+            if index > 0 { append(UInt8(ascii: ",")) }
             write(&self, element)
         }
-        writeInteger(UInt8(ascii: "]"))
+        append(UInt8(ascii: "]"))
     }
 }

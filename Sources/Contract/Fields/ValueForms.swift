@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 package import Protocol
 package import TextFormats
 
@@ -13,13 +12,12 @@ package struct Truth: Form {
 
     package func schema(_ side: Side) -> JSONValue { ["type": "boolean"] }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Bool {
-        let place = try body.require(place, name, .boolean, "true or false")
-        return body.bytes.readableBytesUInt8Span[place.range.lowerBound] == UInt8(ascii: "t")
+    package func read(_ node: JSONNode) throws(RequestError) -> Bool {
+        try node.truth()
     }
 
-    package func write(_ value: Bool, to buffer: inout ByteBuffer) {
-        buffer.writeStaticString(value ? "true" : "false")
+    package func write(_ value: Bool, to buffer: inout [UInt8]) {
+        buffer += (value ? "true" : "false").utf8
     }
 }
 
@@ -40,20 +38,14 @@ package struct Whole<Number: FixedWidthInteger & Sendable>: Form {
         return ["type": "integer", "minimum": .integer(JSONInteger(least)), "maximum": .integer(JSONInteger(most))]
     }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Number {
-        let place = try body.require(place, name, .number, "an integer")
-        switch JSONNumber(reading: body.bytes.readableBytesUInt8Span.extracting(place.range)) {
-        case .value(let value):
-            guard let number = Number(exactly: value), range.contains(number) else { fallthrough }
-            return number
-        case .beyond64Bits:
-            throw .outOfRange(body.path(place), expected: rule)
-        case .fractional:
-            throw .wrongType(body.path(place), expected: "an integer")
+    package func read(_ node: JSONNode) throws(RequestError) -> Number {
+        guard let number = try node.integer().flatMap({ Number(exactly: $0) }), range.contains(number) else {
+            throw .outOfRange(node.path, expected: rule)
         }
+        return number
     }
 
-    package func write(_ value: Number, to buffer: inout ByteBuffer) {
+    package func write(_ value: Number, to buffer: inout [UInt8]) {
         buffer.writeJSON(value)
     }
 }
@@ -66,18 +58,17 @@ package struct Milliseconds: Form {
 
     package func schema(_ side: Side) -> JSONValue { ["type": "number", "minimum": 0] }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Duration {
-        let place = try body.require(place, name, .number, "a number")
-        let text = String(decoding: body.bytes(of: place), as: UTF8.self)
+    package func read(_ node: JSONNode) throws(RequestError) -> Duration {
+        try node.require(.number, "a number")
+        let text = String(decoding: node.written, as: UTF8.self)
         return .milliseconds(Double(text) ?? 0)
     }
 
-    package func write(_ value: Duration, to buffer: inout ByteBuffer) {
+    package func write(_ value: Duration, to buffer: inout [UInt8]) {
         let (seconds, attoseconds) = value.components
         let microseconds = seconds * 1_000_000 + attoseconds / 1_000_000_000_000
         let fraction = String(microseconds % 1000)
-        buffer.writeString(
-            "\(microseconds / 1000).\(String(repeating: "0", count: 3 - fraction.utf8.count))\(fraction)")
+        buffer += ("\(microseconds / 1000).\(String(repeating: "0", count: 3 - fraction.utf8.count))\(fraction)").utf8
     }
 }
 
@@ -117,18 +108,17 @@ package struct Text: Form {
         #"\u0000-\u001f\u007f-\u009f\u00ad\u0600-\u0605\u061c\u06dd\u070f\u0890-\u0891\u08e2"#
         + #"\u180e\u200b-\u200f\u2028-\u202e\u2060-\u2064\u2066-\u206f\ufeff\ufff9-\ufffb"#
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> String {
-        let place = try body.require(place, name, .string, "a string")
-        let text = JSONText(string: place.range).string(in: body.bytes.readableBytesUInt8Span)
+    package func read(_ node: JSONNode) throws(RequestError) -> String {
+        let text = try node.string()
         guard range?.contains(text.utf8.count) ?? true,
             !isVisible || text.unicodeScalars.allSatisfy(\.isVisible)
         else {
-            throw .outOfRange(body.path(place), expected: rule)
+            throw .outOfRange(node.path, expected: rule)
         }
         return text
     }
 
-    package func write(_ value: String, to buffer: inout ByteBuffer) {
+    package func write(_ value: String, to buffer: inout [UInt8]) {
         buffer.writeJSON(value)
     }
 }
@@ -136,7 +126,8 @@ package struct Text: Form {
 /// A secret text. It is copied once, into a wrapper that never prints it.
 package struct Secret: Form {
     /// The allowed number of bytes in UTF-8.
-    let range: ClosedRange<Int>
+    package let range: ClosedRange<Int>
+    package let isSecret = true
 
     /// - Parameter range: the allowed number of bytes in UTF-8.
     package init(_ range: ClosedRange<Int>) {
@@ -155,14 +146,13 @@ package struct Secret: Form {
             .adding("maxLength", range.upperBound < .max ? .number(range.upperBound) : nil)
     }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> RedactedText {
-        let place = try body.require(place, name, .string, "a string")
-        let text = RedactedText(JSONText(string: place.range).unescaped(in: body.bytes.readableBytesUInt8Span))
-        guard range.contains(text.count) else { throw .outOfRange(body.path(place), expected: rule) }
+    package func read(_ node: JSONNode) throws(RequestError) -> RedactedText {
+        let text = RedactedText(try node.utf8())
+        guard range.contains(text.count) else { throw .outOfRange(node.path, expected: rule) }
         return text
     }
 
-    package func write(_ value: RedactedText, to buffer: inout ByteBuffer) {
+    package func write(_ value: RedactedText, to buffer: inout [UInt8]) {
         buffer.writeJSON(utf8: value.bytes)
     }
 }
@@ -178,15 +168,15 @@ where Value.RawValue: ChosenValue, Value.AllCases: Sendable {
 
     package func schema(_ side: Side) -> JSONValue { ["enum": .array(Value.allCases.map(\.rawValue.json))] }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Value {
-        let raw = try Value.RawValue.read(place, of: name, in: body)
+    package func read(_ node: JSONNode) throws(RequestError) -> Value {
+        let raw = try Value.RawValue.read(node)
         guard let raw, let value = Value(rawValue: raw), value.rawValue.isSame(as: raw) else {
-            throw .outOfRange(body.path(name, place?.index), expected: rule)
+            throw .outOfRange(node.path, expected: rule)
         }
         return value
     }
 
-    package func write(_ value: Value, to buffer: inout ByteBuffer) {
+    package func write(_ value: Value, to buffer: inout [UInt8]) {
         value.rawValue.write(to: &buffer)
     }
 }
@@ -198,9 +188,9 @@ package protocol ChosenValue: Sendable {
     /// Whether both have the same JSON.
     func isSame(as other: Self) -> Bool
     /// Reads any value of the type; nil if it is out of range.
-    static func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> Self?
+    static func read(_ node: JSONNode) throws(RequestError) -> Self?
     /// Writes it as JSON.
-    func write(to buffer: inout ByteBuffer)
+    func write(to buffer: inout [UInt8])
 }
 
 extension String: ChosenValue {
@@ -211,14 +201,12 @@ extension String: ChosenValue {
     package func isSame(as other: String) -> Bool { utf8.elementsEqual(other.utf8) }
 
     /// Reads any string.
-    package static func read(
-        _ place: Place?, of name: String, in body: JSONBody
-    ) throws(RequestError) -> String? {
-        try Text().read(place, of: name, in: body)
+    package static func read(_ node: JSONNode) throws(RequestError) -> String? {
+        try Text().read(node)
     }
 
     /// Writes a string.
-    package func write(to buffer: inout ByteBuffer) { buffer.writeJSON(self) }
+    package func write(to buffer: inout [UInt8]) { buffer.writeJSON(self) }
 }
 
 extension UInt16: ChosenValue {
@@ -229,19 +217,12 @@ extension UInt16: ChosenValue {
     package func isSame(as other: UInt16) -> Bool { self == other }
 
     /// Reads any whole number.
-    package static func read(
-        _ place: Place?, of name: String, in body: JSONBody
-    ) throws(RequestError) -> UInt16? {
-        let place = try body.require(place, name, .number, "an integer")
-        switch JSONNumber(reading: body.bytes.readableBytesUInt8Span.extracting(place.range)) {
-        case .value(let value): return UInt16(exactly: value)
-        case .beyond64Bits: return nil
-        case .fractional: throw .wrongType(body.path(place), expected: "an integer")
-        }
+    package static func read(_ node: JSONNode) throws(RequestError) -> UInt16? {
+        try node.integer().flatMap { UInt16(exactly: $0) }
     }
 
     /// Writes a number.
-    package func write(to buffer: inout ByteBuffer) { buffer.writeJSON(self) }
+    package func write(to buffer: inout [UInt8]) { buffer.writeJSON(self) }
 }
 
 /// One of a few words that only answers use.
@@ -261,11 +242,11 @@ package struct Word: Form {
     package var rule: String { words.map { "`\($0)`" }.joined(separator: ", ") }
     package func schema(_ side: Side) -> JSONValue { ["enum": .array(words.map { .string($0) })] }
 
-    package func read(_ place: Place?, of name: String, in body: JSONBody) throws(RequestError) -> String {
-        try Text().read(place, of: name, in: body)
+    package func read(_ node: JSONNode) throws(RequestError) -> String {
+        try Text().read(node)
     }
 
-    package func write(_ value: String, to buffer: inout ByteBuffer) {
+    package func write(_ value: String, to buffer: inout [UInt8]) {
         buffer.writeJSON(value)
     }
 }

@@ -1,86 +1,109 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
-import TextFormats
+package import TextFormats
 
-/// The JSON object of a request or an answer, or a nested object. It is checked as a whole, and read with its declared
-/// fields.
+/// A JSON object: a request, an answer, or an object inside one. `null` counts as absent.
 ///
-/// One scan checks the grammar, UTF-8, depth and duplicate names of the whole document, and that every top-level field
-/// is declared. It only keeps the name, type and position of each value. So a passphrase or a phrase is copied only
-/// when it is read, and never into a `String`. An empty body and `null` count as an object without fields. Printing a
-/// `JSONBody` shows none of its content.
+/// One scan checks the grammar, UTF-8, depth and duplicate names of the whole document. It keeps only the name, type
+/// and position of each value. So a passphrase or a phrase is copied only when it is read, and never into a `String`.
+/// An empty body and `null` count as an object without fields. Printing a `JSONBody` shows none of its content.
 package struct JSONBody: Sendable {
-    /// The whole body, even for a nested object.
-    let bytes: ByteBuffer
+    /// The object itself.
+    package let node: JSONNode
     let members: [JSONScanner.Member]
-    /// Whether undeclared fields are ignored, here and in nested objects.
-    let passesOver: Bool
-    /// The path of this object, such as `shares[1]`; empty for the body itself.
-    let path: String
+    /// The fields whose values have stayed in locked memory.
+    private var withheld: [String] = []
 
-    /// Reads a request: the readable bytes of `bytes`.
+    init(_ node: JSONNode, members: [JSONScanner.Member]) {
+        self.node = node
+        self.members = members
+    }
+
+    /// Reads a request.
     ///
     /// Invalid JSON is refused first, then a duplicate name, then an unknown field. Throws `invalid_json`, `wrong_type`
     /// (no object), `duplicate_key` or `unknown_field`.
-    package init(_ bytes: ByteBuffer, _ fields: Fields) throws(RequestError) {
-        try self.init(bytes, fields, passesOver: false)
+    package init(_ bytes: [UInt8], _ fields: Fields) throws(RequestError) {
+        self.init(bytes, members: try Self.scan(bytes.span, fields, .request), .request)
     }
 
-    /// Reads an answer. This is as strict as for a request, except that undeclared fields are ignored: a later version
-    /// may add some.
-    ///
-    /// Throws `invalid_json`, `wrong_type` (no object) or `duplicate_key`.
-    package init(answer bytes: ByteBuffer, _ fields: Fields) throws(RequestError) {
-        try self.init(bytes, fields, passesOver: true)
+    /// Reads an answer. This is as strict as for a request, except that undeclared fields are ignored.
+    package init(answer bytes: [UInt8], _ fields: Fields) throws(RequestError) {
+        self.init(bytes, members: try Self.scan(bytes.span, fields, .answer), .answer)
     }
 
-    private init(_ bytes: ByteBuffer, _ fields: Fields, passesOver: Bool) throws(RequestError) {
-        self.bytes = bytes
-        self.passesOver = passesOver
-        path = ""
-        guard bytes.readableBytes > 0 else {
-            members = []
-            return
+    /// Reads a text in locked memory. Only the values of its declared fields that are not ``Secret`` are copied;
+    /// ``place(ofSecret:)`` finds the others.
+    package init(locked text: Span<UInt8>, _ fields: Fields, _ side: Side = .request) throws(RequestError) {
+        let members = try Self.scan(text, fields, side)
+        var copy = [UInt8](repeating: UInt8(ascii: " "), count: text.count)
+        for member in members where !fields.secrets.contains(member.name) {
+            for offset in member.value { copy[offset] = text[offset] }
         }
-        let span = bytes.readableBytesUInt8Span
+        self.init(copy, members: members, side)
+        withheld = fields.secrets
+    }
+
+    private init(_ text: [UInt8], members: [JSONScanner.Member], _ side: Side) {
+        self.init(
+            JSONNode(text: text, range: text.indices, place: .top(""), side: side, kind: .object), members: members)
+    }
+
+    private static func scan(
+        _ text: Span<UInt8>, _ fields: Fields, _ side: Side
+    ) throws(RequestError) -> [JSONScanner.Member] {
+        guard !text.isEmpty else { return [] }
         var scanner = JSONScanner(fields: fields.names)
         do throws(JSONFault) {
-            try scanner.scan(span)
+            try scanner.scan(text)
         } catch {
-            guard error.kind == .notAnObject, Self.isNull(span, at: error.offset) else {
-                throw RequestError(error, in: span)
-            }
+            // Some clients send `null` instead of no body.
+            let isNull = error.kind == .notAnObject && text[error.offset] == UInt8(ascii: "n")
+            guard isNull else { throw RequestError(error, in: text) }
         }
-        if let unknown = scanner.unknown, !passesOver {
-            throw .unknownField(unknown.shown(in: span), in: "", among: fields.names)
+        if let unknown = scanner.unknown, side == .request {
+            throw .unknownField(unknown.shown(in: text), in: "", among: fields.names)
         }
-        members = scanner.members
+        return scanner.members
     }
 
-    /// A nested object of a body that has been checked.
-    private init(_ members: [JSONScanner.Member], path: String, in body: JSONBody) {
-        bytes = body.bytes
-        passesOver = body.passesOver
-        self.members = members
-        self.path = path
+    /// A member, even if it is `null`.
+    private func member(_ name: String) -> JSONNode? {
+        guard let member = members.first(where: { $0.name.utf8.count == name.utf8.count && $0.name == name }) else {
+            return nil
+        }
+        return node.inner(member.kind, member.value, at: .member(node.place, name))
     }
 
-    /// Some clients send `null` instead of no body.
-    private static func isNull(_ span: Span<UInt8>, at offset: Int) -> Bool {
-        span[offset] == UInt8(ascii: "n")
-    }
+    /// The path of a field of this object, such as `shares[1].member_alias`.
+    package func path(_ field: any DeclaredField) -> String { JSONNode.Place.member(node.place, field.name).text }
 }
 
-// MARK: Reading
+// MARK: Declared fields
 
 extension JSONBody {
     /// The value of a field.
     ///
     /// Throws `missing_field`, `wrong_type`, `out_of_range` or `bad_encoding`, with the path of the field.
     package subscript<Content: Form>(_ field: Field<Content>) -> Content.Value {
-        get throws(RequestError) { try field.form.read(place(field.name), of: field.name, in: self) }
+        get throws(RequestError) { try value(of: field, field.form) }
+    }
+
+    private func value<Content: Form>(
+        of field: any DeclaredField, _ form: Content
+    ) throws(RequestError) -> Content.Value {
+        precondition(!withheld.contains(field.name), "a secret is read outside locked memory")
+        if let member = member(field.name) { return try form.read(member) }
+        guard let absent = form.valueIfAbsent else { throw .missingField(path(field)) }
+        return absent
+    }
+
+    /// Where the value of a secret is in the locked text.
+    package func place(ofSecret field: Field<Maybe<Secret>>) throws(RequestError) -> JSONText? {
+        guard let member = self[field.name] else { return nil }
+        try member.require(.string, "a string")
+        return JSONText(string: member.range)
     }
 
     /// The value of an optional field that another field makes required.
@@ -92,107 +115,55 @@ extension JSONBody {
     /// Reads these fields, and those inside them, only for the errors.
     func check(_ fields: Fields) throws(RequestError) {
         for field in fields.all {
-            let value = try field.anyForm.read(place(field.name), of: field.name, in: self)
+            let value: Any = try value(of: field, field.anyForm)
             for inner in value as? [JSONBody] ?? [] { try inner.check(field.anyForm.nested ?? .none) }
         }
     }
 
     /// Whether a field is present and not `null`.
-    package func has<Content>(_ field: Field<Maybe<Content>>) -> Bool {
-        place(field.name).map { $0.kind != .null } ?? false
-    }
+    package func has(_ field: any DeclaredField) -> Bool { self[field.name] != nil }
 
-    private func place(_ name: String) -> Place? {
-        for member in members where member.name.utf8.count == name.utf8.count && member.name == name {
-            return Place(name: name, index: nil, kind: member.kind, range: member.value)
-        }
-        return nil
-    }
-
-    /// A value that must be present and have this type.
-    func require(
-        _ place: Place?, _ name: String, _ kind: JSONKind, _ expected: StaticString
-    ) throws(RequestError) -> Place {
-        guard let place else { throw .missingField(path(name, nil)) }
-        guard place.kind == kind else { throw .wrongType(path(place), expected: expected) }
-        return place
-    }
-
-    /// The bytes of a value, unchanged.
-    func bytes(of place: Place) -> [UInt8] {
-        let start = bytes.readerIndex + place.range.lowerBound
-        return bytes.getBytes(at: start, length: place.range.count) ?? []
-    }
-
-    // Paths are only created for errors, because a ceremony has a thousand fields.
-
-    /// The path of a value, such as `shares[1].member_alias`.
-    func path(_ place: Place) -> String { path(place.name, place.index) }
-
-    /// The path of a field, or of an element in it.
-    func path(_ name: String, _ index: Int?) -> String {
-        let way = path.isEmpty ? name : "\(path).\(name)"
-        return index.map { "\(way)[\($0)]" } ?? way
-    }
-
-    /// The path of a field of this object.
-    package func path(_ field: any DeclaredField) -> String { path(field.name, nil) }
-}
-
-// MARK: Inside
-
-extension JSONBody {
-    /// The elements of a list. If there are more than `limit`, it stops after one more, which shows that the list is
-    /// too long.
-    func elements(of place: Place, atMost limit: Int) -> [Place] {
-        let span = bytes.readableBytesUInt8Span
-        var walker = JSONWalker(in: place.range)
-        var elements: [Place] = []
-        while elements.count <= limit, let element = walker.nextElement(span) {
-            elements.append(Place(name: place.name, index: elements.count, kind: element.kind, range: element.range))
-        }
-        return elements
-    }
-
-    /// A nested object, read as strictly as the body. Throws `unknown_field`.
-    func object(_ place: Place, _ fields: Fields) throws(RequestError) -> JSONBody {
-        let span = bytes.readableBytesUInt8Span
-        let path = path(place)
-        var walker = JSONWalker(in: place.range)
-        var members: [JSONScanner.Member] = []
-        while let (key, value) = walker.nextMember(span) {
-            guard let name = key.first(of: fields.names, in: span) else {
-                if passesOver { continue }
-                throw .unknownField(key.shown(in: span), in: path, among: fields.names)
-            }
-            members.append(JSONScanner.Member(name: name, kind: value.kind, value: value.range))
-        }
-        return JSONBody(members, path: path, in: self)
-    }
-}
-
-// MARK: Which fields stand together
-
-extension JSONBody {
     /// Refuses the first field that is not one of these, as an unknown field.
     func allowOnly(_ fields: Fields) throws(RequestError) {
-        for member in members where member.kind != .null && !fields.names.contains(member.name) {
-            throw .unknownField(member.name, in: path, among: fields.names)
+        for name in names where !fields.names.contains(name) {
+            throw .unknownField(name, in: node.path, among: fields.names)
         }
     }
 
     /// Refuses a field if another one that excludes it is present.
-    func refuse<First, Second>(
-        _ field: Field<Maybe<First>>, beside other: Field<Maybe<Second>>
-    ) throws(RequestError) {
+    package func refuse(_ field: any DeclaredField, beside other: any DeclaredField) throws(RequestError) {
         guard has(field), has(other) else { return }
-        throw RequestError(
-            .unknownField, field: path(field),
-            message: "The field \"\(path(field))\" cannot be combined with \"\(path(other))\".")
+        throw RequestError(.unknownField, path(field), "cannot be combined with \"\(path(other))\"")
+    }
+
+    /// Which of these fields is present. They exclude each other.
+    package func one(of fields: [any DeclaredField]) throws(RequestError) -> (any DeclaredField)? {
+        let present = fields.filter(has)
+        if present.count > 1 { try refuse(present[1], beside: present[0]) }
+        return present.first
     }
 }
 
-// MARK: Printing
+// MARK: Fields by name
+
+extension JSONBody {
+    /// The names of the members that are not `null`, in their order.
+    package var names: [String] { members.filter { $0.kind != .null }.map(\.name) }
+
+    /// A member that may be absent.
+    package subscript(name: String) -> JSONNode? {
+        guard let member = member(name), member.kind != .null else { return nil }
+        return member
+    }
+
+    /// A member that must be present.
+    package func required(_ name: String, hint: String? = nil) throws(RequestError) -> JSONNode {
+        guard let member = self[name] else {
+            throw RequestError(.missingField, JSONNode.Place.member(node.place, name).text, "is required", hint: hint)
+        }
+        return member
+    }
+}
 
 extension JSONBody: CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
     /// The name of the type, without the content.

@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import NIOCore
 import TextFormats
 
 /// Writes one JSON object directly into the bytes of a message, with the fields in the order of the calls.
 package struct JSONObject {
-    private var buffer: ByteBuffer
+    private var buffer: [UInt8] = []
     private var isEmpty = true
 
     package init(capacity: Int = 512) {
-        buffer = ByteBufferAllocator().buffer(capacity: capacity)
-        buffer.writeInteger(UInt8(ascii: "{"))
+        buffer.reserveCapacity(capacity)
+        buffer.append(UInt8(ascii: "{"))
     }
 
     /// Ends the object, and gives its bytes away.
-    package mutating func finished() -> ByteBuffer {
-        buffer.writeInteger(UInt8(ascii: "}"))
-        return exchange(&buffer, with: ByteBuffer())
+    package mutating func finished() -> [UInt8] {
+        buffer.append(UInt8(ascii: "}"))
+        return exchange(&buffer, with: [])
     }
 
     /// Writes a field; an optional field without a value is left out.
@@ -61,26 +60,26 @@ package struct JSONObject {
         _ field: Field<List<Object>>, _ elements: [Element], _ members: (inout JSONObject, Element) -> Void
     ) {
         key(field.name)
-        buffer.writeInteger(UInt8(ascii: "["))
+        buffer.append(UInt8(ascii: "["))
         for index in 0..<elements.count {
-            if index > 0 { buffer.writeInteger(UInt8(ascii: ",")) }
+            if index > 0 { buffer.append(UInt8(ascii: ",")) }
             nested { members(&$0, elements[index]) }
         }
-        buffer.writeInteger(UInt8(ascii: "]"))
+        buffer.append(UInt8(ascii: "]"))
     }
 
     /// Writes a nested object into the same bytes.
     private mutating func nested(_ members: (inout JSONObject) -> Void) {
-        buffer.writeInteger(UInt8(ascii: "{"))
+        buffer.append(UInt8(ascii: "{"))
         isEmpty = true
         members(&self)
         isEmpty = false
-        buffer.writeInteger(UInt8(ascii: "}"))
+        buffer.append(UInt8(ascii: "}"))
     }
 
     private mutating func key(_ name: String) {
         let isFirst = exchange(&isEmpty, with: false)
-        buffer.writeWithOutputRawSpan(minimumWritableBytes: name.utf8.count + 4) { output in
+        buffer.append(atMost: name.utf8.count + 4) { output in
             if !isFirst { output.append(literal: ",") }
             output.append(literal: "\"")
             output.append(text: name)
@@ -93,32 +92,32 @@ package struct JSONObject {
 
 extension JSONObject {
     /// Writes bytes as lower-case hexadecimal digits, which never become a `String`.
-    package mutating func write(_ field: Field<Digits>, _ bytes: ByteBuffer) {
+    package mutating func write(_ field: Field<Digits>, _ bytes: [UInt8]) {
         key(field.name)
         buffer.writeDigits(bytes)
     }
 
     /// The same for an optional field.
-    package mutating func write(_ field: Field<Maybe<Digits>>, _ bytes: ByteBuffer) {
+    package mutating func write(_ field: Field<Maybe<Digits>>, _ bytes: [UInt8]) {
         key(field.name)
         buffer.writeDigits(bytes)
     }
 
     /// Writes text from the word lists, which needs no escaping. It never becomes a `String`.
-    package mutating func write(_ field: Field<Secret>, words: ByteBuffer) {
+    package mutating func write(_ field: Field<Secret>, words: [UInt8]) {
         key(field.name)
-        buffer.writeQuoted(words.readableBytes) { $0.append(bytes: words.readableBytesUInt8Span) }
+        buffer.writeQuoted(words.count) { $0.append(bytes: words.span) }
     }
 }
 
-extension ByteBuffer {
-    fileprivate mutating func writeDigits(_ bytes: ByteBuffer) {
-        writeQuoted(2 * bytes.readableBytes) { Hex.append(bytes.readableBytesUInt8Span, to: &$0) }
+extension [UInt8] {
+    fileprivate mutating func writeDigits(_ bytes: [UInt8]) {
+        writeQuoted(2 * bytes.count) { Hex.append(bytes.span, to: &$0) }
     }
 
     /// Writes this many bytes in quotation marks.
     fileprivate mutating func writeQuoted(_ count: Int, _ text: (inout OutputRawSpan) -> Void) {
-        writeWithOutputRawSpan(minimumWritableBytes: count + 2) { output in
+        append(atMost: count + 2) { output in
             output.append(literal: "\"")
             text(&output)
             output.append(literal: "\"")
@@ -127,7 +126,7 @@ extension ByteBuffer {
 
     /// Writes a whole number of at most 64 bits.
     mutating func writeJSON(_ number: some FixedWidthInteger) {
-        writeWithOutputRawSpan(minimumWritableBytes: 21) { output in
+        append(atMost: 21) { output in
             if number < 0 { output.append(literal: "-") }
             output.append(digitsOf: UInt64(number.magnitude))
         }
@@ -141,14 +140,14 @@ extension ByteBuffer {
 
     /// The same for bytes in UTF-8, without creating a `String`.
     mutating func writeJSON(utf8 text: some Sequence<UInt8>) {
-        writeInteger(UInt8(ascii: "\""))
+        append(UInt8(ascii: "\""))
         for byte in text {
             if let escape = JSONString.escape(of: byte) {
-                writeString(escape)
+                self += escape.utf8
             } else {
-                writeInteger(byte)
+                append(byte)
             }
         }
-        writeInteger(UInt8(ascii: "\""))
+        append(UInt8(ascii: "\""))
     }
 }

@@ -3,7 +3,7 @@
 
 import TextFormats
 
-/// Why the gateway refused a request without asking the enclave.
+/// Why a request is refused: by the gateway, the enclave or the tool.
 ///
 /// `message` and `hint` never contain values from the request. The name of an unknown field is repeated only if it has
 /// at most 64 printable ASCII characters.
@@ -23,6 +23,13 @@ package struct RequestError: Error, Equatable, Sendable {
         self.field = field
         self.message = message
         self.hint = hint
+    }
+
+    /// A refusal of one field.
+    ///
+    /// - Parameter flaw: completes the sentence `The field "…"`.
+    package init(_ reason: Reason, _ field: String, _ flaw: String, hint: String? = nil) {
+        self.init(reason, field: field, message: "The field \"\(field)\" \(flaw).", hint: hint)
     }
 }
 

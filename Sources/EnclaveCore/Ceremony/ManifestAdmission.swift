@@ -14,8 +14,8 @@ struct ManifestAdmission {
     /// - Parameters:
     ///   - text: JSON as received.
     ///   - commitments: as received.
-    /// - Throws: ``EnclaveError/Reason/badManifest``, ``EnclaveError/Reason/pivotMismatch``,
-    ///   ``EnclaveError/Reason/measurementMismatch``, ``EnclaveError/Reason/badCommitments``.
+    /// - Throws: ``EnclaveError/Code/badManifest``, ``EnclaveError/Code/pivotMismatch``,
+    ///   ``EnclaveError/Code/measurementMismatch``, ``EnclaveError/Code/badCommitments``.
     func admit(_ text: [UInt8], commitments: CommitmentsText?) throws(EnclaveError) -> AdoptedManifest {
         let envelope = try Self.read(text)
         // The cheap comparisons come first: a manifest for another enclave costs no curve arithmetic.
@@ -36,7 +36,7 @@ struct ManifestAdmission {
 
     /// Reads an envelope from which an enclave may boot, this one or another.
     ///
-    /// - Throws: ``EnclaveError/Reason/badManifest``.
+    /// - Throws: ``EnclaveError/Code/badManifest``.
     static func read(_ text: [UInt8]) throws(EnclaveError) -> ManifestEnvelope {
         let envelope: ManifestEnvelope
         do {
@@ -57,7 +57,7 @@ struct ManifestAdmission {
 
     /// Checks a manifest by itself, whichever enclave it is for.
     ///
-    /// - Throws: ``EnclaveError/Reason/badManifest`` with the field, or a failure of the machine.
+    /// - Throws: ``EnclaveError/Code/badManifest`` with the field, or a failure of the machine.
     static func check(_ manifest: Manifest) throws(EnclaveError) -> CheckedManifest {
         try checkNames(manifest)
         do {

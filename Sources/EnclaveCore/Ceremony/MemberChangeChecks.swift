@@ -15,11 +15,11 @@ struct MemberChangeChecks {
     ///
     /// - Parameter envelope: from the request.
     /// - Returns: the new manifest.
-    /// - Throws: ``EnclaveError/Reason/badManifest``, ``EnclaveError/Reason/otherQuorumKey``,
-    ///   ``EnclaveError/Reason/otherNamespace``, ``EnclaveError/Reason/lowerNonce``,
-    ///   ``EnclaveError/Reason/measurementMismatch`` for a manifest that also changes the program,
-    ///   ``EnclaveError/Reason/badApprovalTime``, ``EnclaveError/Reason/unknownApprover``,
-    ///   ``EnclaveError/Reason/badApproval``, ``EnclaveError/Reason/notEnoughApprovals``.
+    /// - Throws: ``EnclaveError/Code/badManifest``, ``EnclaveError/Code/otherQuorumKey``,
+    ///   ``EnclaveError/Code/otherNamespace``, ``EnclaveError/Code/lowerNonce``,
+    ///   ``EnclaveError/Code/measurementMismatch`` for a manifest that also changes the program,
+    ///   ``EnclaveError/Code/badApprovalTime``, ``EnclaveError/Code/unknownApprover``,
+    ///   ``EnclaveError/Code/badApproval``, ``EnclaveError/Code/notEnoughApprovals``.
     func check(
         _ request: ChangeMembersRequest, _ envelope: ManifestEnvelope
     ) throws(EnclaveError) -> CheckedManifest {

@@ -37,7 +37,7 @@ extension CommitmentsText {
 
     /// Reads the commitments from a message, without checking them.
     ///
-    /// - Throws: ``EnclaveError/Reason/badCommitments`` for a field that cannot be read.
+    /// - Throws: ``EnclaveError/Code/badCommitments`` for a field that cannot be read.
     func decoded() throws(EnclaveError) -> ShareCommitments {
         do {
             return try ShareCommitments.decode(json)

@@ -23,7 +23,7 @@ struct ShareJudge {
     private(set) var floor: RulesFloor
 
     /// - Parameter holdings: must have a manifest and a setup key.
-    /// - Throws: ``EnclaveError/Reason/internalFailure``.
+    /// - Throws: ``EnclaveError/Code/internalFailure``.
     init(_ holdings: Holdings, rules: TrustRules, arena: SecretArena) throws(EnclaveError) {
         guard let manifest = holdings.manifest, let setupKey = holdings.bootKeys?.setup else {
             throw EnclaveError(.internalFailure)
@@ -39,7 +39,7 @@ struct ShareJudge {
 
     /// Accepts a share or returns what is wrong with it.
     ///
-    /// - Throws: ``EnclaveError/Reason/outOfSecureMemory`` or another failure of the machine.
+    /// - Throws: ``EnclaveError/Code/outOfSecureMemory`` or another failure of the machine.
     mutating func judge(_ share: BroughtShare) throws(EnclaveError) -> Flaw? {
         guard let place = manifest.checked.shareSet.index(ofAlias: share.memberAlias) else { return .unknownMember }
         switch share.form {
@@ -71,7 +71,7 @@ struct ShareJudge {
     ) throws(EnclaveError) -> Flaw? {
         guard let approval else { return rules.requiresSealedShares ? .approvalRequired : nil }
         let key = manifest.checked.shareSet.keys[place]
-        let (given, hash, setup) = (ApprovalOfShare(approval), manifest.checked.hash, setupKey.publicKey)
+        let (given, hash, setup) = (ApprovalOfShare(packed: approval), manifest.checked.hash, setupKey.publicKey)
         func message(_ version: UInt64?) -> [UInt8] {
             ShareApproval.message(
                 manifestHash: hash, ephemeralKey: setup, sealedShare: ciphertext, rulesVersion: version)

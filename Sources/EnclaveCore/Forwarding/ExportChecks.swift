@@ -25,11 +25,11 @@ struct ExportChecks {
 
     /// Returns the receiver if it may have the key.
     ///
-    /// - Throws: for the document ``EnclaveError/Reason/badAttestation``, ``EnclaveError/Reason/untrustedAttestation``,
-    ///   ``EnclaveError/Reason/expiredAttestation``, ``EnclaveError/Reason/badNonce``,
-    ///   ``EnclaveError/Reason/staleAttestation``, ``EnclaveError/Reason/notASetupDocument``; for both
-    ///   ``EnclaveError/Reason/manifestMismatch``, ``EnclaveError/Reason/measurementMismatch``; for the manifest what
-    ///   ``SuccessorChecks`` throws, and ``EnclaveError/Reason/debugEnclave``.
+    /// - Throws: for the document ``EnclaveError/Code/badAttestation``, ``EnclaveError/Code/untrustedAttestation``,
+    ///   ``EnclaveError/Code/expiredAttestation``, ``EnclaveError/Code/badNonce``,
+    ///   ``EnclaveError/Code/staleAttestation``, ``EnclaveError/Code/notASetupDocument``; for both
+    ///   ``EnclaveError/Code/manifestMismatch``, ``EnclaveError/Code/measurementMismatch``; for the manifest what
+    ///   ``SuccessorChecks`` throws, and ``EnclaveError/Code/debugEnclave``.
     func receiver(of request: ExportKeyRequest) throws(EnclaveError) -> Receiver {
         let attested = try verify(request.document)
         let challenge = try checkFreshness(attested)

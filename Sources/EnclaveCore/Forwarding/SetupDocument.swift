@@ -17,7 +17,7 @@ struct SetupDocument {
 
     /// Reads a document as a setup document.
     ///
-    /// - Throws: ``EnclaveError/Reason/notASetupDocument`` if it names no manifest or no key, lacks a register, or
+    /// - Throws: ``EnclaveError/Code/notASetupDocument`` if it names no manifest or no key, lacks a register, or
     ///   comes from an enclave that already has its quorum key.
     init(_ document: AttestationDocument) throws(EnclaveError) {
         guard let manifestHash = document.userData, manifestHash.count == SHA256.byteCount,
@@ -37,8 +37,8 @@ struct SetupDocument {
 
     /// The key to which the register commits.
     ///
-    /// - Throws: ``EnclaveError/Reason/notASetupDocument`` if the register commits to something else;
-    ///   ``EnclaveError/Reason/badAttestation`` if the key is not two different points on the curve.
+    /// - Throws: ``EnclaveError/Code/notASetupDocument`` if the register commits to something else;
+    ///   ``EnclaveError/Code/badAttestation`` if the key is not two different points on the curve.
     func attestedKey() throws(EnclaveError) -> QuorumPublicKey {
         let committed = ManifestCommitment.setup
             .registerValue(manifestHash: manifestHash, ephemeralKey: publicKey)

@@ -17,9 +17,9 @@ struct SuccessorChecks {
     /// The content is compared before the approvals are counted, so that the error names the actual cause.
     ///
     /// - Parameter approvals: not yet checked.
-    /// - Throws: ``EnclaveError/Reason/otherQuorumKey``, ``EnclaveError/Reason/otherNamespace``,
-    ///   ``EnclaveError/Reason/otherManifestSet``, ``EnclaveError/Reason/shareSetChanged``,
-    ///   ``EnclaveError/Reason/lowerNonce``, ``EnclaveError/Reason/notEnoughApprovals``.
+    /// - Throws: ``EnclaveError/Code/otherQuorumKey``, ``EnclaveError/Code/otherNamespace``,
+    ///   ``EnclaveError/Code/otherManifestSet``, ``EnclaveError/Code/shareSetChanged``,
+    ///   ``EnclaveError/Code/lowerNonce``, ``EnclaveError/Code/notEnoughApprovals``.
     func check(_ candidate: CheckedManifest, approvals: [Approval]) throws(EnclaveError) {
         guard candidate.hash != held.checked.hash else {
             guard rules.requiresApprovals, !held.isApproved else { return }
@@ -55,7 +55,7 @@ struct SuccessorChecks {
 
 /// What every manifest that follows another one must have.
 extension CheckedManifest {
-    /// - Throws: ``EnclaveError/Reason/otherQuorumKey``, ``EnclaveError/Reason/otherNamespace``.
+    /// - Throws: ``EnclaveError/Code/otherQuorumKey``, ``EnclaveError/Code/otherNamespace``.
     func demandKey(of held: CheckedManifest) throws(EnclaveError) {
         guard quorumKey == held.quorumKey else {
             throw EnclaveError(.otherQuorumKey, field: "manifest_envelope.manifest.namespace.quorumKey")
@@ -65,7 +65,7 @@ extension CheckedManifest {
         }
     }
 
-    /// - Throws: ``EnclaveError/Reason/lowerNonce``.
+    /// - Throws: ``EnclaveError/Code/lowerNonce``.
     func demandHigherNonce(than held: CheckedManifest) throws(EnclaveError) {
         guard manifest.namespace.nonce > held.manifest.namespace.nonce else {
             throw EnclaveError(.lowerNonce, field: "manifest_envelope.manifest.namespace.nonce")

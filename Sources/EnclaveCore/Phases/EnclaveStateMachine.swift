@@ -17,7 +17,7 @@ struct EnclaveStateMachine {
 
     /// Checks that the current state permits an operation.
     ///
-    /// - Throws: ``EnclaveError/Reason/wrongState`` with the states that permit it.
+    /// - Throws: ``EnclaveError/Code/wrongState`` with the states that permit it.
     func admit<Request, Result>(_ operation: EnclaveOperation<Request, Result>) throws(EnclaveError) {
         guard operation.phases.contains(phase) else {
             throw EnclaveError(wrongState: phase, allowed: operation.phases)
@@ -26,7 +26,7 @@ struct EnclaveStateMachine {
 
     /// Moves to a state that the table allows.
     ///
-    /// - Throws: ``EnclaveError/Reason/internalFailure`` if the table does not allow it; the state is then unchanged.
+    /// - Throws: ``EnclaveError/Code/internalFailure`` if the table does not allow it; the state is then unchanged.
     mutating func enter(_ next: Phase, at now: Int64) throws(EnclaveError) {
         guard PhaseTable.successors(of: phase).contains(next) else { throw EnclaveError(.internalFailure) }
         if next != phase { history.append(EnclaveInfo.StateEntry(phase: next, enteredAt: now)) }

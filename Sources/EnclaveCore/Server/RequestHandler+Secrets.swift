@@ -12,8 +12,8 @@ import SeedWords
 extension RequestHandler {
     /// Creates a phrase with its BIP39 seed on a worker.
     ///
-    /// - Throws: ``EnclaveError/Reason/outOfRange``, ``EnclaveError/Reason/outOfSecureMemory``,
-    ///   ``EnclaveError/Reason/busy``.
+    /// - Throws: ``EnclaveError/Code/outOfRange``, ``EnclaveError/Code/outOfSecureMemory``,
+    ///   ``EnclaveError/Code/busy``.
     func stretch(
         _ order: SeedOrder,
         _ field: SecretField,

@@ -56,12 +56,12 @@ final class RequestHandler: Sendable {
 
     /// Runs work on a worker, and answers from there.
     ///
-    /// - Throws: ``EnclaveError/Reason/busy``.
+    /// - Throws: ``EnclaveError/Code/busy``.
     func submit(to lane: WorkerLane, for caller: Caller, _ work: @escaping OperationJob.Work) throws(EnclaveError) {
         try submit(OperationJob(in: lane, handler: self, caller: caller, work: work), for: caller)
     }
 
-    /// - Throws: ``EnclaveError/Reason/busy``.
+    /// - Throws: ``EnclaveError/Code/busy``.
     func submit(_ job: any CostlyJob, for caller: Caller) throws(EnclaveError) {
         do {
             try workers.submit(job)
@@ -82,10 +82,10 @@ final class RequestHandler: Sendable {
 
     func refuse(_ error: EnclaveError, _ caller: Caller) {
         caller.send(Payload(refusal: error))
-        var facts: Logger.Metadata = ["reason": "\(error.reason)"]
+        var facts: Logger.Metadata = ["reason": "\(error.code)"]
         if let field = error.field { facts["field"] = "\(field)" }
         // A failed internal check is not the caller's fault.
-        log(error.reason == .internalFailure ? .critical : .info, "refused", caller, facts)
+        log(error.code == .internalFailure ? .critical : .info, "refused", caller, facts)
     }
 
     func log(

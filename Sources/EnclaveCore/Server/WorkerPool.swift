@@ -21,11 +21,13 @@ extension CostlyJob {
 
 /// A few threads for costly work, with a bounded queue.
 ///
-/// They use at most half of the cores, so that cheap requests always find a free one.
+/// They use at most half of the cores, so that cheap requests always find a free one. Long work has half as many
+/// threads again, so that no other work waits behind it.
 final class WorkerPool: Sendable {
     private struct Queue {
         var general = JobQueue()
         var ceremony = JobQueue()
+        var long = JobQueue()
         var running = 0
         var holdsCeremony = false
         /// Whether the last job was from the ceremony lane, so that a general one goes next.
@@ -33,11 +35,12 @@ final class WorkerPool: Sendable {
         /// Wake-ups that found only work in a lane that was already busy.
         var passedOver = 0
 
-        var isEmpty: Bool { general.isEmpty && ceremony.isEmpty }
+        var isEmpty: Bool { general.isEmpty && ceremony.isEmpty && long.isEmpty }
 
         mutating func add(_ job: any CostlyJob, bound: Int) -> Bool {
             switch job.lane {
             case .general: general.add(job, bound: bound)
+            case .long: long.add(job, bound: bound)
             case .ceremony: ceremony.add(job, bound: min(bound, Limits.queuedCeremonyRequests))
             }
         }
@@ -61,6 +64,12 @@ final class WorkerPool: Sendable {
             return job
         }
 
+        mutating func takeLong() -> (any CostlyJob)? {
+            guard let job = long.take() else { return nil }
+            running += 1
+            return job
+        }
+
         /// - Returns: whether to wake a worker for work that was skipped.
         mutating func finish(_ job: any CostlyJob) -> Bool {
             running -= 1
@@ -74,6 +83,7 @@ final class WorkerPool: Sendable {
 
     private let queue = Mutex(Queue())
     private let available = Semaphore()
+    private let longAvailable = Semaphore()
     private let bound: Int
 
     /// - Parameters:
@@ -85,9 +95,9 @@ final class WorkerPool: Sendable {
         bound: Int = Limits.queuedCostlyRequests
     ) throws {
         self.bound = bound
-        for index in 0..<workers {
+        for index in 0..<workers + (workers + 1) / 2 {
             let scratch = LockedBuffer(try SecretBuffer(count: SeedStretching.scratchBytes))
-            try PlainThread.start("worker-\(index)") { [self] in work(scratch) }
+            try PlainThread.start("worker-\(index)") { [self] in work(scratch, isLong: index >= workers) }
         }
     }
 
@@ -98,11 +108,11 @@ final class WorkerPool: Sendable {
 
     /// Queues a job.
     ///
-    /// - Throws: ``EnclaveError/Reason/busy`` if the queue is full.
+    /// - Throws: ``EnclaveError/Code/busy`` if the queue is full.
     func submit(_ job: any CostlyJob) throws(EnclaveError) {
         let accepted = queue.withLock { $0.add(job, bound: bound) }
         guard accepted else { throw EnclaveError(.busy) }
-        available.signal()
+        (job.lane == .long ? longAvailable : available).signal()
     }
 
     /// Whether no job waits or runs.
@@ -121,11 +131,11 @@ final class WorkerPool: Sendable {
         }
     }
 
-    private func work(_ scratch: LockedBuffer) {
+    private func work(_ scratch: LockedBuffer, isLong: Bool) {
         Self.touchMemory()
         while true {
-            available.wait()
-            guard let job = queue.withLock({ $0.take() }) else { continue }
+            (isLong ? longAvailable : available).wait()
+            guard let job = queue.withLock({ isLong ? $0.takeLong() : $0.take() }) else { continue }
             GuardedMemory.unmapping { job.run(scratch: &scratch.buffer) }
             if queue.withLock({ $0.finish(job) }) { available.signal() }
         }

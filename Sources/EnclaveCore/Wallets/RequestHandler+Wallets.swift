@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
+import Contract
+import Intent
 import Logging
 import Primitives
 import Protocol
@@ -8,33 +11,32 @@ import Quorum
 import SecretMemory
 
 extension RequestHandler {
-    /// A longer body goes to a worker, so that it does not delay the other requests of its connection.
-    private static let quickBodyBytes = 2048
-
-    /// Answers a wallet call: at once if its wallet is open and the work is small, otherwise from a worker.
+    /// Answers a wallet call, on the thread that its cost calls for.
     func useWallet(_ request: WalletRequest, _ secrets: borrowing Span<UInt8>, for caller: Caller) {
-        let watch = CallGuard(enclave, request.context)
+        let pipeline = SigningPipeline(enclave, request.context)
         do {
             try enclave.admit(.wallet)
-            let work = try WalletWork(order(request, secrets, watch), watch, in: enclave)
-            if request.body?.count ?? .max <= Self.quickBodyBytes, let result = try work.quickResult() {
-                return answer(.success(result), watch, caller)
+            let work = try WalletWork(read(request, secrets, pipeline), pipeline)
+            let effort = try work.effort()
+            if effort == .small, let result = try work.resultIfOpen() {
+                return answer(.success(result), pipeline, caller)
             }
-            try submit(to: .general, for: caller) { [self] scratch in
-                answer(Result { try work.result(scratch: &scratch) }, watch, caller)
+            try submit(to: effort == .large ? .long : .general, for: caller) { [self] scratch in
+                answer(Result { try work.result(scratch: &scratch) }, pipeline, caller)
             }
         } catch {
-            answer(.failure(error), watch, caller)
+            answer(.failure(error), pipeline, caller)
         }
     }
 
-    private func order(
-        _ request: WalletRequest, _ secrets: borrowing Span<UInt8>, _ watch: CallGuard
-    ) throws -> WalletOrder {
-        func read(_ text: Span<UInt8>, _ arena: SecretArena?) throws -> WalletOrder {
+    /// Finds the caller before anything of the body is read.
+    private func read(
+        _ request: WalletRequest, _ secrets: borrowing Span<UInt8>, _ pipeline: SigningPipeline
+    ) throws -> WalletCall {
+        func read(_ text: Span<UInt8>, _ arena: SecretArena?) throws -> WalletCall {
             let digest = SHA256.digest(text)
-            try watch.admit(to: request.call.rawValue, bodyDigest: digest)
-            return try WalletOrder(request.call, text, digest: digest, arena: arena)
+            try pipeline.authenticate(request.call.declaration, bodyDigest: digest)
+            return try WalletCall(request.call, text, digest: digest, arena: arena)
         }
         if let body = request.body { return try read(secrets.extracting(body.range), enclave.arena) }
         // `MAX_BODY_BYTES` has limited the frame.
@@ -42,88 +44,77 @@ extension RequestHandler {
         return try read(body.span, nil)
     }
 
-    private func answer(_ outcome: Result<WalletResult, any Error>, _ watch: CallGuard, _ caller: Caller) {
-        answer(outcome, watch, caller) {
-            Payload(.wallet, result: $0)
-        } refusal: {
-            WalletResult($0, watch.decision)
+    private func answer(_ outcome: Result<WalletResult, any Error>, _ pipeline: SigningPipeline, _ caller: Caller) {
+        do {
+            caller.send(Payload(.wallet, result: try outcome.get()))
+            log(.debug, "answered", caller)
+        } catch {
+            refuse(error, pipeline, caller) { Payload(.wallet, result: WalletResult($0, pipeline.decision)) }
         }
     }
+
+    // MARK: An encrypted phrase
 
     /// Encrypts a phrase on a worker, whose scratch memory a passphrase needs.
     func sealSeed(_ request: SealSeedRequest, _ secrets: borrowing Span<UInt8>, for caller: Caller) {
-        let watch = CallGuard(enclave, request.context)
+        let pipeline = SigningPipeline(enclave, request.context)
         do {
             try enclave.admit(.sealSeed)
-            let order = try SealedSeedOrder(secrets.extracting(request.body.range), arena: enclave.arena)
-            if order.origin != nil || request.context?.needsCaller == true {
-                try watch.admit(to: "/generate-seed", bodyDigest: order.digest)
+            // Only the body tells whether the call concerns a wallet, and so needs a caller.
+            let call = try SealedSeedCall(secrets.extracting(request.body.range), arena: enclave.arena)
+            if call.delivery.origin != nil || request.context?.needsCaller == true {
+                try pipeline.authenticate(GenerateSeed.call, bodyDigest: call.delivery.requestDigest)
             }
             try submit(to: .general, for: caller) { [self] scratch in
-                let outcome = Result { try enclave.sealSeed(order, watch, scratch: &scratch) }
-                answer(sealed: outcome, watch, caller)
-                guard (try? outcome.get().phrase) != nil, !order.approvals.isEmpty else { return }
-                // They are members of the manifest set, so the names are not any text from a caller.
-                log(
-                    .notice, "a derived phrase was encrypted to an approved recipient", caller,
-                    ["approved_by": "\(order.approvals.map(\.memberAlias))"])
+                do {
+                    answer(try pipeline.generateSeed(call, &scratch), to: call, pipeline, caller)
+                } catch {
+                    refuseSealedSeed(error, pipeline, caller)
+                }
             }
         } catch {
-            answer(sealed: .failure(error), watch, caller)
+            refuseSealedSeed(error, pipeline, caller)
         }
     }
 
-    private func answer(sealed outcome: Result<SealSeedResult, any Error>, _ watch: CallGuard, _ caller: Caller) {
-        answer(outcome, watch, caller) { result in
-            var result = result
-            result.decision = watch.decision
+    private func answer(_ phrase: SealedPhrase, to call: SealedSeedCall, _ pipeline: SigningPipeline, _ caller: Caller)
+    {
+        var result = SealSeedResult(phrase)
+        result.decision = pipeline.decision
+        result.usesKey = call.delivery.origin != nil
+        caller.send(Payload(.sealSeed, result: result))
+        log(.debug, "answered", caller)
+        guard !call.approvals.list.isEmpty else { return }
+        // They are members of the manifest set, so the names are not any text from a caller.
+        log(
+            .notice, "a derived phrase was encrypted to an approved recipient", caller,
+            ["approved_by": "\(call.approvals.list.map(\.memberAlias))"])
+    }
+
+    private func refuseSealedSeed(_ error: any Error, _ pipeline: SigningPipeline, _ caller: Caller) {
+        if let wanted = (error as? ApprovalsNeeded)?.ofManifestSet {
+            return caller.send(Payload(.sealSeed, result: SealSeedResult(wanted)))
+        }
+        refuse(error, pipeline, caller) { refusal in
+            var result = SealSeedResult(refusal)
+            result.decision = pipeline.decision
             return Payload(.sealSeed, result: result)
-        } refusal: {
-            SealSeedResult($0)
         }
     }
 
-    private func answer<Value>(
-        _ outcome: Result<Value, any Error>, _ watch: CallGuard, _ caller: Caller, payload: (Value) -> Payload,
-        refusal result: (WalletRefusal) -> Value
+    // MARK: Refusals
+
+    /// Records a refusal, and sends it: in the enclave's words if it has any, otherwise as a code.
+    private func refuse(
+        _ error: any Error, _ pipeline: SigningPipeline, _ caller: Caller, payload: (RefusalMessage) -> Payload
     ) {
-        do {
-            caller.send(payload(try outcome.get()))
-            log(.debug, "answered", caller)
-        } catch {
-            watch.refused(error)
-            guard let refusal = error as? WalletRefusal else {
-                var failure = EnclaveError(any: error)
-                failure.entered = watch.decision
-                return refuse(failure, caller)
-            }
-            caller.send(payload(result(refusal)))
-            log(.info, "refused", caller, ["reason": "\(refusal.reason.rawValue)"])
+        pipeline.recordRefusal(Reason(of: error))
+        guard let refusal = RefusalMessage(error) else {
+            var failure = EnclaveError(any: error)
+            failure.entered = pipeline.decision
+            return refuse(failure, caller)
         }
-    }
-}
-
-extension WalletResult {
-    /// The result of some work, or its refusal.
-    init(_ work: () throws -> WalletResult) throws(EnclaveError) {
-        do {
-            self = try work()
-        } catch {
-            guard let refusal = error as? WalletRefusal else { throw EnclaveError(any: error) }
-            self.init(refusal, nil)
-        }
-    }
-}
-
-extension EnclaveError {
-    /// The reason for an error of any of the enclave's modules.
-    init(any error: any Error) {
-        switch error {
-        case let error as EnclaveError: self = error
-        case let error as SecretMemoryError: self.init(lower: error)
-        case let error as PrimitiveError: self.init(lower: error)
-        case let error as QuorumError: self.init(lower: error)
-        default: self.init(.internalFailure)
-        }
+        caller.send(payload(refusal))
+        log(.info, "refused", caller, ["reason": "\(refusal.reason)"])
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Intent
 import Primitives
 import Protocol
 import Quorum
@@ -11,7 +12,7 @@ import Wallets
 ///
 /// It holds keys in slots of the arena, which are zeroed on eviction, but no phrase, entropy or passphrase.
 final class WalletCache: Sendable {
-    /// Everything that decides which wallet an order names.
+    /// Everything that decides which wallet a source names.
     struct Name: Hashable, Sendable {
         fileprivate let bytes: [UInt8]
 
@@ -39,16 +40,16 @@ final class WalletCache: Sendable {
     }
 
     /// nil for wallets that are not kept: new ones, and plain phrases.
-    func name(of order: WalletOrder) -> Name? {
+    func name(of wallet: WalletSource) -> Name? {
         let source: [UInt8]
-        switch order.source {
+        switch wallet.phrase {
         case .sealed(let text, _): source = [0] + text.utf8
         case .derived(let origin):
-            let lengths = [UInt8(order.strength.entropyBytes), UInt8(origin.type.utf8.count)]
+            let lengths = [UInt8(wallet.strength.entropyBytes), UInt8(origin.type.utf8.count)]
             source = lengths + Array(origin.type.utf8) + Array(origin.data.utf8)
-        case .fresh, .phrase, .imported: return nil
+        case .fresh, .plain, .imported: return nil
         }
-        guard let passphrase = order.passphrase else { return Name(bytes: source) }
+        guard let passphrase = wallet.passphrase else { return Name(bytes: source) }
         var code = [UInt8](repeating: 0, count: HMACSHA512.byteCount)
         var span = code.mutableSpan
         disguise.withBytes { key in passphrase.withBytes { HMACSHA512.authenticate($0, key: key, into: &span) } }

@@ -1,184 +1,187 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Rules
+import Chains
+import Contract
+import Intent
+import Networks
 import Primitives
 import Protocol
 import Quorum
 import SecretMemory
-import SeedWords
 import TextFormats
 import Wallets
 
-/// One wallet call that the enclave has admitted. Its functions throw ``WalletRefusal`` and failures of the machine.
+/// One wallet call that the enclave has admitted: what it costs, and its answer.
 final class WalletWork: Sendable {
-    let enclave: Enclave
-    let order: WalletOrder
-    /// nil only for a plain phrase in development.
-    let key: ProvisionedKey?
-    /// nil only in development, without a manifest.
-    let liveKey: QuorumKeyPair?
-    private let name: WalletCache.Name?
-    private let watch: CallGuard
+    /// Content of up to this many bytes is read at once, to learn what it costs. That takes about a signature's time.
+    private static let quickContentBytes = 8192
 
-    init(_ order: WalletOrder, _ watch: CallGuard, in enclave: Enclave) throws {
-        let rules = enclave.identity.policy.rules
-        var needsKey = true
-        if case .phrase = order.source {
-            guard !rules.sealsSeeds else {
-                throw WalletRefusal(
-                    .sealedSeedRequired, "seed_phrase",
-                    "is not accepted in production, because the gateway can read it",
-                    hint: "use renclave wallet import, with a phrase that no gateway has seen")
-            }
-            if case .create = order.task {} else { needsKey = false }
+    private let call: WalletCall
+    private let pipeline: SigningPipeline
+    private let opener: WalletOpener
+    /// nil unless it is a signature whose content is short.
+    private let signable: (any Signable)?
+    private var enclave: Enclave { pipeline.enclave }
+    private var keys: WalletCalls.Answer { WalletCalls.answer }
+
+    init(_ call: WalletCall, _ pipeline: SigningPipeline) throws {
+        let seals = if case .create = call.task { true } else { false }
+        opener = try WalletOpener(call.source, seals: seals, in: pipeline.enclave)
+        if case .sign(let request) = call.task, request.content.byteCount <= Self.quickContentBytes {
+            signable = try request.read()
+        } else {
+            signable = nil
         }
-        (key, liveKey) = try enclave.read { state throws(EnclaveError) in
-            if needsKey { try state.machine.admit(.deriveSeed) }
-            return (state.holdings.key, state.holdings.bootKeys?.live)
-        }
-        self.watch = watch
-        self.enclave = enclave
-        self.order = order
-        name = key?.wallets.name(of: order)
+        self.call = call
+        self.pipeline = pipeline
     }
 
-    /// The answer, if it takes only microseconds: one signature or one address of a wallet that is open.
-    func quickResult() throws -> WalletResult? {
-        switch order.task {
-        case .sign, .addresses(_, _, count: nil, _): try keptWallet.map { try result(answer(with: $0)) }
-        default: nil
+    /// The work apart from opening the wallet.
+    func effort() throws -> Effort {
+        switch call.task {
+        case .create, .export, .account: return .medium
+        case .addresses(_, _, let count, _): return count == nil ? .small : .medium
+        case .sign:
+            guard let signable else { return .large }
+            return Effort(curveOperations: signable.keyCount + (try pipeline.cost(of: signable.intent)))
         }
+    }
+
+    /// The answer, if the wallet is open.
+    func resultIfOpen() throws -> WalletResult? {
+        try opener.keptWallet().map { try result(answer(with: $0)) }
     }
 
     /// The answer; only on a worker.
     func result(scratch: inout SecretBuffer) throws -> WalletResult {
-        switch order.task {
+        switch call.task {
         case .create(let label): try result(create(label: label, &scratch))
         case .export(let recipient): try result(export(to: recipient, &scratch))
-        default: try result(answer(with: keptWallet ?? open(seedOrder(), &scratch)))
+        case .addresses, .account, .sign: try result(answer(with: opener.wallet(&scratch)))
         }
     }
 
-    private func result(_ answer: JSONValue) -> WalletResult {
-        let isPlain = if case .phrase = order.source { true } else { false }
-        return WalletResult(answer: answer.compact(), usesKey: !isPlain, watch.decision)
+    private func result(_ answer: consuming JSONObject) -> WalletResult {
+        WalletResult(answer: answer.finished(), usesKey: !call.source.isPlain, pipeline.decision)
     }
 
-    private var keptWallet: Wallet? { name.flatMap { key?.wallets[$0] } }
-
-    private func open(_ seed: SeedOrder, _ scratch: inout SecretBuffer) throws -> Wallet {
-        let wallet = try wallet(of: seed, passphrase: order.passphrase, &scratch)
-        if let name { key?.wallets.keep(wallet, as: name) }
-        return wallet
-    }
-
-    private func wallet(of seed: SeedOrder, passphrase: LentSecret?, _ scratch: inout SecretBuffer) throws -> Wallet {
-        let memory = SecretSupply.arena(enclave.arena)
-        let list = enclave.library[seed.language]
-        let stretched = try SeedStretching.seed(
-            phrase: enclave.mnemonic(seed).phrase(in: list, separator: [0x20], arena: enclave.arena),
-            passphrase: (passphrase ?? LentSecret(memory.take(0))).withBytes { try memory.copy($0) },
-            scratch: &scratch, arena: enclave.arena)
-        return try stretched.withBytes { try Wallet(seed: $0, memory: memory) }
-    }
-
-    /// Every passphrase gives a valid wallet, so only the id shows a wrong one.
-    private func requireExpected(_ wallet: Wallet) throws {
-        guard let expected = order.expectedWallet, expected != wallet.names.identifier else { return }
-        throw WalletRefusal(
-            .badWallet, "wallet_id", "is not the id of this wallet",
-            hint: order.passphrase == nil ? "send the wallet's passphrase" : "check the passphrase")
-    }
-
-    private func permit(
-        _ action: WalletOperation.Action, with wallet: Wallet
-    ) throws -> (WalletOperation, approvers: [String]) {
-        let seed = order.origin.map { ($0.type, $0.data, order.strength.rawValue) }
-        let operation = WalletOperation(seed: seed, walletID: wallet.names.identifier, action)
-        return (operation, try watch.permit(operation, approvals: order.approvals, validUntil: order.validUntil))
-    }
-
-    // MARK: Answers
-
-    private func proof(of text: String) throws -> JSONValue? {
-        try liveKey.map {
-            .hex(try $0.sign(AnswerProof.message(requestDigest: order.digest, text: text)))
+    private func answer(with wallet: Wallet) throws -> JSONObject {
+        switch call.task {
+        case .addresses(let network, let path, let count, let curve):
+            try addresses(of: wallet, on: network, from: path, count: count, curve: curve)
+        case .account(let network, let path): try account(of: wallet, on: network, at: path)
+        case .sign(let request): try sign(request, with: wallet)
+        case .create, .export: throw EnclaveError(.internalFailure)
         }
     }
 
-    private func create(label: String?, _ scratch: inout SecretBuffer) throws -> JSONValue {
-        let seed = try seedOrder()
-        guard let key, case .known(let entropy) = seed.source else { throw EnclaveError(.internalFailure) }
+    // MARK: What rules decide on
+
+    private func sign(_ request: SigningRequest, with wallet: Wallet) throws -> JSONObject {
+        let signable = try signable ?? request.read()
+        let signed = try pipeline.sign(
+            signable, from: request.content, with: wallet, origin: call.source.origin, approvals: call.approvals)
+        var answer = JSONObject(capacity: 1024)
+        answer.write(keys.signature, signed.texts.signature)
+        answer.write(keys.psbt, signed.texts.psbt)
+        answer.write(keys.publicKey, try signed.key.publicKey())
+        answer.write(keys.address, try request.network.address(of: signed.key))
+        answer.write(keys.transaction, signed.texts.transaction)
+        answer.write(keys.transactionID, signed.texts.identifier)
+        answer.write(keys.remark, signable.hint)
+        answer.write(RulesCalls.receipt, pipeline.decision?.receipt?.json.compact())
+        return answer
+    }
+
+    private func export(to recipient: QuorumPublicKey, _ scratch: inout SecretBuffer) throws -> JSONObject {
+        let seed = try opener.seed()
+        if call.source.expectedID != nil { _ = try opener.wallet(&scratch) }
+        let delivery = PhraseDelivery(
+            recipient: recipient, language: seed.language, passphrase: call.source.passphrase,
+            origin: call.source.origin, requestDigest: call.digest)
+        let sealed = try pipeline.export(
+            seed, delivery, approvals: call.approvals, withoutRules: .asPolicySays, &scratch)
+        var answer = JSONObject()
+        answer.write(sealed, receipt: pipeline.decision?.receipt)
+        return answer
+    }
+
+    // MARK: What any caller may ask
+
+    private func proof(of text: String) throws -> [UInt8]? {
+        try opener.liveKey?.sign(AnswerProof.message(requestDigest: call.digest, text: text))
+    }
+
+    private func create(label: String?, _ scratch: inout SecretBuffer) throws -> JSONObject {
+        let seed = try opener.seed()
+        guard let key = opener.key, case .known(let entropy) = seed.source else { throw EnclaveError(.internalFailure) }
         let facts = WalletSeal.Facts(
             language: seed.language, createdAt: UInt64(clamping: enclave.wallMilliseconds), label: label ?? "")
         let text = try entropy.withBytes {
             try key.seal.seal(
                 $0, facts, salt: enclave.entropy.bytes(WalletSeal.saltBytes), memory: .arena(enclave.arena))
         }
-        let wallet = try open(seed, &scratch)
-        return .fields([
-            "wallet": .string(text), "wallet_id": .hex(wallet.names.identifier),
-            "fingerprint": .hex(wallet.names.fingerprint), "label": label.map(JSONValue.string),
-            "proof": try proof(of: text),
-        ])
+        let names = try opener.wallet(of: seed, &scratch).names
+        var answer = JSONObject()
+        answer.write(keys.wallet, text)
+        answer.write(keys.identifier, names.identifier)
+        answer.write(keys.fingerprint, names.fingerprint)
+        answer.write(WalletCalls.request.label, label)
+        answer.write(keys.proof, try proof(of: text))
+        return answer
     }
 
-    private func export(to recipient: QuorumPublicKey, _ scratch: inout SecretBuffer) throws -> JSONValue {
-        let seed = try seedOrder()
-        let named = try keptWallet ?? open(seed, &scratch)
-        try requireExpected(named)
-        // The phrase also opens the wallet without the passphrase, so the rules must permit the export of that one.
-        let exported = order.passphrase == nil ? named : try wallet(of: seed, passphrase: nil, &scratch)
-        let (operation, approvers) = try permit(.export(to: recipient), with: exported)
-        let sealing = SealedSeedOrder(
-            strength: seed.strength, language: seed.language, passphrase: order.passphrase, origin: order.origin,
-            recipient: recipient, approvals: [], validUntil: nil, digest: order.digest)
-        let sealed = try enclave.seal(seed.source, for: sealing, by: liveKey, scratch: &scratch)
-        return .fields([
-            "sealed_phrase": .hex(sealed.envelope),
-            "proof": sealed.proof.map(JSONValue.hex),
-            "receipt": try watch.enter(operation, approvedBy: approvers)?.json,
-        ])
+    private func addresses(
+        of wallet: Wallet, on network: Network, from path: DerivationPath, count: Int?, curve named: String?
+    ) throws -> JSONObject {
+        let curve = network.family.curve
+        let first = try wallet.key(at: path, on: curve)
+        let paths = try path.following(count ?? 1, on: curve)
+        let all = try paths.map { try network.address(of: wallet.key(at: $0, on: curve)) }
+        var answer = JSONObject()
+        answer.write(keys.address, all[0])
+        answer.write(keys.path, "\(path)")
+        answer.write(keys.curve, named ?? curve.rawValue)
+        answer.write(keys.chain, network)
+        answer.write(keys.publicKey, try first.publicKey())
+        answer.write(keys.addresses, count == nil ? nil : all)
+        answer.write(keys.hint, network.warning(forAddressesAt: paths))
+        answer.write(keys.proof, try proof(of: all.joined(separator: "\n")))
+        return answer
     }
 
-    private func answer(with wallet: Wallet) throws -> JSONValue {
-        try requireExpected(wallet)
-        switch order.task {
-        case .addresses(let chain, let path, let count, let curve):
-            let first = try wallet.key(at: path, on: chain.curve)
-            let paths = try path.following(count ?? 1, on: chain.curve)
-            let all = try paths.map { try wallet.key(at: $0, on: chain.curve).address(on: chain) }
-            return .fields([
-                "address": .string(all[0]), "path": .string("\(path)"), "curve": .string(curve ?? chain.curve.rawValue),
-                "chain": .string(chain.rawValue), "public_key": .hex(try first.publicKey()),
-                "addresses": count.map { _ in .array(all.map(JSONValue.string)) },
-                "hint": chain.warning(forAddressesAt: paths).map(JSONValue.string),
-                "proof": try proof(of: all.joined(separator: "\n")),
-            ])
-        case .account(let chain, let path):
-            let (xpub, descriptors) = try wallet.account(at: path, on: chain)
-            return .fields([
-                "xpub": .string(xpub), "path": .string("\(path)"),
-                "fingerprint": .hex(wallet.names.fingerprint),
-                "descriptor": descriptors.first.map(JSONValue.string),
-                "change_descriptor": descriptors.last.map(JSONValue.string),
-                "hint": chain.warning(forAccountAt: path).map(JSONValue.string),
-                "proof": try proof(of: xpub),
-            ])
-        case .sign(let kind, let node, let chain, let path):
-            let signing = try SigningOrder(kind, node, on: chain, path: path)
-            let (operation, approvers) = try permit(.sign(signing, node), with: wallet)
-            let signed = try signing.sign(with: wallet, entropy: enclave.entropy)
-            return .fields([
-                "signature": signed.signature.map(JSONValue.string), "psbt": signed.psbt.map(JSONValue.string),
-                "public_key": .hex(try signed.key.publicKey()),
-                "address": .string(try signed.key.address(on: chain)),
-                "signed_transaction": signed.transaction.map(JSONValue.string),
-                "transaction_id": signed.identifier.map(JSONValue.string),
-                "receipt": try watch.enter(operation, approvedBy: approvers, transaction: signed.identifier)?.json,
-            ])
-        case .create, .export: throw EnclaveError(.internalFailure)
-        }
+    private func account(of wallet: Wallet, on network: Network, at path: DerivationPath) throws -> JSONObject {
+        let key = try ExtendedPublicKey(of: wallet, at: path, on: network)
+        let descriptors = key.descriptors(fingerprint: wallet.names.fingerprint)
+        var answer = JSONObject()
+        answer.write(keys.xpub, key.text)
+        answer.write(keys.path, "\(path)")
+        answer.write(keys.fingerprint, wallet.names.fingerprint)
+        answer.write(keys.descriptor, descriptors.first)
+        answer.write(keys.changeDescriptor, descriptors.last)
+        answer.write(keys.hint, network.warning(forAccountAt: path))
+        answer.write(keys.proof, try proof(of: key.text))
+        return answer
+    }
+}
+
+/// How long a call takes, which decides where it runs.
+enum Effort {
+    /// At once, on its connection's thread.
+    case small
+    /// On a worker.
+    case medium
+    /// On a worker that does only such work, so that it delays no other kind.
+    case large
+
+    /// - Parameter count: signatures, and keys or accounts to derive.
+    init(curveOperations count: Int) {
+        self =
+            switch count {
+            case ...4: .small
+            case ...32: .medium
+            default: .large
+            }
     }
 }

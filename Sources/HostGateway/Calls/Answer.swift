@@ -23,6 +23,10 @@ struct Answer: Sendable {
         self.body = body
     }
 
+    init(status: HTTPResponse.Status = .ok, contentType: String = "application/json", body: [UInt8]) {
+        self.init(status: status, contentType: contentType, body: ByteBuffer(bytes: body))
+    }
+
     /// The same answer, marked as one that needed the quorum key.
     var madeWithKey: Answer {
         var answer = self

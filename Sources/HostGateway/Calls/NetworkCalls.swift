@@ -15,15 +15,15 @@ struct NetworkCalls: Sendable {
 
     var routes: [Route] {
         [
-            Route(Network.status) { _ in
+            Route(NetworkAPI.status) { _ in
                 .wait { standing.now().hop(to: $0).map { .networkStatus($0, targets, test.last) } }
             },
             // The body has no fields, because only the settings name the targets.
-            Route(Network.test) { received in
-                _ = try JSONBody(received.body, Network.test.request)
+            Route(NetworkAPI.test) { received in
+                _ = try JSONBody(received.body, NetworkAPI.test.request)
                 return .wait { test.report().hop(to: $0).map { .networkTest($0, targets) } }
             },
-            Route(Network.lastTest) { _ in .answer(.lastNetworkTest(test.last, targets)) },
+            Route(NetworkAPI.lastTest) { _ in .answer(.lastNetworkTest(test.last, targets)) },
         ]
     }
 }
@@ -34,7 +34,7 @@ extension Answer {
         _ standing: NetworkStanding, _ targets: NetworkTargets, _ last: NetworkTestReport?
     ) -> Answer {
         .json { object in
-            let keys = Network.Standing.keys
+            let keys = NetworkAPI.Standing.keys
             object.write(keys.interfaceName, targets.interface.text)
             object.write(keys.guest, "\(targets.guest.address)")
             object.write(keys.guestNetwork, "\(targets.guest)")
@@ -42,7 +42,7 @@ extension Answer {
             object.write(keys.nameServers, targets.nameServers.map(\.shownServer))
             object.write(keys.interface, standing.interface) { $1.write(to: &$0) }
             object.write(keys.reach) { object in
-                let keys = Network.Reach.keys
+                let keys = NetworkAPI.Reach.keys
                 object.write(keys.loopback, standing.isLoopbackUp)
                 object.write(keys.gateway, last?.gateway.isSuccess)
                 object.write(keys.outside, last?.outside.isSuccess)
@@ -62,15 +62,15 @@ extension Answer {
     static func lastNetworkTest(_ report: NetworkTestReport?, _ targets: NetworkTargets) -> Answer {
         .json(capacity: 1024) { object in
             report?.write(to: &object, targets)
-            object.write(Network.LastReport.keys.isTested, report != nil)
-            object.write(Network.LastReport.keys.end, report.map { Moment(milliseconds: $0.endedAt) })
+            object.write(NetworkAPI.LastReport.keys.isTested, report != nil)
+            object.write(NetworkAPI.LastReport.keys.end, report.map { Moment(milliseconds: $0.endedAt) })
         }
     }
 }
 
 extension InterfaceStatus {
     fileprivate func write(to object: inout JSONObject) {
-        let keys = Network.Interface.keys
+        let keys = NetworkAPI.Interface.keys
         object.write(keys.exists, exists)
         object.write(keys.isUp, isUp)
         object.write(keys.mtu, mtu)
@@ -85,12 +85,12 @@ extension InterfaceStatus {
 
 extension NetworkTestReport {
     fileprivate func write(to object: inout JSONObject, _ targets: NetworkTargets) {
-        let keys = Network.Report.keys
+        let keys = NetworkAPI.Report.keys
         object.write(keys.hasRun, true)
         object.write(keys.gateway) { gateway.write(to: &$0, targets.gateway) }
         object.write(keys.outside) { outside.write(to: &$0, targets.testAddress) }
         object.write(keys.name) { object in
-            let keys = Network.Lookup.keys
+            let keys = NetworkAPI.Lookup.keys
             object.write(keys.isPassed, name.isSuccess ?? false)
             object.write(keys.name, targets.testHostName.map { "\($0)" })
             object.write(keys.duration, name.finding?.duration.milliseconds ?? 0)
@@ -98,7 +98,7 @@ extension NetworkTestReport {
             object.write(keys.isSkipped, name == .skipped ? true : nil)
         }
         object.write(keys.page) { object in
-            let keys = Network.Page.keys
+            let keys = NetworkAPI.Page.keys
             object.write(keys.isPassed, page.isSuccess ?? false)
             object.write(keys.url, targets.testPage.map { "\($0)" })
             object.write(keys.duration, page.finding?.duration.milliseconds ?? 0)
@@ -112,7 +112,7 @@ extension NetworkTestReport {
 
 extension NetworkTestReport.Part<EchoReport> {
     fileprivate func write(to object: inout JSONObject, _ target: IPAddress?) {
-        let keys = Network.Ping.keys
+        let keys = NetworkAPI.Ping.keys
         object.write(keys.isPassed, isSuccess ?? false)
         object.write(keys.target, target.map { "\($0)" })
         object.write(keys.sent, finding?.packetsSent ?? 0)

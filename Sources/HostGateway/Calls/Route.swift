@@ -10,10 +10,10 @@ import Protocol
 struct Received: Sendable {
     /// The part of the URL after `?`.
     let query: Substring
-    let body: ByteBuffer
+    let body: [UInt8]
     /// The value of `X-Request-Id` in the answer.
     let requestIdentifier: String
-    /// nil if there is neither a caller's signature nor an account.
+    /// nil if there is neither a caller's signature nor an audit log.
     var context: CallContext?
 }
 

@@ -9,8 +9,8 @@ import TextFormats
 
 extension SeedCalls {
     /// Passes a body with a recipient to the enclave as it came, because the enclave's proof covers its bytes.
-    func seal(_ body: ByteBuffer, _ context: CallContext?) -> Step {
-        let secret = RedactedText(Array(buffer: body))
+    func seal(_ body: [UInt8], _ context: CallContext?) -> Step {
+        let secret = RedactedText(body)
         let request = SealSeedRequest(body: SecretField(count: secret.count), context: context)
         return .call(
             EnclaveCall(Payload(.sealSeed, request: request), secrets: [secret], timeout: timeout) { outcome in
@@ -22,9 +22,9 @@ extension SeedCalls {
             })
     }
 
-    /// The enclave names only the invalid field. The declaration of the call says what is wrong with it.
-    private static func explained(_ error: EnclaveError, of body: ByteBuffer) -> any Error {
-        switch error.reason {
+    /// If the enclave has sent only a code, the same reader finds the same fault here.
+    private static func explained(_ error: EnclaveError, of body: [UInt8]) -> any Error {
+        switch error.code {
         case .unknownOperation: EnclaveCallError.olderEnclave
         case .badBody: Refusal(error) { () throws(RequestError) in _ = try SealedSeedRequest(body) }
         default: error
@@ -40,11 +40,7 @@ extension Answer {
         if let refusal = result.refusal { throw Refusal(refusal, result.decision) }
         if let wanted = result.wanted { throw Refusal(wanted) }
         guard let phrase = result.phrase else { throw EnclaveCallError.wrongAnswer }
-        var answer = Answer.json(capacity: 512 + 2 * phrase.envelope.count) { object in
-            object.write(SealedSeed.answer.phrase, Hex.encode(phrase.envelope))
-            object.write(SealedSeed.answer.proof, phrase.proof)
-            object.write(SealedSeed.answer.receipt, result.decision?.receipt?.json.compact())
-        }
+        var answer = Answer.json { $0.write(phrase, receipt: result.decision?.receipt) }
         answer.decision = result.decision
         // If the enclave does not say, one line too many in the log is the smaller fault.
         answer.usesKey = result.usesKey ?? true
@@ -76,6 +72,6 @@ extension WantedApprovals {
         object.write(keys.seedData, export.seedData)
         object.write(keys.strength, export.strength)
         object.write(keys.recipient, export.recipient)
-        return Array(buffer: object.finished())
+        return object.finished()
     }
 }

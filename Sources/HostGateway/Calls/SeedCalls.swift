@@ -27,7 +27,8 @@ struct SeedCalls: Sendable {
         let answer: @Sendable (EnclaveCall.Outcome) throws -> Answer = { outcome in
             let answer = try outcome.get()
             // Both operations have this result.
-            let phrase = Answer(body: request.answer(try answer.result(of: .generateSeed), secret: answer.bytes))
+            let result = try answer.result(of: .generateSeed)
+            let phrase = Answer(body: request.answer(result, secret: answer.bytes))
             return request.origin == nil ? phrase : phrase.madeWithKey
         }
         guard let origin = request.origin else {

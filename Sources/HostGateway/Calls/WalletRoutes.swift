@@ -7,7 +7,7 @@ import Contract
 import NIOCore
 import Protocol
 
-/// The calls for wallets, their rules and their account. Their bodies go to the enclave as they came, so that it does
+/// The calls for wallets, their rules and their audit log. Their bodies go to the enclave as they came, so that it does
 /// what the client wrote.
 struct WalletRoutes: Sendable {
     let timeout: TimeAmount
@@ -16,11 +16,11 @@ struct WalletRoutes: Sendable {
         WalletRequest.Call.allCases.map { call in Route(call.declaration) { try pass($0, call) } } + [
             Route(RulesCalls.load) { received in
                 try RulesCalls.load.check(received.body)
-                let rules = RulesText(json: Array(buffer: received.body), context: received.context)
+                let rules = RulesText(json: received.body, context: received.context)
                 return .ask(.loadRules, rules, within: timeout, Self.answer)
             },
             Route(RulesCalls.held) { _ in
-                .ask(.rules, NoFields(), within: timeout) { Answer(body: ByteBuffer(bytes: $0.json)) }
+                .ask(.rules, NoFields(), within: timeout) { Answer(body: $0.json) }
             },
             Route(RulesCalls.head) { received in
                 let digits = received.query.split(separator: "&").first { $0.hasPrefix("nonce=") }?.dropFirst(
@@ -36,22 +36,21 @@ struct WalletRoutes: Sendable {
 
     private func pass(_ received: Received, _ call: WalletRequest.Call) throws -> Step {
         let body = received.body
-        let isLarge = body.readableBytes > Limits.secretBodyBytes
+        let isLarge = body.count > Limits.secretBodyBytes
         if isLarge { try Self.refuseSecrets(in: body, call) }
-        let bytes = Array(buffer: body)
         let request = WalletRequest(
-            call, body: isLarge ? nil : SecretField(count: bytes.count), largeBody: isLarge ? bytes : nil,
+            call, body: isLarge ? nil : SecretField(count: body.count), largeBody: isLarge ? body : nil,
             context: received.context)
         return .call(
             EnclaveCall(
-                Payload(.wallet, request: request), secrets: isLarge ? [] : [RedactedText(bytes)], timeout: timeout
+                Payload(.wallet, request: request), secrets: isLarge ? [] : [RedactedText(body)], timeout: timeout
             ) { outcome in
                 do {
                     return try Self.answer(outcome.get().result(of: .wallet))
-                } catch let error as EnclaveError where error.reason == .badBody {
-                    // The enclave names only the field. Its declaration says what is wrong.
+                } catch let error as EnclaveError where error.code == .badBody {
+                    // The enclave has sent only a code. The same reader finds the same fault here.
                     throw Refusal(error) { () throws(RequestError) in try call.declaration.check(body) }
-                } catch let error as EnclaveError where error.reason == .unknownOperation {
+                } catch let error as EnclaveError where error.code == .unknownOperation {
                     throw EnclaveCallError.olderEnclave
                 }
             })
@@ -59,7 +58,7 @@ struct WalletRoutes: Sendable {
 
     /// A large body does not fit into the enclave's locked memory, so its secrets must not get there. This reads only
     /// the names of its fields.
-    private static func refuseSecrets(in bytes: ByteBuffer, _ call: WalletRequest.Call) throws(RequestError) {
+    private static func refuseSecrets(in bytes: [UInt8], _ call: WalletRequest.Call) throws(RequestError) {
         let body = try JSONBody(bytes, call.declaration.request)
         guard let field = [WalletCalls.source.phrase, WalletCalls.source.passphrase].first(where: body.has) else {
             return
@@ -72,15 +71,15 @@ struct WalletRoutes: Sendable {
 
     private static func answer(_ result: WalletResult) throws -> Answer {
         if let refusal = result.refusal { throw Refusal(refusal, result.decision) }
-        var answer = Answer(body: ByteBuffer(bytes: result.answer))
+        var answer = Answer(body: result.answer)
         (answer.usesKey, answer.decision) = (result.usesKey, result.decision)
         return answer
     }
 }
 
 extension Refusal {
-    init(_ refusal: WalletRefusal, _ decision: Decision?) {
-        let reason = Reason(rawValue: refusal.reason.rawValue) ?? .internal
+    init(_ refusal: RefusalMessage, _ decision: Decision?) {
+        let reason = Reason(rawValue: refusal.reason) ?? .internal
         self.init(RequestError(reason, field: refusal.field, message: refusal.message, hint: refusal.hint))
         (wanted, self.decision) = (refusal.wanted, decision)
         if wanted != nil { status = .forbidden }

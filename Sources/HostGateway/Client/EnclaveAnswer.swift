@@ -31,8 +31,8 @@ struct EnclaveAnswer: Sendable {
     }
 
     /// The bytes of a secret field of the result.
-    func bytes(of field: SecretField) -> ByteBuffer {
-        secrets.getSlice(at: secrets.readerIndex + field.offset, length: field.count) ?? ByteBuffer()
+    func bytes(of field: SecretField) -> [UInt8] {
+        secrets.getBytes(at: secrets.readerIndex + field.offset, length: field.count) ?? []
     }
 }
 

@@ -4,202 +4,114 @@
 import Contract
 import Protocol
 
-/// The reason for the client, as opposed to the enclave's own ``EnclaveError/Reason``.
-private typealias ToldReason = Reason
+// The socket carries a number for these refusals, and the gateway puts it into words.
 
 extension EnclaveError {
-    /// The answer to the client: the reason (which determines the status), one sentence, and a hint.
-    ///
-    /// Only this place maps the reasons of the enclave. There is no `default`, so the compiler reports a missing new
-    /// reason.
-    ///
     /// - Parameter field: the client's name for the invalid field.
-    fileprivate func words(aboutField field: String?) -> (reason: ToldReason, sentence: String, hint: String?) {
+    fileprivate func sentence(aboutField field: String?) -> String {
         let subject = field.map { "The field \"\($0)\"" } ?? "A field"
-        return switch reason {
+        return switch code {
         case .wrongState:
-            (
-                .wrongState,
-                "The enclave is in the state \((state ?? .unrecoverableError).rawValue), which does not permit this "
-                    + "call.",
-                (state ?? .unrecoverableError).wayOut(to: allowedStates)
-            )
-        case .sharesHeld:
-            (
-                .wrongState, "The enclave holds shares for its manifest, so it does not accept a manifest.",
-                "send the missing shares, or restart the enclave to load another manifest"
-            )
-        case .manifestFixed:
-            (
-                .wrongState, "The enclave holds another manifest, and cannot replace it.",
-                "restart the enclave to load another manifest"
-            )
-        case .manifestNotApproved:
-            (
-                .manifestNotApproved, "The manifest set must approve the manifest before the enclave accepts shares.",
-                "to add approvals, send the same manifest again with POST /enclave/boot-standard"
-            )
-        case .outOfRange: (.outOfRange, "\(subject) has a value that is not allowed.", nil)
-        case .badPublicKey:
-            (.badPublicKey, "\(subject) does not consist of two different points on the curve P-256.", nil)
-        case .duplicateMember: (.duplicateMember, "\(subject) occurs twice in its set of members.", nil)
-        case .tooLarge:
-            (
-                .bodyTooLarge, "The request is too large for the enclave.",
-                "with a phrase, a passphrase or a share, a request has at most \(Limits.secretBodyBytes) bytes"
-            )
-        case .namespaceMismatch:
-            (
-                .namespaceMismatch,
-                "The shares are for another namespace or nonce than the manifest.", nil
-            )
+            "The enclave is in the state \((state ?? .unrecoverableError).rawValue), which does not permit this "
+                + "call."
         case .badManifest:
-            (
-                .badManifest,
-                field == nil
-                    ? "The manifest cannot be read, or contradicts itself."
-                    : "\(subject) makes the manifest invalid.", nil
-            )
-        case .pivotMismatch:
-            (
-                .pivotMismatch, "The manifest is for another executable than the one that this enclave runs.",
-                "GET /enclave/info shows this enclave's application_hash"
-            )
-        case .measurementMismatch:
-            (
-                .measurementMismatch, "The expected measurements, or the root, are not those of the enclave.",
-                "the enclave must run the build of the manifest, with the same ENCLAVE_REHEARSE_PRODUCTION and "
-                    + "DEV_ATTESTATION_ROOT_FILE"
-            )
-        case .notEnoughApprovals:
-            (.notEnoughApprovals, "Too few members of the manifest set have approved the manifest.", nil)
+            field == nil
+                ? "The manifest cannot be read, or contradicts itself." : "\(subject) makes the manifest invalid."
         case .badCommitments:
-            (
-                .badCommitments,
-                field == "share_commitments" || field == nil
-                    ? "The share commitments are missing, or do not match this manifest."
-                    : "\(subject) of the share commitments cannot be read.",
-                "send \"share_commitments\" from the answer of the genesis"
-            )
-        case .noManifest:
-            (
-                .noManifest, "The enclave holds no manifest.",
-                "load a manifest with POST /enclave/boot-standard, or create a key with POST /enclave/genesis-boot"
-            )
-        case .noGenesis:
-            (
-                .noGenesis, "The enclave has no genesis answer to repeat.",
-                "the answer of a genesis is kept until the enclave holds the key"
-            )
-        case .sealedSeedRequired:
-            (
-                .sealedSeedRequired,
-                "This enclave runs production rules: phrases are only given out encrypted.",
-                "send your public key in \"recipient\"; or use renclave seed derive, or renclave seed generate "
-                    + "with --manifest"
-            )
-        case .manifestMismatch:
-            (
-                .manifestMismatch, "The manifest is not the expected one, or not the one that the enclave holds.",
-                "GET /enclave/manifest shows the manifest that an enclave holds, and its hash"
-            )
-        case .lowerNonce:
-            (
-                .lowerNonce, "The manifest's nonce is not higher than that of the manifest that the enclave holds.",
-                "a later manifest needs a higher nonce, and the approvals of its manifest set"
-            )
-        case .otherQuorumKey:
-            (.otherQuorumKey, "The manifest does not name the expected quorum key.", nil)
-        case .otherNamespace: (.otherNamespace, "The manifest is for another namespace.", nil)
-        case .otherManifestSet:
-            (
-                .otherManifestSet, "The manifest has another manifest set than the manifest that the enclave holds.",
-                Self.changedMembers
-            )
-        case .shareSetChanged:
-            (
-                .shareSetChanged, "The manifest has another share set than the manifest that the enclave holds.",
-                Self.changedMembers
-            )
-        case .badAttestation:
-            (.badAttestation, "The attestation document is malformed, or its signature is not valid.", nil)
-        case .untrustedAttestation:
-            (
-                .untrustedAttestation, "The certificates of the attestation document do not lead to a trusted root.",
-                "GET /enclave/info shows an enclave's attestation_root"
-            )
-        case .expiredAttestation:
-            (
-                .expiredAttestation, "The certificates of the attestation document have expired, or are not valid yet.",
-                "get a new document from the waiting enclave"
-            )
-        case .staleAttestation:
-            (
-                .staleAttestation, "The attestation document is too old, or dated in the future.",
-                "get a new document from the waiting enclave"
-            )
-        case .badNonce:
-            (
-                .badNonce,
-                "The attestation document does not have the nonce of an open challenge of this enclave.",
-                "get a nonce with POST /enclave/export-challenge; it is valid for one document and for 60 seconds"
-            )
-        case .notASetupDocument:
-            (
-                .notASetupDocument, "The attestation document is not from an enclave that waits for a key.",
-                "on the waiting enclave, call POST /enclave/share-manifest, then POST /enclave/generate-attestation"
-            )
-        case .debugEnclave:
-            (
-                .debugEnclave,
-                "The attestation document is from an enclave in debug mode, whose memory can be read.", nil
-            )
-        case .badSignature:
-            (.badSignature, "The forwarded key is not signed by the manifest's quorum key.", nil)
-        case .badCiphertext:
-            (
-                .badCiphertext, "The forwarded key cannot be decrypted with this enclave's setup key, or is invalid.",
-                "a key is exported for one attestation document: after each share-manifest, export it again"
-            )
-        case .keyMismatch: (.keyMismatch, "The forwarded key is not the one that the manifest names.", nil)
-        case .badBody: (.outOfRange, "\(subject) cannot be read by the enclave.", nil)
-        case .unknownApprover:
-            (
-                .unknownMember, "\(subject) does not name a member of the manifest set.",
-                "GET /enclave/members shows the members of the manifest set"
-            )
-        case .badApproval:
-            (
-                .badApproval, "\(subject) is not this member's signature of this operation.",
-                "an approval is valid only for the same rules with the same line ends, or for the same wallet, content "
-                    + "and valid_until_ms"
-            )
-        case .badApprovalTime:
-            (
-                .badApproval, "The approvals have expired, or \"valid_until_ms\" is more than 7 days ahead.",
-                "for a new time, send the request without \"approvals\" and \"valid_until_ms\""
-            )
-        case .busy: (.busy, "The enclave is busy; try again soon.", nil)
-        case .entropyFailed:
-            (
-                .entropyFailed,
-                "The random source failed its test, so nothing was created; the next request tests it again.", nil
-            )
-        case .outOfSecureMemory: (.outOfSecureMemory, "The enclave has no free locked memory; try again soon.", nil)
-        case .deadlineExceeded: (.enclaveTimeout, "The enclave did not get to this request in time.", nil)
-        case .unknownOperation, .malformedMessage:
-            (
-                .internal, "The enclave does not know this request, or a field of it.",
-                "if the enclave is older than the gateway, update it, or leave out the field that it does not know"
-            )
-        case .internalFailure: (.internal, "The enclave could not serve this request.", nil)
+            field == "share_commitments" || field == nil
+                ? "The share commitments are missing, or do not match this manifest."
+                : "\(subject) of the share commitments cannot be read."
+        case .outOfRange: "\(subject) has a value that is not allowed."
+        case .badPublicKey: "\(subject) does not consist of two different points on the curve P-256."
+        case .duplicateMember: "\(subject) occurs twice in its set of members."
+        case .badBody: "\(subject) cannot be read by the enclave."
+        case .unknownApprover: "\(subject) does not name a member of the manifest set."
+        case .badApproval: "\(subject) is not this member's signature of this operation."
+        default: Self.sentences[code] ?? "The enclave refused this request."
         }
     }
 
-    private static let changedMembers = "after a change of members, GET /enclave/members has the manifest that counts"
+    fileprivate var hint: String? {
+        code == .wrongState ? (state ?? .unrecoverableError).wayOut(to: allowedStates) : Self.hints[code]
+    }
 
-    /// The `reason` in the answer.
-    var word: String { words(aboutField: field).reason.rawValue }
+    private static let sentences: [Code: String] = [
+        .sharesHeld: "The enclave holds shares for its manifest, so it does not accept a manifest.",
+        .manifestFixed: "The enclave holds another manifest, and cannot replace it.",
+        .manifestNotApproved: "The manifest set must approve the manifest before the enclave accepts shares.",
+        .tooLarge: "The request is too large for the enclave.",
+        .namespaceMismatch: "The shares are for another namespace or nonce than the manifest.",
+        .pivotMismatch: "The manifest is for another executable than the one that this enclave runs.",
+        .measurementMismatch: "The expected measurements, or the root, are not those of the enclave.",
+        .notEnoughApprovals: "Too few members of the manifest set have approved the manifest.",
+        .noManifest: "The enclave holds no manifest.",
+        .noGenesis: "The enclave has no genesis answer to repeat.",
+        .sealedSeedRequired: "This enclave runs production rules: phrases are only given out encrypted.",
+        .manifestMismatch: "The manifest is not the expected one, or not the one that the enclave holds.",
+        .lowerNonce: "The manifest's nonce is not higher than that of the manifest that the enclave holds.",
+        .otherQuorumKey: "The manifest does not name the expected quorum key.",
+        .otherNamespace: "The manifest is for another namespace.",
+        .otherManifestSet: "The manifest has another manifest set than the manifest that the enclave holds.",
+        .shareSetChanged: "The manifest has another share set than the manifest that the enclave holds.",
+        .badAttestation: "The attestation document is malformed, or its signature is not valid.",
+        .untrustedAttestation: "The certificates of the attestation document do not lead to a trusted root.",
+        .expiredAttestation: "The certificates of the attestation document have expired, or are not valid yet.",
+        .staleAttestation: "The attestation document is too old, or dated in the future.",
+        .badNonce: "The attestation document does not have the nonce of an open challenge of this enclave.",
+        .notASetupDocument: "The attestation document is not from an enclave that waits for a key.",
+        .debugEnclave: "The attestation document is from an enclave in debug mode, whose memory can be read.",
+        .badSignature: "The forwarded key is not signed by the manifest's quorum key.",
+        .badCiphertext: "The forwarded key cannot be decrypted with this enclave's setup key, or is invalid.",
+        .keyMismatch: "The forwarded key is not the one that the manifest names.",
+        .badApprovalTime: "The approvals have expired, or \"valid_until_ms\" is more than 7 days ahead.",
+        .busy: "The enclave is busy; try again soon.",
+        .entropyFailed: "The random source failed its test, so nothing was created; the next request tests it again.",
+        .outOfSecureMemory: "The enclave has no free locked memory; try again soon.",
+        .deadlineExceeded: "The enclave did not get to this request in time.",
+        .unknownOperation: "The enclave does not know this request, or a field of it.",
+        .malformedMessage: "The enclave does not know this request, or a field of it.",
+        .internalFailure: "The enclave could not serve this request.",
+    ]
+
+    private static let hints: [Code: String] = [
+        .sharesHeld: "send the missing shares, or restart the enclave to load another manifest",
+        .manifestFixed: "restart the enclave to load another manifest",
+        .manifestNotApproved: "to add approvals, send the same manifest again with POST /enclave/boot-standard",
+        .tooLarge: "with a phrase, a passphrase or a share, a request has at most \(Limits.secretBodyBytes) bytes",
+        .pivotMismatch: "GET /enclave/info shows this enclave's application_hash",
+        .measurementMismatch:
+            "the enclave must run the build of the manifest, with the same ENCLAVE_REHEARSE_PRODUCTION and "
+            + "DEV_ATTESTATION_ROOT_FILE",
+        .badCommitments: "send \"share_commitments\" from the answer of the genesis",
+        .noManifest:
+            "load a manifest with POST /enclave/boot-standard, or create a key with POST /enclave/genesis-boot",
+        .noGenesis: "the answer of a genesis is kept until the enclave holds the key",
+        .sealedSeedRequired:
+            "send your public key in \"recipient\"; or use renclave seed derive, or renclave seed generate "
+            + "with --manifest",
+        .manifestMismatch: "GET /enclave/manifest shows the manifest that an enclave holds, and its hash",
+        .lowerNonce: "a later manifest needs a higher nonce, and the approvals of its manifest set",
+        .otherManifestSet: changedMembers,
+        .shareSetChanged: changedMembers,
+        .untrustedAttestation: "GET /enclave/info shows an enclave's attestation_root",
+        .expiredAttestation: "get a new document from the waiting enclave",
+        .staleAttestation: "get a new document from the waiting enclave",
+        .badNonce: "get a nonce with POST /enclave/export-challenge; it is valid for one document and for 60 seconds",
+        .notASetupDocument:
+            "on the waiting enclave, call POST /enclave/share-manifest, then POST /enclave/generate-attestation",
+        .badCiphertext: "a key is exported for one attestation document: after each share-manifest, export it again",
+        .unknownApprover: "GET /enclave/members shows the members of the manifest set",
+        .badApproval:
+            "an approval is valid only for the same rules with the same line ends, or for the same wallet, content "
+            + "and valid_until_ms",
+        .badApprovalTime: "for a new time, send the request without \"approvals\" and \"valid_until_ms\"",
+        .unknownOperation:
+            "if the enclave is older than the gateway, update it, or leave out the field that it does not know",
+        .malformedMessage:
+            "if the enclave is older than the gateway, update it, or leave out the field that it does not know",
+    ]
+
+    private static let changedMembers = "after a change of members, GET /enclave/members has the manifest that counts"
 }
 
 extension Phase {
@@ -235,12 +147,12 @@ extension Refusal {
 
     /// - Parameter field: the client's name for the invalid field, if it differs from the enclave's.
     init(_ error: EnclaveError, field: String?) {
-        let words = error.words(aboutField: field)
-        self.init(RequestError(words.reason, field: field, message: words.sentence, hint: words.hint))
+        self.init(
+            RequestError(error.code.reason, field: field, message: error.sentence(aboutField: field), hint: error.hint))
         decision = error.entered
         // The enclave has read the complete request.
         closes = false
-        switch error.reason {
+        switch error.code {
         case .wrongState:
             state = error.state ?? .unrecoverableError
             allowedStates = error.allowedStates

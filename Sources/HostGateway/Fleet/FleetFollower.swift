@@ -80,21 +80,21 @@ final class FleetFollower: ServiceLifecycle.Service {
         } catch let error as EnclaveError {
             peers.logger.warning(
                 "the enclave refused the members of a peer; restart it, so that it joins with them",
-                metadata: ["peer": "\(peer.endpoint)", "reason": "\(error.word)"])
+                metadata: ["peer": "\(peer.endpoint)", "reason": "\(error.code.reason.rawValue)"])
         }
     }
 
     private func takeRules(_ version: Int64, from peer: PeerClient) async throws {
-        let text = RulesText(json: Array(buffer: try await peer.get(RulesCalls.held)))
+        let text = RulesText(json: try await peer.get(RulesCalls.held))
         var metadata: Logger.Metadata = ["peer": "\(peer.endpoint)", "version": "\(version)"]
         do {
             let result = try await enclave.ask(.loadRules, text, requestIdentifier: Self.identifier)
             guard let refusal = result.refusal else {
                 return peers.logger.notice("took newer rules from a peer", metadata: metadata)
             }
-            metadata["reason"] = "\(refusal.reason.rawValue)"
+            metadata["reason"] = "\(refusal.reason)"
         } catch let error as EnclaveError {
-            metadata["reason"] = "\(error.word)"
+            metadata["reason"] = "\(error.code.reason.rawValue)"
         }
         peers.logger.warning("the enclave refused the rules of a peer", metadata: metadata)
     }

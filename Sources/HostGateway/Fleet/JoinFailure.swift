@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Protocol
 
 /// Why an instance could not join through a peer: the step that failed, and the cause.
@@ -37,7 +38,7 @@ struct JoinFailure: Error, Equatable, Sendable {
         /// The key is not the one that `EXPECTED_QUORUM_KEY` names.
         case otherKey
         /// This instance's enclave refused what the peer gave.
-        case enclaveRefused(EnclaveError.Reason)
+        case enclaveRefused(EnclaveError.Code)
         /// This instance's enclave holds another manifest, and cannot replace it until it restarts.
         case manifestFixed
         /// This instance's enclave cannot continue now, with any peer.
@@ -64,7 +65,7 @@ extension JoinFailure.Cause: CustomStringConvertible {
         case .ownInstance: "it is this instance"
         case .notReady: "it holds no quorum key"
         case .otherKey: "its quorum key is not the one that EXPECTED_QUORUM_KEY names"
-        case .enclaveRefused(let reason): "this instance's enclave refused with \(EnclaveError(reason).word)"
+        case .enclaveRefused(let reason): "this instance's enclave refused with \(reason.reason.rawValue)"
         case .manifestFixed: "this instance's enclave holds another manifest and cannot replace it: restart the enclave"
         case .interrupted: "this instance's enclave cannot take a key now"
         }
@@ -75,13 +76,13 @@ extension JoinFailure.Cause {
     /// What an error of this instance's enclave means for the exchange.
     init(ofOwnEnclave error: any Error) {
         switch error {
-        case let error as EnclaveError: self.init(error.reason)
+        case let error as EnclaveError: self.init(error.code)
         case EnclaveCallError.tooLarge: self = .enclaveRefused(.tooLarge)
         default: self = .interrupted
         }
     }
 
-    private init(_ reason: EnclaveError.Reason) {
+    private init(_ reason: EnclaveError.Code) {
         switch reason {
         case .wrongState, .busy, .deadlineExceeded, .entropyFailed, .outOfSecureMemory, .internalFailure,
             .unknownOperation, .malformedMessage:

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 import Protocol
 
 // Reads the answers of peers. They are not trusted: their size is already limited, and they are read as strictly as
@@ -23,7 +22,7 @@ struct PeerInformation: Equatable, Sendable {
     /// Reads the answer of `GET /enclave/info`.
     ///
     /// - Throws: ``JoinFailure/Cause/badAnswer``.
-    init(_ answer: ByteBuffer) throws(JoinFailure.Cause) {
+    init(_ answer: [UInt8]) throws(JoinFailure.Cause) {
         self = try PeerAnswer.read(answer, EnclaveInformation.call) { body throws(RequestError) in
             let keys = EnclaveInformation.keys
             let phase: Phase?
@@ -55,14 +54,14 @@ enum PeerAnswer {
     /// The answer of `GET /enclave/manifest`, as the request for another enclave.
     ///
     /// - Throws: ``JoinFailure/Cause/badAnswer``.
-    static func manifest(_ answer: ByteBuffer) throws(JoinFailure.Cause) -> ShareManifestRequest {
+    static func manifest(_ answer: [UInt8]) throws(JoinFailure.Cause) -> ShareManifestRequest {
         try read(answer, ManifestKeys.call, ShareManifestRequest.init)
     }
 
     /// The nonce in the answer of `POST /enclave/export-challenge`, 32 bytes.
     ///
     /// - Throws: ``JoinFailure/Cause/badAnswer``.
-    static func challenge(_ answer: ByteBuffer) throws(JoinFailure.Cause) -> [UInt8] {
+    static func challenge(_ answer: [UInt8]) throws(JoinFailure.Cause) -> [UInt8] {
         try read(answer, ExportChallengeCall.call) { body throws(RequestError) in
             try body[ExportChallengeCall.answer.nonce]
         }
@@ -71,12 +70,12 @@ enum PeerAnswer {
     /// The answer of `POST /enclave/export-key`, as the request for the other enclave.
     ///
     /// - Throws: ``JoinFailure/Cause/badAnswer``.
-    static func exportedKey(_ answer: ByteBuffer) throws(JoinFailure.Cause) -> InjectKeyRequest {
+    static func exportedKey(_ answer: [UInt8]) throws(JoinFailure.Cause) -> InjectKeyRequest {
         try read(answer, ExportKey.call, InjectKeyRequest.init)
     }
 
     /// The reason of a refusal; nil if it is not a plain word, which is safe to log.
-    static func reason(_ answer: ByteBuffer) -> String? {
+    static func reason(_ answer: [UInt8]) -> String? {
         guard let reason = try? JSONBody(refusal: answer)[ErrorAnswer.keys.reason] else { return nil }
         let isWord =
             (1...64).contains(reason.utf8.count)
@@ -87,7 +86,7 @@ enum PeerAnswer {
     }
 
     fileprivate static func read<Value>(
-        _ answer: ByteBuffer, _ call: Call, _ read: (JSONBody) throws(RequestError) -> Value
+        _ answer: [UInt8], _ call: Call, _ read: (JSONBody) throws(RequestError) -> Value
     ) throws(JoinFailure.Cause) -> Value {
         do throws(RequestError) {
             return try read(JSONBody(answer: answer, call))

@@ -63,7 +63,7 @@ struct PeerClient: Sendable {
     }
 
     /// The answer of any `GET`.
-    func get(_ call: Call) async throws(JoinFailure.Cause) -> ByteBuffer {
+    func get(_ call: Call) async throws(JoinFailure.Cause) -> [UInt8] {
         try await answer(to: request(call.path), within: patience.information)
     }
 
@@ -91,7 +91,7 @@ struct PeerClient: Sendable {
     private func answer(
         to request: HTTPClientRequest,
         within limit: Duration
-    ) async throws(JoinFailure.Cause) -> ByteBuffer {
+    ) async throws(JoinFailure.Cause) -> [UInt8] {
         let (status, body) = try await exchange(request, within: limit)
         guard status == 200 else { throw .refused(status: status, reason: PeerAnswer.reason(body)) }
         return body
@@ -100,7 +100,7 @@ struct PeerClient: Sendable {
     private func exchange(
         _ request: HTTPClientRequest,
         within limit: Duration
-    ) async throws(JoinFailure.Cause) -> (status: Int, body: ByteBuffer) {
+    ) async throws(JoinFailure.Cause) -> (status: Int, body: [UInt8]) {
         do {
             return try await withTimeLimit(limit, sleep: patience.sleep) { try await send(request) }
         } catch {
@@ -108,14 +108,14 @@ struct PeerClient: Sendable {
         }
     }
 
-    private func send(_ request: HTTPClientRequest) async throws -> (status: Int, body: ByteBuffer) {
+    private func send(_ request: HTTPClientRequest) async throws -> (status: Int, body: [UInt8]) {
         let credentials = try patience.credentials()
-        @Sendable func send(with http: HTTPClient) async throws -> (Int, ByteBuffer) {
+        @Sendable func send(with http: HTTPClient) async throws -> (Int, [UInt8]) {
             var request = request
             if let token = credentials.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
             // The caller's time limit also covers the body.
             let response = try await http.execute(request, deadline: .distantFuture)
-            return (Int(response.status.code), try await response.body.collect(upTo: Self.answerLimit))
+            return (Int(response.status.code), Array(buffer: try await response.body.collect(upTo: Self.answerLimit)))
         }
         guard endpoint.peer.isSecure else { return try await send(with: http) }
         // A client knows one address for each name.

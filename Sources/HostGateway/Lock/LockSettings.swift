@@ -3,7 +3,7 @@
 
 package import Settings
 
-/// The settings that protect the gateway, and that of its account.
+/// The settings that protect the gateway, and that of its audit log.
 package struct LockSettings: Sendable {
     let tokensFile: String?
     let tls: (certificate: String, key: String)?
@@ -57,7 +57,7 @@ package struct LockSettings: Sendable {
         "PEER_KEY_FILE", "The private key for PEER_CERT_FILE in PEM, without a passphrase")
     /// `AUDIT_FILE`.
     package static let audit = file(
-        "AUDIT_FILE", "Where to append the enclave's account; production signs only with it")
+        "AUDIT_FILE", "Where to append the enclave's audit log; production signs only with it")
     /// `RATE_LIMIT_PER_MINUTE`.
     package static let rateLimit = Setting<Int>(
         name: "RATE_LIMIT_PER_MINUTE",

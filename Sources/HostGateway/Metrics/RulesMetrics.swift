@@ -4,6 +4,7 @@
 import Contract
 import Metrics
 import NIOCore
+import Networks
 import Protocol
 import Synchronization
 
@@ -31,7 +32,7 @@ final class RulesMetrics: Sendable {
             return Dictionary(uniqueKeysWithValues: counters)
         }
         self.registry = registry
-        byChain = series(of: Self.chainSignatures, by: "chain", Chain.allCases.map(\.rawValue))
+        byChain = series(of: Self.chainSignatures, by: "chain", Network.all.map(\.name))
         byReason = series(of: Self.reasonRefusals, by: "reason", Reason.allCases.map(\.rawValue))
         registry.describe(Self.signatures, help: "Signatures, by caller and chain.")
         registry.describe(Self.refusals, help: "Refused calls of known callers, by the closest rule and the reason.")

@@ -22,7 +22,7 @@ final class Exchange {
     var body: BodyCollector
     /// Whether the body is read, not skipped.
     private(set) var readsBody = false
-    /// Whether the answer waits for the account.
+    /// Whether the answer waits for the audit log.
     private(set) var needsEntry = false
     private(set) var pass = GatewayLock.Pass.open
     /// Whether the complete request has arrived.
@@ -64,14 +64,14 @@ final class Exchange {
         (readsBody, needsEntry) = (found?.readsBody == true, found?.needsEntry == true)
     }
 
-    /// What the enclave needs for its rules and its account.
-    func context(_ account: AccountWriter?) throws -> CallContext? {
-        guard !needsEntry || account?.isWritable != false else { throw AccountWriter.unavailable }
+    /// What the enclave needs for its rules and its audit log.
+    func context(_ audit: AuditWriter?) throws -> CallContext? {
+        guard !needsEntry || audit?.isWritable != false else { throw AuditWriter.unavailable }
         let signature = head.credentials("renclave") == nil ? nil : head.fields.authorization
-        guard signature != nil || account != nil else { return nil }
+        guard signature != nil || audit != nil else { return nil }
         return CallContext(
             authorization: signature, target: "\(head.method.rawValue) \(head.target)", needsCaller: pass == .caller,
-            lastEntry: account?.lastHash)
+            lastEntry: audit?.lastHash)
     }
 
     /// For the enclave's log. A very long identifier makes room for the trace.

@@ -14,7 +14,7 @@ final class GatewayContext: Sendable {
     let bodyBudget: BodyBudget
     let enclave: EnclaveClient
     let lock: GatewayLock?
-    let account: AccountWriter?
+    let audit: AuditWriter?
     let drain: Drain
     let metrics: GatewayMetrics
     let logger: Logger
@@ -23,7 +23,7 @@ final class GatewayContext: Sendable {
     init(
         dispatcher: RequestDispatcher, conventions: ConventionsConfiguration, connections: ConnectionLimit,
         admission: Admission, bodyBudget: BodyBudget, enclave: EnclaveClient, lock: GatewayLock? = nil,
-        account: AccountWriter? = nil, drain: Drain, metrics: GatewayMetrics,
+        audit: AuditWriter? = nil, drain: Drain, metrics: GatewayMetrics,
         logger: Logger
     ) {
         self.dispatcher = dispatcher
@@ -33,7 +33,7 @@ final class GatewayContext: Sendable {
         self.bodyBudget = bodyBudget
         self.enclave = enclave
         self.lock = lock
-        self.account = account
+        self.audit = audit
         self.drain = drain
         self.metrics = metrics
         self.logger = logger

@@ -230,7 +230,7 @@ final class HTTPConversation: ChannelDuplexHandler {
                 let route = gateway.dispatcher.table.routes[index]
                 let step = try gateway.dispatcher.begin(
                     route, exchange.head, exchange.body.bytes, requestIdentifier: exchange.identifier,
-                    context: exchange.context(gateway.account))
+                    context: exchange.context(gateway.audit))
                 // The step has what it needs from the body. The part of the budget stays taken until the answer.
                 exchange.body.release()
                 switch step {
@@ -288,7 +288,7 @@ final class HTTPConversation: ChannelDuplexHandler {
         if self.exchange === exchange { exchange.call = ongoing }
     }
 
-    /// No answer leaves before its entry in the account is on the disk.
+    /// No answer leaves before its entry in the audit log is on the disk.
     private func finishWhenEntered(
         _ context: ChannelHandlerContext, _ outcome: Result<Answer, any Error>, for exchange: Exchange
     ) {
@@ -297,14 +297,14 @@ final class HTTPConversation: ChannelDuplexHandler {
                 if self.exchange === exchange { self.finishWhenEntered(context, .success(answer), for: exchange) }
             }
         }
-        guard let account = gateway.account else { return finish(context, outcome) }
+        guard let audit = gateway.audit else { return finish(context, outcome) }
         let (receipt, needsEntry): (Receipt?, Bool) =
             switch outcome {
             case .success(let answer): (answer.decision?.receipt, exchange.needsEntry)
             case .failure(let error): (Refusal(error).decision?.receipt, false)
             }
         guard needsEntry || receipt != nil else { return finish(context, outcome) }
-        wait(context, account.written(receipt, on: context.eventLoop).flatMapResult { outcome }, for: exchange)
+        wait(context, audit.written(receipt, on: context.eventLoop).flatMapResult { outcome }, for: exchange)
     }
 
     /// Answers when the future completes, unless the client has left or already has an answer.

@@ -63,7 +63,7 @@ struct RequestDispatcher: Sendable {
         let query = head.query
         if !query.isEmpty { try checkQuery(query, of: route.call) }
         return try route.begin(
-            Received(query: query, body: body, requestIdentifier: requestIdentifier, context: context))
+            Received(query: query, body: Array(buffer: body), requestIdentifier: requestIdentifier, context: context))
     }
 
     /// Refuses a field of the body in the URL, where it would be ignored and the call might do something else.

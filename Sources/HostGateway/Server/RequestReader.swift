@@ -8,8 +8,8 @@ import NIOHTTP1
 ///
 /// While a request waits for its answer, nothing is parsed and at most one read is made from the socket; further
 /// pipelined requests wait at the client. Waiting bytes count towards the ``BodyBudget``. A parsed request needs many
-/// times the memory of its bytes, so bytes are parsed in small windows. NIO's `ByteToMessageHandler` would parse all that
-/// has arrived, and nothing after a request for another protocol.
+/// times the memory of its bytes, so bytes are parsed in small windows. NIO's `ByteToMessageHandler` would parse all
+/// that has arrived, and nothing after a request for another protocol.
 final class RequestReader: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = HTTPServerRequestPart

@@ -3,7 +3,6 @@
 
 import ArgumentParser
 import Contract
-import NIOCore
 import Protocol
 import Quorum
 import TextFormats
@@ -92,7 +91,7 @@ struct BootGenesisCommand: MemberCommand {
         _ before: CeremonySteps
     ) async throws {
         var steps = before
-        let answer = try await client.call(GenesisBoot.call, ByteBuffer(bytes: body))
+        let answer = try await client.call(GenesisBoot.call, body)
         guard answer.status == 200 else { throw answer.refusal(from: client.address) }
         // A genesis runs only once, so its answer is saved even if it is wrong.
         let path = try BootAnswerFile.keeping(answer, on: steps.output) { try save(answer.body, steps.output) }

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 import Protocol
 import Quorum
 
@@ -43,7 +42,7 @@ struct CeremonyAnswer: Sendable {
     init(_ text: [UInt8]) throws(CommandFailure) {
         let keys = GenesisBoot.answer
         do throws(RequestError) {
-            let body = try JSONBody(answer: ByteBuffer(bytes: text), GenesisBoot.again)
+            let body = try JSONBody(answer: text, GenesisBoot.again)
             manifestHash = try body[keys.manifestHash.optional]
             threshold = try body[keys.threshold.optional]
             commitmentsText = try body[keys.commitments.optional]

@@ -3,7 +3,6 @@
 
 import ArgumentParser
 import Contract
-import NIOCore
 import Protocol
 import Quorum
 import TextFormats

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 import Protocol
 import TextFormats
 
@@ -29,7 +28,7 @@ struct GatewayAnswer: Sendable {
     ) throws(CommandFailure) -> Value {
         guard status == 200 else { throw refusal(from: address) }
         do {
-            return try read(JSONBody(answer: ByteBuffer(bytes: body), call))
+            return try read(JSONBody(answer: body, call))
         } catch {
             throw notUnderstood(from: address)
         }

@@ -79,7 +79,7 @@ struct GatewayClient: Sendable {
     ///   - option: whether to set the call's query option, with `value` if it has one.
     ///   - signer: signs as a caller, in place of the token.
     func call(
-        _ call: Call, _ body: ByteBuffer = ByteBuffer(string: "{}"), option: Bool = false, value: String? = nil,
+        _ call: Call, _ body: [UInt8] = Array("{}".utf8), option: Bool = false, value: String? = nil,
         signer: CallerOptions.Signer? = nil
     ) async throws(CommandFailure) -> GatewayAnswer {
         let query = option ? call.option.map { "?\($0.name)" + (value.map { "=\($0)" } ?? "") } : nil

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 
 /// The gateway's error body.
 struct GatewayRefusal: Equatable {
@@ -19,7 +18,7 @@ struct GatewayRefusal: Equatable {
     init?(_ answer: GatewayAnswer) {
         let keys = ErrorAnswer.keys
         do throws(RequestError) {
-            let body = try JSONBody(refusal: ByteBuffer(bytes: answer.body))
+            let body = try JSONBody(refusal: answer.body)
             error = try body[keys.sentence]
             reason = try body[keys.reason]
             requestIdentifier = try body[keys.request.optional]

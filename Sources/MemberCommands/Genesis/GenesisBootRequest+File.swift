@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 import Protocol
 import Quorum
 
@@ -13,7 +12,7 @@ extension GenesisBootRequest {
     /// - Throws: ``CommandFailure`` with the wrong field, or the place in the file.
     init(reading bytes: [UInt8]) throws(CommandFailure) {
         do {
-            self = try GenesisBody(ByteBuffer(bytes: bytes)).request
+            self = try GenesisBody(bytes).request
         } catch {
             throw .failed("This is not a valid genesis request. \(error.message)", hint: error.hint)
         }

@@ -3,7 +3,6 @@
 
 import ArgumentParser
 import Contract
-import NIOCore
 import Primitives
 import Protocol
 import Quorum
@@ -65,6 +64,6 @@ struct GenesisRequestOptions: ParsableArguments {
             pivotHash: pivotHash.flatMap { Hex.decode($0) }, recoveryKey: recoveryKey)
         let milliseconds = timestampMs ?? UInt64(clamping: Moment.now.milliseconds)
         let text = request.envelope(milliseconds: milliseconds, organization: organizationId)
-        return Array(buffer: text) + [UInt8(ascii: "\n")]
+        return text + [UInt8(ascii: "\n")]
     }
 }

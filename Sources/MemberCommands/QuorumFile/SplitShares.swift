@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 import Protocol
 import Quorum
 import TextFormats
@@ -32,7 +31,7 @@ struct SplitShares: Sendable {
     init(_ answer: [UInt8]) throws(CommandFailure) {
         let keys = ChangeMembers.answer
         do {
-            let body = try JSONBody(answer: ByteBuffer(bytes: answer), ChangeMembers.call)
+            let body = try JSONBody(answer: answer, ChangeMembers.call)
             let shares = try body[keys.shares].map { try CeremonyAnswer.EncryptedShare($0) }
             commitmentsText = try body[keys.commitments]
             commitments = try ShareCommitments.decode(commitmentsText)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Client
 import Contract
-import NIOCore
 import Quorum
 import Rules
 
@@ -24,7 +24,7 @@ struct ApprovedRules: Sendable {
     }
 
     /// The body of `POST /rules`.
-    var json: ByteBuffer {
+    var json: [UInt8] {
         var object = JSONObject()
         object.write(RulesCalls.document, String(decoding: rules.bytes, as: UTF8.self))
         object.write(RulesCalls.approvals, approvals) { $1.write(to: &$0) }

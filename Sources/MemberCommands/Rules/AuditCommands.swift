@@ -3,6 +3,8 @@
 
 import ArgumentParser
 import Attestation
+import AuditLog
+import Client
 import Contract
 import Protocol
 import Quorum
@@ -12,13 +14,13 @@ import TextFormats
 /// `renclave audit verify`
 struct AuditVerifyCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify", abstract: "Check that an account is whole, and from your enclaves.",
+        commandName: "verify", abstract: "Check that an audit log is whole, and from your enclaves.",
         discussion: """
             It finds entries that were changed, removed, moved, doubled or cut, and those of other enclaves. A missing \
             end, or a whole run that was removed at a restart, shows only against --receipt or --head.
             """)
 
-    @OptionGroup var account: AccountOptions
+    @OptionGroup var log: AuditOptions
 
     @Option(
         help: ArgumentHelp("A receipt, or an answer with one, whose entry must be there.", valueName: "file"),
@@ -35,19 +37,19 @@ struct AuditVerifyCommand: MemberCommand {
             try Self.receipt(in: $0.hasPrefix("{") ? Array($0.utf8) : MemberFiles.read($0, "receipt", in: session))
         }
         if head { expected.append(try await freshHead(in: session)) }
-        var counts: [AccountEvent.Kind: Int] = [:]
-        let check = try await account.read(expecting: expected, in: session) { line in
+        var counts: [AuditEvent.Kind: Int] = [:]
+        let check = try await log.read(expecting: expected, in: session) { line in
             if let flaw = line.flaw { throw flaw }
             if let kind = line.entry?.event.kind { counts[kind, default: 0] += 1 }
         }
         if let missing = check.missing.first {
             throw CommandFailure.failed(
-                "The account does not have the entry \(missing.name) as its "
+                "The audit log does not have the entry \(missing.name) as its "
                     + "\(missing.nonce == nil ? "receipt" : "head") states it.",
                 hint: "Name the files of all instances. If you did, entries were removed, or the receipt is false.")
         }
-        guard check.count > 0 else { throw CommandFailure.failed("The account has no entries.") }
-        let kinds: [(String, AccountEvent.Kind)] = [
+        guard check.count > 0 else { throw CommandFailure.failed("The audit log has no entries.") }
+        let kinds: [(String, AuditEvent.Kind)] = [
             ("Runs", .start), ("Rules loaded", .rules), ("Signatures", .signature), ("Exports", .export),
             ("Approvals", .approval), ("Refusals", .refusal),
         ]
@@ -86,10 +88,10 @@ struct AuditVerifyCommand: MemberCommand {
 /// `renclave audit show`
 struct AuditShowCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Tell an account in words.",
+        commandName: "show", abstract: "Show an audit log in words.",
         discussion: "It marks each line that fails its check, and goes on. The exit status is then 1.")
 
-    @OptionGroup var account: AccountOptions
+    @OptionGroup var log: AuditOptions
 
     @Option(help: ArgumentHelp("Show only the entries of this caller.", valueName: "name"))
     var caller: String?
@@ -101,7 +103,7 @@ struct AuditShowCommand: MemberCommand {
 
     fileprivate func tell(follows: Bool, in session: CommandSession) async throws -> CommandStatus {
         var first: CommandFailure?
-        _ = try await account.read(follows: follows, in: session) { line in
+        _ = try await log.read(follows: follows, in: session) { line in
             if let flaw = line.flaw {
                 first = first ?? flaw
                 let mark = "FLAW: \(flaw.sentence)"
@@ -119,7 +121,7 @@ struct AuditShowCommand: MemberCommand {
 /// `renclave audit follow`
 struct AuditFollowCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "follow", abstract: "Tell an account in words, and go on as its last file grows or is replaced.")
+        commandName: "follow", abstract: "Show an audit log in words, and go on as its last file grows or is replaced.")
 
     @OptionGroup var showing: AuditShowCommand
 

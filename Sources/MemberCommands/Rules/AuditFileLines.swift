@@ -29,7 +29,7 @@ final class AuditFileLines {
         do {
             file = try ReadableFile(self.path)
         } catch {
-            throw error.failure(of: "The account \(path)")
+            throw error.failure(of: "The audit log \(path)")
         }
     }
 
@@ -72,7 +72,7 @@ final class AuditFileLines {
         var piece = [UInt8](repeating: 0, count: Self.pieceBytes)
         // The buffer has room for the count.
         let count = unsafe Glibc.read(file.descriptor.number, &piece, piece.count)
-        guard count >= 0 else { throw .system("The account cannot be read", errno) }
+        guard count >= 0 else { throw .system("The audit log cannot be read", errno) }
         rest = (Array(rest) + piece.prefix(count))[...]
         return count > 0
     }

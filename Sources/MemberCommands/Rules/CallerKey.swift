@@ -3,7 +3,6 @@
 
 import ArgumentParser
 import Contract
-import NIOCore
 import Primitives
 import Quorum
 import Rules
@@ -95,10 +94,10 @@ final class CallerKey: Sendable {
     }
 
     /// The `Authorization` of a call.
-    func authorization(of call: Call, _ body: ByteBuffer, quorumKey: [UInt8], at time: Moment) throws -> String {
+    func authorization(of call: Call, _ body: [UInt8], quorumKey: [UInt8], at time: Moment) throws -> String {
         let digest = CallSignature.digest(
             quorumKey: quorumKey, target: "\(call.method.rawValue) \(call.path)", time: time.milliseconds,
-            bodyDigest: SHA256.digest(Array(buffer: body)))
+            bodyDigest: SHA256.digest(body))
         let signature = try scalar.withBytes { try P256.sign(digest: digest, scalar: $0) }
         return CallSignature(caller: name, time: time.milliseconds, signature: signature).description
     }
@@ -107,7 +106,7 @@ final class CallerKey: Sendable {
 /// As which caller a command signs its calls.
 struct CallerOptions: ParsableArguments {
     /// Gives the `Authorization` of a call.
-    typealias Signer = @Sendable (Call, ByteBuffer) throws -> String
+    typealias Signer = @Sendable (Call, [UInt8]) throws -> String
 
     @Option(
         help: ArgumentHelp("Sign as the caller with this key, NAME.pem. (default: RENCLAVE_CALLER)", valueName: "file"),

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Chains
+import Client
 import Contract
-import NIOCore
+import Intent
 import Quorum
 import Rules
 import TextFormats
@@ -38,22 +40,25 @@ struct RulesCheckCommand: MemberCommand {
             return file.remarkOnOrder(to: session.output) ? .done : .failed
         }
         let node = try JSONNode(file: MemberFiles.read(request, "request", in: session), "request")
-        let operation = try CommandFailure.explaining { try WalletOperation(node) }
-        var (rows, isPermitted) = (operation.words, false)
+        let use = try CommandFailure.explaining { try WalletOperation(node).use }
+        if use.intent == nil, use.walletID != nil, try node.object()[WalletCalls.source.passphrase.name] != nil {
+            throw CommandFailure.failed(
+                "An export is judged by the id of the wallet without its passphrase, which this request does not tell.",
+                hint: "Remove \"passphrase\", and put that id into \"wallet_id\". renclave wallet account "
+                    + "--wallet-id any shows it.")
+        }
+        var (rows, isPermitted) = (Screen.rows(of: use), false)
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
-            let deciding = file.rules.rule(for: operation, by: name)
+            let deciding = file.rules.rule(for: use, by: name)
             let verdict = deciding.map { $0.approvals == 0 ? "permitted" : "permitted with \($0.approvals) approvals" }
             rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))
-            rows += file.rules.obstacles(to: operation, by: name).map { rule, condition in
-                (
-                    "  \(rule.name)",
-                    condition.map { "fails: \($0.rawValue)" }
-                        ?? (rule.name == deciding?.name ? "decides" : "matches, but comes later")
-                )
+            rows += file.rules.outcomes(for: use, by: name).map { outcome in
+                let match = outcome.rule.name == deciding?.name ? "decides" : "matches, but comes later"
+                return ("  \(outcome.rule.name)", outcome.failure.map { "fails: \($0)" } ?? match)
             }
             isPermitted = isPermitted || deciding != nil
         }
-        try session.output.lines(LabelledLines(rows).lines)
+        try session.output.lines(LabelledLines(screen: rows).lines)
         return isPermitted ? .done : .failed
     }
 }

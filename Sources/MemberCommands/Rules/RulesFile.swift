@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Client
 import Contract
 import Primitives
 import Quorum
@@ -24,9 +25,10 @@ struct RulesFile {
     /// Refuses rules that no enclave of this quorum would accept, or that could not be met.
     func check(against manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) {
         try CommandFailure.explaining {
-            try rules.demandValid(at: session.clock().milliseconds)
+            try rules.requireValid(at: session.clock().milliseconds)
             if let manifest {
-                try rules.demand(quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+                try rules.require(
+                    quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
             }
         }
         if let count = manifest?.manifestSet.keys.count, let rule = rules.rules.first(where: { $0.approvals > count }) {

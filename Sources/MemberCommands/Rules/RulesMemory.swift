@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Client
 import Contract
 import Glibc
-import NIOCore
 import Rules
 import TextFormats
 
@@ -52,7 +52,7 @@ struct RulesMemory {
     /// The rules of a version, with the approvals that this user has seen.
     func approved(version: UInt64, in session: CommandSession) -> ApprovedRules? {
         guard let bytes = read("\(version).json", in: session) else { return nil }
-        return try? ApprovedRules(JSONBody(ByteBuffer(bytes: bytes), RulesCalls.load.request))
+        return try? ApprovedRules(JSONBody(bytes, RulesCalls.load.request))
     }
 
     func remember(_ approved: ApprovedRules, in session: CommandSession) throws(CommandFailure) {
@@ -64,7 +64,7 @@ struct RulesMemory {
         try Directory.make(directory)
         let path = Directory.path(of: "\(approved.rules.version)", in: directory)
         for (path, text) in [
-            ("\(path).json", Array(buffer: approved.json)), (path, Array(Hex.encode(approved.rules.hash).utf8)),
+            ("\(path).json", approved.json), (path, Array(Hex.encode(approved.rules.hash).utf8)),
         ] {
             try StagedFile(text.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
         }

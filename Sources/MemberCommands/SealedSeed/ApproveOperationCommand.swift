@@ -32,6 +32,7 @@ struct ApproveOperationCommand: MemberCommand {
         help: ArgumentHelp("Compare the recipient's fingerprint with the one that you were told.", valueName: "hex"))
     var recipient: String?
 
+    @OptionGroup var screen: ScreenOptions
     @OptionGroup var target: OutputOptions
 
     @Flag(help: "Approve without asking. Needs --manifest, and for a phrase --recipient.")
@@ -54,9 +55,9 @@ struct ApproveOperationCommand: MemberCommand {
             [file, member.key, member.passphraseFile, own.quorum], writing: [target.output])
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let operation = try OfferedOperation(MemberFiles.read(file, "operation", in: session))
-        for line in operation.lines { session.output.remark(line) }
+        for line in operation.lines(isWhole: screen.whole) { session.output.remark(line) }
         try operation.demandCurrent(at: session.clock())
-        let (manifest, receiver) = (try own.manifest(in: session), operation.operation.recipient)
+        let (manifest, receiver) = (try own.manifest(in: session), operation.recipientFingerprint)
         guard !yes || manifest != nil && (receiver == nil || recipient != nil) else {
             let needs = receiver == nil ? "--manifest" : "--recipient and --manifest"
             throw CommandFailure.misuse("--yes needs \(needs). Otherwise no one would check the operation.")
@@ -85,12 +86,12 @@ struct ApproveOperationCommand: MemberCommand {
         return .done
     }
 
-    private func check(_ receiver: QuorumPublicKey?, in session: CommandSession) throws(CommandFailure) {
+    private func check(_ receiver: [UInt8]?, in session: CommandSession) throws(CommandFailure) {
         guard let recipient else {
             return session.output.remark(
                 "Not compared: the recipient. Ask the person who needs the phrase for the fingerprint.")
         }
-        guard Hex.decode(recipient) == receiver?.fingerprint else {
+        guard Hex.decode(recipient) == receiver else {
             throw .failed(
                 "The recipient is not the one that you were told. Do not approve this.",
                 hint: "Someone may have replaced the recipient. Tell the person who needs the phrase.")

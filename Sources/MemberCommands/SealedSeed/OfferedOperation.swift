@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Wallets
-import Rules
+import Chains
 import Contract
+import Intent
 import Protocol
 import Quorum
+import Rules
 import TextFormats
+import Wallets
 
 /// An operation that members are asked to approve: the gateway's answer with `approval_required`, or the file that
 /// `renclave seed derive` makes of it.
@@ -26,14 +28,14 @@ struct OfferedOperation: Equatable, Sendable {
             let node = try answer.required("operation")
             operation = try WalletOperation(node)
             guard try node.object().required("kind").string() == operation.kind else {
-                throw WalletRefusal(.outOfRange, message: "This version of renclave does not know its kind.")
+                throw RequestError(.outOfRange, message: "This version of renclave does not know its kind.")
             }
             quorumKey = try node.object().required("quorum_key_fingerprint").hex(count: 32)
             needed = UInt32(try answer.required("approvals_needed").number(in: 0...Limits.members))
             end = Moment(milliseconds: Int64(try answer.required("valid_until_ms").number(in: 0...Int.max)))
         } catch {
             throw .failed(
-                "This is not an operation to approve: \((error as? WalletRefusal)?.message ?? "It is not JSON.")",
+                "This is not an operation to approve: \((error as? RequestError)?.message ?? "It is not JSON.")",
                 hint: "Use the file that renclave seed derive made, or the gateway's complete answer with "
                     + "approval_required.")
         }
@@ -52,12 +54,15 @@ struct OfferedOperation: Equatable, Sendable {
 
     static func == (one: Self, other: Self) -> Bool { one.message == other.message && one.needed == other.needed }
 
-    /// For a person.
-    var lines: [String] {
-        var rows = LabelledLines(operation.words)
-        rows.add("Quorum key", Hex.encode(quorumKey))
-        rows.add("Approvals", "\(needed) needed, until \(end.text)")
-        return rows.lines
+    /// For a person. It has only what a member signs, and so not the number of approvals.
+    func lines(isWhole: Bool = false) -> [String] {
+        let head = [("Quorum key", Hex.encode(quorumKey)), ("Valid to", end.text)]
+        return LabelledLines(screen: head + Screen.rows(of: operation.use, isWhole: isWhole)).lines
+    }
+
+    /// The key that gets a phrase; nil for a signature.
+    var recipientFingerprint: [UInt8]? {
+        if case .export(_, let fingerprint) = operation.use.act { fingerprint } else { nil }
     }
 
     /// Whether members can still approve.
@@ -96,6 +101,6 @@ struct OfferedOperation: Equatable, Sendable {
 extension OperationApproval {
     /// An element of `approvals`, as a file.
     var file: [UInt8] {
-        JSONValue.fields(["member_alias": .string(memberAlias), "signature": .hex(signature)]).compact()
+        json.compact()
     }
 }

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 import Primitives
 import Quorum
 import SecretMemory
@@ -19,7 +18,7 @@ struct SealedAnswer: Sendable {
             throw .refused("This is a refusal, not an answer: \(refusal.error)", details: refusal.details)
         }
         do throws(RequestError) {
-            let body = try JSONBody(answer: ByteBuffer(bytes: bytes), GenerateSeed.call)
+            let body = try JSONBody(answer: bytes, GenerateSeed.call)
             let text = try body[SealedSeed.answer.phrase]
             guard let envelope = Hex.decode(text), Hex.encode(envelope) == text else {
                 throw RequestError.badEncoding("sealed_phrase", expected: "lower-case hexadecimal digits")
@@ -84,7 +83,7 @@ struct OpenedSeed: Sendable {
     /// - Parameter text: the result of ``SealedAnswer/open(with:)``.
     init(_ text: [UInt8]) throws(CommandFailure) {
         do {
-            seed = try GeneratedSeed(JSONBody(answer: ByteBuffer(bytes: text), GenerateSeed.call))
+            seed = try GeneratedSeed(JSONBody(answer: text, GenerateSeed.call))
             json = try JSONValue.oneLine(text)
         } catch {
             throw .failed("The decrypted answer has an unexpected form.", hint: "Is this version of renclave too old?")

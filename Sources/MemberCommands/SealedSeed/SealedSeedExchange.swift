@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Rules
+import Chains
 import Contract
-import NIOCore
+import Intent
 import Primitives
 import Protocol
 import Quorum
+import Rules
 import TextFormats
 
 /// Requests an encrypted phrase from an enclave, and opens and checks the answer.
@@ -67,7 +68,7 @@ struct SealedSeedExchange: Sendable {
         let sealed = try SealedAnswer(answer.body)
         if let vouching, let manifest {
             let live = try await vouching.liveKey(from: client, under: manifest)
-            try sealed.check(request: Array(buffer: body), liveKey: live.key)
+            try sealed.check(request: body, liveKey: live.key)
         }
         let opened = try OpenedSeed(sealed.open(with: recipient))
         guard opened.seed.answers(seed) else { throw answer.notUnderstood(from: client.address) }
@@ -76,10 +77,11 @@ struct SealedSeedExchange: Sendable {
 
     /// Whether an operation is this request: for another one, members would approve someone else, or another wallet.
     func matches(_ operation: OfferedOperation) -> Bool {
-        let own = PhraseExport(
-            quorumKeyFingerprint: manifest?.quorumKey.fingerprint ?? operation.quorumKey,
-            seedType: seed.origin?.type ?? "", seedData: seed.origin?.data ?? "",
-            strength: (seed.strength ?? .bits256).rawValue, recipient: recipient.publicKey)
-        return operation.message == own.message(validUntil: UInt64(operation.end.milliseconds))
+        let origin = WalletOrigin(
+            type: seed.origin?.type ?? "", data: seed.origin?.data ?? "", strength: (seed.strength ?? .bits256).rawValue
+        )
+        let own = WalletOperation(exportTo: recipient.publicKey, origin: origin, walletID: nil)
+        let quorumKey = manifest?.quorumKey.fingerprint ?? operation.quorumKey
+        return operation.message == own.message(quorumKey: quorumKey, validUntil: operation.end.milliseconds)
     }
 }

@@ -152,7 +152,7 @@ struct SeedDeriveCommand: MemberCommand {
         for file in memberKey {
             try approved.sign(with: KeyFile.read(file, passphraseFile: nil, in: session))
         }
-        for line in operation.lines { session.output.remark(line) }
+        for line in operation.lines() { session.output.remark(line) }
         let count = memberKey.count == 1 ? "one member key" : "\(memberKey.count) member keys"
         try Confirmation.ask("Approve this with \(count)?", isGiven: yes, in: session)
         collection = approved
@@ -167,7 +167,7 @@ struct SeedDeriveCommand: MemberCommand {
             "     renclave approve-operation operation.json --key KEYFILE --alias NAME --manifest MANIFEST "
                 + "--recipient FINGERPRINT --output NAME.approval")
         output.remark("2. Tell them the FINGERPRINT in person or by phone, so that no one can replace the recipient:")
-        output.remark("     \(Hex.encode(operation.operation.recipient?.fingerprint ?? []))")
+        output.remark("     \(Hex.encode(operation.recipientFingerprint ?? []))")
         output.remark("3. Put their .approval files into \(folder.path), and run the same command again.")
         output.remark("The approvals are valid until \(operation.end.text). Keep the folder to yourself until then.")
     }

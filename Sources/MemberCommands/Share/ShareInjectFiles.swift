@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
 import Protocol
 import Contract
 import Quorum
@@ -67,7 +66,7 @@ struct ShareInjectFiles {
             )
         }
         let bytes = try MemberFiles.read(approvalName, "approval", in: session)
-        guard let signature = try? ApprovalOfShare(ByteBuffer(bytes: bytes)).bytes
+        guard let signature = try? ApprovalOfShare(bytes).bytes
         else { throw .failed("The approval of the \(whose) has no signature of 64 bytes.") }
         return OfferedShare(memberAlias: alias, .sealed(envelope, approval: signature))
     }

@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 import Protocol
 import Quorum
 
@@ -47,7 +46,7 @@ struct ShareInjection: Sendable {
     /// The verdicts in an answer with any status; empty if it has none.
     static func verdicts(in answer: GatewayAnswer) -> [Verdict] {
         do throws(RequestError) {
-            let body = try JSONBody(refusal: ByteBuffer(bytes: answer.body))
+            let body = try JSONBody(refusal: answer.body)
             return try verdicts(in: body[ErrorAnswer.keys.shares] ?? [])
         } catch {
             return []

@@ -4,7 +4,6 @@
 import Protocol
 import ArgumentParser
 import Contract
-import NIOCore
 import Quorum
 import SecretMemory
 import TextFormats
@@ -147,7 +146,7 @@ struct ShareSealCommand: MemberCommand {
 
     private func give(_ sealing: ShareSealing, to screen: CommandOutput) throws {
         if let output = target.output, let approvalPath {
-            let approval = Array(buffer: ApprovalOfShare(sealing.signature).json)
+            let approval = ApprovalOfShare(packed: sealing.signature).json
             let batch = FileBatch(force: target.force, remarkingOn: screen)
             try batch.stage(sealing.envelope.span, for: output, mode: 0o644)
             try batch.stage(approval.span, for: approvalPath, mode: 0o644)
@@ -157,7 +156,7 @@ struct ShareSealCommand: MemberCommand {
         guard json || target.output == nil else { return }
         var object = JSONObject(capacity: 1024)
         sealing.element.write(to: &object)
-        try screen.json(String(buffer: object.finished()))
+        try screen.json(String(decoding: object.finished(), as: UTF8.self))
     }
 
     private func say(_ manifest: CheckedManifest, _ enclave: EnclaveKey, to screen: CommandOutput) {

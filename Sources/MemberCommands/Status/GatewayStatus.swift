@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import NIOCore
 import Quorum
 
 /// The status of a gateway and its enclave.
@@ -91,7 +90,7 @@ struct HealthReport: Sendable {
     init?(_ answer: GatewayAnswer) {
         let keys = Service.Health.keys
         do throws(RequestError) {
-            let body = try JSONBody(answer: ByteBuffer(bytes: answer.body), Service.Health.call)
+            let body = try JSONBody(answer: answer.body, Service.Health.call)
             enclave = try body[keys.enclave]
             version = try body[keys.version]
             uptimeSeconds = try body[keys.uptime.optional]
@@ -117,7 +116,7 @@ struct ReadinessReport: Sendable, Equatable {
     private static func failedChecks(_ answer: GatewayAnswer) -> [String]? {
         let keys = Service.Readiness.Check.keys
         do throws(RequestError) {
-            let body = try JSONBody(answer: ByteBuffer(bytes: answer.body), Service.Readiness.call)
+            let body = try JSONBody(answer: answer.body, Service.Readiness.call)
             var failed: [String] = []
             for check in try body[Service.Readiness.keys.checks] ?? [] where try !check[keys.isPassed] {
                 let finding = try check[keys.finding.optional]

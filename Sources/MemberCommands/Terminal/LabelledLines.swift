@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Intent
+
 /// Lines with a label and a value. The values are aligned.
 struct LabelledLines {
     private var rows: [(label: String, value: String)] = []
+    /// Longer labels are not aligned.
+    private var widestLabel = Int.max
 
     /// Adds a line.
     mutating func add(_ label: String, _ value: String) {
@@ -22,7 +26,7 @@ struct LabelledLines {
 
     /// The lines, without line ends.
     var lines: [String] {
-        let width = rows.map(\.label.displayWidth).max() ?? 0
+        let width = rows.map(\.label.displayWidth).filter { $0 <= widestLabel }.max() ?? 0
         return rows.map { $0.value.isEmpty ? $0.label : $0.label.padded(to: width) + "  " + $0.value }
     }
 }
@@ -66,5 +70,11 @@ extension LabelledLines {
     init(_ rows: [(label: String, text: String)]) {
         self.init()
         for (label, text) in rows { add(label, text) }
+    }
+
+    /// The screen of an operation, whose labels a caller can make long.
+    init(screen rows: [Statement]) {
+        self.init(rows)
+        widestLabel = Screen.labelColumns
     }
 }

@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Chains
 import Contract
+import Networks
 import Protocol
 import Quorum
 import TextFormats
@@ -30,7 +32,7 @@ struct WalletAddressCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let (chain, source) = (place.chain, try wallet.read(in: session))
         let paths = try CommandFailure.explaining {
-            try (place.path() ?? chain.firstPath).following(count ?? 1, on: chain.curve)
+            try (place.path() ?? chain.defaultPath).following(count ?? 1, on: chain.family.curve)
         }
         let warning = chain.warning(forAddressesAt: paths)
         if let warning { session.output.remark("Warning: \(warning).") }
@@ -47,7 +49,7 @@ struct WalletAddressCommand: MemberCommand {
         if access.json {
             try session.output.json(
                 JSONValue.fields([
-                    "address": .string(addresses[0]), "path": .string("\(paths[0])"), "chain": .string(chain.rawValue),
+                    "address": .string(addresses[0]), "path": .string("\(paths[0])"), "chain": .string(chain.name),
                     "addresses": count.map { _ in .array(addresses.map(JSONValue.string)) },
                     "hint": warning.map(JSONValue.string),
                 ]).line)
@@ -68,7 +70,7 @@ struct WalletAccountCommand: MemberCommand {
     @OptionGroup var access: WalletClientOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (source, path) = (try wallet.read(in: session), try place.path() ?? place.chain.firstPath.account)
+        let (source, path) = (try wallet.read(in: session), try place.path() ?? place.chain.defaultPath.account)
         let warning = place.chain.warning(forAccountAt: path)
         if let warning { session.output.remark("Warning: \(warning).") }
         let (key, names) = try await access.withClient(in: session) { client in

@@ -2,8 +2,9 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Chains
 import Contract
-import NIOCore
+import Networks
 import Primitives
 import Protocol
 import Quorum
@@ -95,7 +96,7 @@ struct WalletClient {
             }
             return try await ask(call, unchecked, fields)
         }
-        return Exchange(call: call, request: Array(buffer: body), answer: answer, address: gateway.address)
+        return Exchange(call: call, request: body, answer: answer, address: gateway.address)
     }
 
     /// Checks that an attested enclave gave this text as its answer to this request.
@@ -112,20 +113,22 @@ struct WalletClient {
     }
 
     /// The key of an account, proven.
-    func account(of source: WalletSource, on chain: Chain, at path: DerivationPath) async throws -> ExtendedPublicKey {
+    func account(of source: WalletSource, on chain: Network, at path: DerivationPath) async throws -> ExtendedPublicKey
+    {
         let exchange = try await ask(.account, source) {
             $0.write(WalletCalls.request.chain, chain)
             $0.write(WalletCalls.request.path, "\(path)")
         }
         let text = try exchange[WalletCalls.answer.xpub]
         try await check(text, of: exchange)
-        guard let key = ExtendedPublicKey(text, chain: chain, path: path) else { throw CommandFailure.forged }
+        guard let key = ExtendedPublicKey(text, at: path, on: chain) else { throw CommandFailure.forged }
         return key
     }
 
     /// The names of a wallet. No proof covers them, so they are computed from its proven master key.
     func names(of source: WalletSource) async throws -> WalletNames {
-        WalletNames(masterKey: try await account(of: source, on: .bitcoin, at: DerivationPath("m")).publicKey)
+        // Every network on secp256k1 has the same master key.
+        WalletNames(masterKey: try await account(of: source, on: Network.all[0], at: DerivationPath("m")).publicKey)
     }
 }
 

@@ -2,7 +2,10 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Chains
 import Contract
+import Intent
+import Networks
 import Protocol
 import Quorum
 import TextFormats
@@ -14,7 +17,7 @@ struct WalletSignCommand: MemberCommand {
         commandName: "sign", abstract: "Show a transaction or a message in words, and sign it.",
         discussion: """
             A transaction for Ethereum is JSON as for eth_signTransaction, or the unsigned bytes in hexadecimal \
-            digits. For Bitcoin it is a PSBT, binary or in base64, and for Solana a serialized message in base64. The \
+            digits. For Bitcoin it is a PSBT, and for Solana a transaction or its message, binary or as text. The \
             command prints the signed transaction or the signature, and sends nothing to any chain.
             """)
 
@@ -26,6 +29,9 @@ struct WalletSignCommand: MemberCommand {
 
     @Option(help: ArgumentHelp("A message.", valueName: "text"))
     var message: String?
+
+    @Option(help: ArgumentHelp("A message: the bytes that these digits stand for.", valueName: "hex"))
+    var messageHex: String?
 
     @Option(help: ArgumentHelp("A message: exactly the bytes of a file.", valueName: "file"), completion: .file())
     var messageFile: String?
@@ -39,13 +45,15 @@ struct WalletSignCommand: MemberCommand {
     @Flag(help: "Sign without asking.")
     var yes = false
 
+    @OptionGroup var screen: ScreenOptions
     @OptionGroup var approval: OperationApprovalOptions
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
-        guard [transaction, message, messageFile, typedData, digest].count(where: { $0 != nil }) == 1 else {
+        guard [transaction, message, messageHex, messageFile, typedData, digest].count(where: { $0 != nil }) == 1 else {
             throw ValidationError(
-                "Use exactly one of --transaction, --message, --message-file, --typed-data and --digest.")
+                "Use exactly one of --transaction, --message, --message-hex, --message-file, --typed-data and "
+                    + "--digest.")
         }
     }
 
@@ -54,37 +62,38 @@ struct WalletSignCommand: MemberCommand {
         let source = try wallet.read(in: session)
         let (kind, text) = try content(in: session)
         let node = try JSONNode(file: text, kind.rawValue, name: kind.rawValue)
-        let order = try CommandFailure.explaining { try SigningOrder(kind, node, on: place.chain, path: place.path()) }
-        for line in LabelledLines(order.words).lines { session.output.remark(line) }
+        let signable = try CommandFailure.explaining {
+            try SigningRequest(kind, node, on: place.chain, path: place.path()).read()
+        }
+        if let hint = signable.hint {
+            let words = "The message is signed as text. To sign the bytes that its digits stand for, use --message-hex"
+            session.output.remark("Warning: \(kind == .message ? words : hint).")
+        }
+        let rows = Screen.rows(of: signable.intent, isWhole: screen.whole)
+        for line in LabelledLines(screen: rows).lines { session.output.remark(line) }
         try Confirmation.demandPossible(isGiven: yes, in: session)
         try Confirmation.ask("Sign this?", isGiven: yes, in: session)
         let signed = try await access.withClient(needsProof: false, in: session) { client in
             try await approval.ask(.sign, source, client, in: session) { object in
                 place.write(to: &object)
-                for field in WalletCalls.request.contents where field.name == kind.rawValue {
-                    object.write(field, node.written)
-                }
+                object.write(WalletCalls.request.content(kind), node)
             }
         }
         let keys = WalletCalls.answer
         let result = try signed[(kind == .transaction ? keys.transaction : keys.signature).required()]
-        // A gateway could answer with another transaction that it has seen signed.
-        let identifier = order.identifier(
-            ofSigned: result, signature: try signed[keys.signature].flatMap(Hex.decode) ?? [])
-        let (stated, psbt) = (try signed[keys.transactionID], try signed[keys.psbt])
-        guard kind != .transaction || identifier != nil, stated ?? identifier == identifier,
-            psbt.map(order.isThat) ?? true
-        else {
-            throw CommandFailure.forged
-        }
-        if let stated { session.output.remark("Signed. The id of the transaction is \(stated).") }
+        let texts = try SignedTexts(
+            signature: signed[keys.signature], psbt: signed[keys.psbt], transaction: signed[keys.transaction],
+            identifier: signed[keys.transactionID])
+        guard signable.isAnswered(by: texts) else { throw CommandFailure.forged }
+        if let stated = texts.identifier { session.output.remark("Signed. The id of the transaction is \(stated).") }
         try access.json ? session.output.json(signed.answer.json ?? "") : session.output.lines([result])
         return .done
     }
 
     /// What is signed, in JSON.
-    private func content(in session: CommandSession) throws(CommandFailure) -> (SigningOrder.Kind, [UInt8]) {
+    private func content(in session: CommandSession) throws(CommandFailure) -> (SigningKind, [UInt8]) {
         if let message { return (.message, JSONValue.string(message).compact()) }
+        if let messageHex { return (.message, JSONValue.fields(["hex": .string(messageHex)]).compact()) }
         if let digest { return (.digest, JSONValue.string(digest).compact()) }
         if let typedData { return (.typedData, try MemberFiles.read(typedData, "typed data", in: session)) }
         if let messageFile {
@@ -94,7 +103,7 @@ struct WalletSignCommand: MemberCommand {
         let bytes = try MemberFiles.read(transaction ?? "-", "transaction", in: session)
         if bytes.beginsAsObject || bytes.withoutLayout.first == UInt8(ascii: "\"") { return (.transaction, bytes) }
         let text =
-            bytes.starts(with: "psbt".utf8)
+            bytes.starts(with: "psbt".utf8) || bytes.contains(0)
             ? Base64.encode(bytes) : String(decoding: bytes.withoutLayout, as: UTF8.self)
         return (.transaction, JSONValue.string(text).compact())
     }
@@ -111,4 +120,10 @@ extension JSONNode {
             throw .failed("The \(content) is not valid JSON: \(error.words(in: text.span)).")
         }
     }
+}
+
+/// How much of an operation a command shows.
+struct ScreenOptions: ParsableArguments {
+    @Flag(help: "Show long texts and data uncut.")
+    var whole = false
 }

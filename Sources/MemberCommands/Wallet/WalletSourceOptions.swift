@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import Contract
+package import Networks
 import Primitives
 import Protocol
 import Quorum
@@ -142,7 +143,7 @@ struct WalletSource: Sendable {
 /// Which key of a wallet a command uses.
 struct ChainOptions: ParsableArguments {
     @Option(help: "The chain. Every EVM chain is ethereum.")
-    var chain: Chain
+    var chain: Network
 
     @Option(
         name: .customLong("path"),
@@ -159,7 +160,15 @@ struct ChainOptions: ParsableArguments {
     }
 }
 
-extension Chain: ExpressibleByArgument {}
+extension Network: ExpressibleByArgument {
+    /// The network with this name.
+    package init?(argument: String) {
+        self.init(named: argument)
+    }
+
+    /// For help and completion.
+    package static var allValueStrings: [String] { all.map(\.name) }
+}
 
 extension [UInt8] {
     /// A saved text without its byte order mark and white space.
@@ -171,7 +180,7 @@ extension CommandFailure {
     static func explaining<Value>(_ body: () throws -> Value) throws(CommandFailure) -> Value {
         do {
             return try body()
-        } catch let refusal as WalletRefusal {
+        } catch let refusal as RequestError {
             throw .failed(refusal.message, hint: refusal.hint)
         } catch {
             throw error as? CommandFailure

@@ -23,6 +23,13 @@ package struct JSONWalker {
         }
     }
 
+    /// The outermost value of a document.
+    package static func whole(_ bytes: Span<UInt8>) -> Value {
+        var walker = JSONWalker(at: SavedText.markLength(bytes))
+        walker.skipSeparators(bytes)
+        return walker.value(bytes)
+    }
+
     /// The next element of an array; nil at its end.
     package mutating func nextElement(_ bytes: Span<UInt8>) -> Value? {
         skipSeparators(bytes)

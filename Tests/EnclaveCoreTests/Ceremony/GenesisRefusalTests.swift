@@ -22,7 +22,7 @@ struct GenesisRefusalTests {
         }
 
         init(
-            _ name: String, _ reason: EnclaveError.Reason, _ field: StaticString,
+            _ name: String, _ reason: EnclaveError.Code, _ field: StaticString,
             change: @escaping @Sendable (inout GenesisDraft) throws -> Void
         ) {
             self.init(name, EnclaveError(reason, field: field), change: change)

@@ -21,7 +21,7 @@ struct ManifestAdmissionTests {
         }
 
         init(
-            _ name: String, _ reason: EnclaveError.Reason, _ field: StaticString,
+            _ name: String, _ reason: EnclaveError.Code, _ field: StaticString,
             change: @escaping @Sendable (inout ManifestDraft) throws -> Void
         ) {
             self.init(name, EnclaveError(reason, field: field), change: change)

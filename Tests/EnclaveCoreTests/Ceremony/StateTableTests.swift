@@ -245,10 +245,10 @@ struct StateTableTests {
         case "injectKey": try payload.result(of: .injectKey).phase == .applicationReady
         case "sealSeed": try payload.result(of: .sealSeed).phrase != nil
         case "wallet": try payload.result(of: .wallet).refusal == nil
-        case "loadRules": try payload.result(of: .loadRules).refusal?.reason == .badRules
+        case "loadRules": try payload.result(of: .loadRules).refusal?.reason == "bad_rules"
         case "rules": try payload.result(of: .rules).json == Array("{}".utf8)
         case "entries": try payload.result(of: .entries).remaining == 0
-        case "head": try payload.result(of: .head).refusal?.reason == .auditUnavailable
+        case "head": try payload.result(of: .head).refusal?.reason == "audit_unavailable"
         default: false
         }
     }

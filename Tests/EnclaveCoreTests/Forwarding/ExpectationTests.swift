@@ -24,7 +24,7 @@ struct ExpectationTests {
     }
 
     private func expect(
-        _ reason: EnclaveError.Reason, _ field: StaticString, _ hash: [UInt8]? = nil, _ registers: [[UInt8]] = [],
+        _ reason: EnclaveError.Code, _ field: StaticString, _ hash: [UInt8]? = nil, _ registers: [[UInt8]] = [],
         nonce: [UInt8]? = nil, sourceLocation: SourceLocation = #_sourceLocation
     ) {
         enclave.expect(EnclaveError(reason, field: field), sourceLocation: sourceLocation) {

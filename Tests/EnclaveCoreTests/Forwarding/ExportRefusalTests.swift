@@ -16,7 +16,7 @@ struct ExportRefusalTests {
         var manifest: @Sendable (inout ManifestDraft) throws -> Void = { _ in }
         var request: @Sendable (inout ExportDraft, Exporter) throws -> Void = { _, _ in }
 
-        init(_ name: String, _ reason: EnclaveError.Reason, _ field: StaticString) {
+        init(_ name: String, _ reason: EnclaveError.Code, _ field: StaticString) {
             testDescription = name
             error = EnclaveError(reason, field: field)
         }

@@ -37,7 +37,7 @@ struct WaitingEnclave: Sendable {
     }
 
     func expect(
-        _ reason: EnclaveError.Reason, _ field: StaticString, _ request: InjectKeyRequest, _ comment: Comment? = nil,
+        _ reason: EnclaveError.Code, _ field: StaticString, _ request: InjectKeyRequest, _ comment: Comment? = nil,
         sourceLocation: SourceLocation = #_sourceLocation
     ) {
         enclave.expect(EnclaveError(reason, field: field), comment, sourceLocation: sourceLocation) {

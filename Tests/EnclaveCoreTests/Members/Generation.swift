@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Protocol
 import Quorum
 import SecretMemory
 import Testing
+import TextFormats
 
 @testable import EnclaveCore
 
@@ -78,19 +80,18 @@ extension TestEnclave {
     /// Whether it accepts this member's approval of the export of a phrase.
     func counts(_ member: Member) throws -> Bool {
         let (recipient, end) = (member.key.publicKey, DocumentDraft.moment + 3_600_000)
-        let export = PhraseExport(
-            quorumKeyFingerprint: enclave.info().quorum?.fingerprint ?? [], seedType: "a", seedData: "1", strength: 256,
-            recipient: recipient)
-        let signature = try member.key.sign(export.message(validUntil: UInt64(end)))
-        let order = SealedSeedOrder(
-            strength: .bits256, language: nil, passphrase: nil, origin: .init(type: "a", data: "1"),
-            recipient: recipient, approvals: [.init(memberAlias: member.alias, signature: signature)], validUntil: end,
-            digest: [UInt8](repeating: 0, count: 32))
-        var scratch = try SecretBuffer(count: 64)
+        let message = OperationMessage.bytes(
+            quorumKey: enclave.info().quorum?.fingerprint ?? [], kind: "export", seed: ("a", "1", 256), walletID: nil,
+            chain: "", path: "", payload: recipient.bytes, validUntil: UInt64(end))
+        let approval = OperationApproval(memberAlias: member.alias, signature: try member.key.sign(message))
+        let body = JSONValue.fields([
+            "seed_type": "a", "seed_data": "1", "recipient": .hex(recipient.bytes), "approvals": [approval.json],
+            "valid_until_ms": .number(end),
+        ])
         do {
-            return try enclave.sealSeed(order, scratch: &scratch).phrase != nil
+            return try ask(body.compact()).phrase != nil
         } catch {
-            #expect(error.reason == .unknownApprover)
+            #expect(error.code == .unknownApprover)
             return false
         }
     }

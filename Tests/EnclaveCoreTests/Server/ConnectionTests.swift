@@ -87,7 +87,7 @@ struct ConnectionTests {
         for (identifier, reason) in [
             (1, .unknownOperation), (2, .unknownOperation), (3, .tooLarge), (1, .unknownOperation),
             (2, .unknownOperation),
-        ] as [(UInt64, EnclaveError.Reason)] {
+        ] as [(UInt64, EnclaveError.Code)] {
             #expect(try peer.next() == peer.refusal(identifier, reason))
         }
         try Self.expectInfo(peer, 4)

@@ -165,7 +165,7 @@ final class Peer {
         return (try Message(plain: plain, secretCount: header.secretCount), secrets ?? [])
     }
 
-    func refusal(_ identifier: UInt64, _ reason: EnclaveError.Reason) -> Message {
+    func refusal(_ identifier: UInt64, _ reason: EnclaveError.Code) -> Message {
         .reply(identifier: identifier, Payload(refusal: EnclaveError(reason)))
     }
 

@@ -56,6 +56,19 @@ struct WorkerPoolTests {
         #expect(jobs.map { $0.runs.load(ordering: .relaxed) } == [1, 1, 1, 0, 1])
     }
 
+    @Test("long jobs take no worker from other jobs")
+    func long() throws {
+        let pool = try WorkerPool(workers: 1)
+        let (long, other) = ((0..<2).map { _ in GatedJob(.long) }, GatedJob())
+        for job in long { try pool.submit(job) }
+        long[0].begun.wait()
+        try pool.submit(other)
+        for job in [other] + long {
+            job.gate.signal()
+            job.ended.wait()
+        }
+    }
+
     @Test("ceremony jobs run one at a time, and other jobs do not wait for them")
     func lanes() throws {
         let pool = try WorkerPool(workers: 2)

@@ -127,13 +127,12 @@ extension TwoProcesses {
             _ body: JSON, _ refusal: JSON, _ ceremony: Ceremony, _ places: [Int]
         ) throws -> JSON {
             let end = try #require(refusal["valid_until_ms"]?.int)
-            let export = PhraseExport(
-                quorumKeyFingerprint: ceremony.quorumKey.fingerprint, seedType: "wallet", seedData: "1\n",
-                strength: 128,
-                recipient: try Member(77).key.publicKey)
+            let message = OperationMessage.bytes(
+                quorumKey: ceremony.quorumKey.fingerprint, kind: "export", seed: ("wallet", "1\n", 128), walletID: nil,
+                chain: "", path: "", payload: try Member(77).key.publicKey.bytes, validUntil: UInt64(end))
             let approvals: [JSON] = try places.map { place in
                 let member = ceremony.order.manifestMembers[place]
-                let signature = try member.key.sign(export.message(validUntil: UInt64(end)))
+                let signature = try member.key.sign(message)
                 return ["member_alias": .string(member.alias), "signature": .string(Hex.encode(signature))]
             }
             return body.replacing(["approvals"], with: .array(approvals)).replacing(

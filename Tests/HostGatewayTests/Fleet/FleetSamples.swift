@@ -48,7 +48,7 @@ enum FleetSamples {
             enclaveMetrics: EnclaveMetrics(registry: PrometheusRegistry()), startedAt: .now, joining: nil, drain: .none,
             lastNetworkTest: { nil })
         let table = RouteTable(routes.routes)
-        let call = Received(query: "", body: ByteBuffer(), requestIdentifier: "r")
+        let call = Received(query: "", body: [], requestIdentifier: "r")
         guard case .route(let index) = table.match(.get, "/enclave/info"),
             case .call(let call)? = try? table.routes[index].begin(call),
             let answer = try? call.answer(.success(EnclaveAnswer(Payload(.info, result: info))))

@@ -31,11 +31,11 @@ struct JoinFailureTests {
 
     @Test("a refusal by this instance's enclave ends the round, unless another peer could succeed")
     func ownEnclave() {
-        let passing: Set<EnclaveError.Reason> = [
+        let passing: Set<EnclaveError.Code> = [
             .wrongState, .busy, .deadlineExceeded, .entropyFailed, .outOfSecureMemory, .internalFailure,
             .unknownOperation, .malformedMessage,
         ]
-        for reason in EnclaveError.Reason.allCases {
+        for reason in EnclaveError.Code.allCases {
             let cause = JoinFailure.Cause(ofOwnEnclave: EnclaveError(reason))
             let expected: JoinFailure.Cause =
                 switch reason {

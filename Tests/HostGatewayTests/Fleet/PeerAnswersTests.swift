@@ -13,7 +13,7 @@ private typealias Samples = FleetSamples
 @Suite("answers of peers")
 struct PeerAnswersTests {
     private func information(_ json: String) throws(JoinFailure.Cause) -> PeerInformation {
-        try PeerInformation(ByteBuffer(string: json))
+        try PeerInformation(Array(json.utf8))
     }
 
     private static let identifier = String(repeating: "02", count: 16)
@@ -61,10 +61,10 @@ struct PeerAnswersTests {
 
     @Test("a manifest is passed on byte for byte, with its commitments")
     func manifest() throws {
-        let manifest = try PeerAnswer.manifest(Answer.manifest(Samples.manifest).body)
+        let manifest = try PeerAnswer.manifest(Array(buffer: Answer.manifest(Samples.manifest).body))
         #expect(manifest.manifestEnvelope == Samples.manifest.manifestEnvelope)
         #expect(manifest.commitments == Samples.manifest.commitments)
-        let bare = ByteBuffer(string: #"{"later":1,"manifest_envelope":{ "é":0 }}"#)
+        let bare = Array(#"{"later":1,"manifest_envelope":{ "é":0 }}"#.utf8)
         #expect(
             try PeerAnswer.manifest(bare)
                 == ShareManifestRequest(manifestEnvelope: Array(#"{ "é":0 }"#.utf8), commitments: nil))
@@ -77,20 +77,20 @@ struct PeerAnswersTests {
             #"{"manifest_envelope":{"a":1,"a":2}}"#,
         ])
     func badManifest(json: String) {
-        #expect(throws: JoinFailure.Cause.badAnswer) { try PeerAnswer.manifest(ByteBuffer(string: json)) }
+        #expect(throws: JoinFailure.Cause.badAnswer) { try PeerAnswer.manifest(Array(json.utf8)) }
     }
 
     @Test("a wrapped result is found by its name, whatever other fields there are")
     func wrapped() throws {
         let nonce = QuorumSamples.list(0x77, 32)
         let challenge = #"{"result":{"later":1,"ExportChallengeResponse":{"nonce":\#(nonce),"a":{}}},"id":7}"#
-        #expect(try PeerAnswer.challenge(ByteBuffer(string: challenge)) == Samples.challenge)
+        #expect(try PeerAnswer.challenge(Array(challenge.utf8)) == Samples.challenge)
         let key = Samples.ready(.init(call: Samples.exportCall, headers: [:], body: ""))
         guard case .json(200, let text) = key else {
             Issue.record("not a key")
             return
         }
-        #expect(try PeerAnswer.exportedKey(ByteBuffer(string: text)) == Samples.key)
+        #expect(try PeerAnswer.exportedKey(Array(text.utf8)) == Samples.key)
     }
 
     @Test(
@@ -105,8 +105,8 @@ struct PeerAnswersTests {
             #"{"result":{"ExportKeyResponse":{"signature":1,"encrypted_quorum_key":[1]}}}"#,
         ])
     func badResult(json: String) {
-        #expect(throws: JoinFailure.Cause.badAnswer) { try PeerAnswer.challenge(ByteBuffer(string: json)) }
-        #expect(throws: JoinFailure.Cause.badAnswer) { try PeerAnswer.exportedKey(ByteBuffer(string: json)) }
+        #expect(throws: JoinFailure.Cause.badAnswer) { try PeerAnswer.challenge(Array(json.utf8)) }
+        #expect(throws: JoinFailure.Cause.badAnswer) { try PeerAnswer.exportedKey(Array(json.utf8)) }
     }
 
     @Test(
@@ -119,6 +119,6 @@ struct PeerAnswersTests {
             (#"{"reason":"\#(String(repeating: "a", count: 64))"}"#, String(repeating: "a", count: 64)),
         ] as [(String, String?)])
     func reasons(json: String, reason: String?) {
-        #expect(PeerAnswer.reason(ByteBuffer(string: json)) == reason)
+        #expect(PeerAnswer.reason(Array(json.utf8)) == reason)
     }
 }

@@ -115,8 +115,8 @@ struct UnfaithfulPeerTests {
             ("shareManifest", .badManifest), ("shareManifest", .measurementMismatch),
             ("shareManifest", .manifestFixed), ("generateAttestation", .manifestMismatch),
             ("injectKey", .badSignature), ("injectKey", .badCiphertext), ("injectKey", .keyMismatch),
-        ] as [(String, EnclaveError.Reason)])
-    func enclaveRefuses(operation: String, reason: EnclaveError.Reason) async throws {
+        ] as [(String, EnclaveError.Code)])
+    func enclaveRefuses(operation: String, reason: EnclaveError.Code) async throws {
         let enclave = ModelEnclave { $0.refusals[operation] = EnclaveError(reason) }
         let second: @Sendable (StubPeer.Request) -> StubPeer.Response = { request in
             enclave.state.withLock { $0.refusals = [:] }

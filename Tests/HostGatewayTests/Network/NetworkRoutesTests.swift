@@ -34,7 +34,7 @@ struct NetworkRoutesTests {
         guard case .route(let index) = table.match(method, path) else { return "" }
         let route = table.routes[index]
         #expect(!route.isAdmitted)
-        let call = Received(query: "", body: ByteBuffer(string: body), requestIdentifier: "r")
+        let call = Received(query: "", body: Array(body.utf8), requestIdentifier: "r")
         switch try route.begin(call) {
         case .answer(let answer): return String(buffer: answer.body)
         case .wait(let work): return String(buffer: try await work(eventLoop).get().body)

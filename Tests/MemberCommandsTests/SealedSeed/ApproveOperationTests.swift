@@ -42,7 +42,7 @@ struct ApproveOperationTests {
     }
 
     private var own: [String] { ["--manifest", folder.path(of: "manifest.json")] }
-    private var recipient: String { Hex.encode(operation.operation.recipient?.fingerprint ?? []) }
+    private var recipient: String { Hex.encode(operation.recipientFingerprint ?? []) }
 
     @Test("the operation is shown in words, and the approval is an element of approvals")
     func approval() async throws {
@@ -55,6 +55,7 @@ struct ApproveOperationTests {
         ] {
             #expect(run.errors.contains(line + "\n"), "\(run.errors)")
         }
+        #expect(!run.errors.contains("needed"), "no one signs the number of approvals")
         let approval = try OperationApproval(file: Array(run.output.utf8))
         #expect(approval.memberAlias == "bob")
         #expect(operation.approver(approval, in: quorum.genesis.manifest) == 1)

@@ -3,7 +3,6 @@
 
 import Contract
 import EmulatedAttestation
-import NIOCore
 import Primitives
 import Quorum
 import SecretMemory
@@ -65,7 +64,7 @@ struct SealingGateway: Sendable {
     }
 
     func seal(_ text: String) throws -> [UInt8] {
-        let request = try SealedSeedRequest(ByteBuffer(string: text))
+        let request = try SealedSeedRequest(Array(text.utf8))
         guard request.approvals.count >= threshold else { return try refuse(request) }
         let answer = try answer(to: request, text)
         return StubGateway.json(200, answer)

@@ -91,7 +91,8 @@ struct ShareDecryptTests {
         let piped = await RecordedSession.run(arguments + ["-"] + request, piped: quorum.answer.line)
         #expect(piped.status == .done)
         let asked = try GenesisBootRequest(reading: Array(quorum.request.line.utf8))
-        try folder.write(String(buffer: asked.envelope(milliseconds: 1, organization: "o")), "request.json")
+        try folder.write(
+            String(decoding: asked.envelope(milliseconds: 1, organization: "o"), as: UTF8.self), "request.json")
         #expect(await run(request).status == .done)
     }
 

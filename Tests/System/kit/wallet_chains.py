@@ -87,8 +87,9 @@ def typed_data(wallet, random):
     assert Account.recover_message(encode_typed_data(full_message=data), signature=signature) == signed["address"], data
     data["domain"]["chainId"] = 2
     assert Account.recover_message(encode_typed_data(full_message=data), signature=signature) != signed["address"]
-    data["message"]["unsigned"] = 1
-    wallet.refuses("unknown_field", "/sign", chain="ethereum", typed_data=data)
+    data["domain"]["chainId"], data["message"]["unsigned"] = 1, 1
+    again = wallet.call("/sign", chain="ethereum", typed_data=data)
+    assert again["signature"] == signed["signature"] and "message.unsigned" in again["hint"]
 
 
 def claim(scope, wallet, path, key=None):

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Networks
+
+/// The money in a PSBT: the coins that it spends, who gets them, and the fee.
+///
+/// It believes the PSBT's claims about keys. The signer checks each one, also those that make an output change.
+struct BitcoinSpending: Sendable {
+    /// An output, divided into what it pays and what returns as change.
+    struct Output {
+        let script: [UInt8]
+        /// The wallet's key and its kind of script, if the output can be change.
+        let own: (origin: KeyOrigin, kind: ScriptKind)?
+        let change: UInt64
+        let paid: UInt64
+    }
+
+    /// Limits the work: each input without a witness hashes the whole transaction. Nodes relay no larger ones.
+    private static let most = (inputs: 1000, outputs: 2500, bytes: 100_000)
+
+    let psbt: PSBT
+    let coins: [SpentCoin]
+    let outputs: [Output]
+    /// In satoshis.
+    let fee: UInt64
+
+    init(_ psbt: PSBT, on network: Network) throws {
+        try Self.requireRelayable(psbt.transaction)
+        let coins = try psbt.inputs.indices.map { try SpentCoin($0, of: psbt, on: network) }
+        // BIP143 signs only the amount of its own input. Two PSBTs that each lie about the other input would together
+        // pay the difference as a fee. A signature for P2PKH covers no amount at all.
+        let signsAllAmounts = coins.allSatisfy { $0.kind == .p2tr || coins.count == 1 && $0.kind != .p2pkh }
+        if !signsAllAmounts, let coin = coins.first(where: { !$0.isProven }) { throw SpentCoin.unproven(coin.field) }
+        outputs = try Self.outputs(of: psbt, spending: coins)
+        let spent = coins.map(\.output.amount).reduce(0, +)
+        let paid = psbt.transaction.outputs.map(\.amount).reduce(0, +)
+        guard paid <= spent else { throw RequestError.malformed("pays more than its inputs hold") }
+        fee = spent - paid
+        self.psbt = psbt
+        self.coins = coins
+    }
+
+    private static func requireRelayable(_ transaction: BitcoinTransaction) throws {
+        guard (1...most.inputs).contains(transaction.inputs.count),
+            (1...most.outputs).contains(transaction.outputs.count), transaction.encoded().count <= most.bytes
+        else {
+            throw RequestError(
+                .outOfRange, "transaction",
+                "must have 1 to \(most.inputs) inputs and 1 to \(most.outputs) outputs in at most \(most.bytes) bytes")
+        }
+        guard Set(transaction.inputs.map(\.outpoint)).count == transaction.inputs.count else {
+            throw RequestError.malformed("spends a coin twice")
+        }
+    }
+
+    /// Change never moves money between accounts: what an account receives beyond its own inputs is a payment.
+    /// Otherwise one tiny input would let a caller send everything to an account that no one else can find.
+    private static func outputs(of psbt: PSBT, spending coins: [SpentCoin]) throws -> [Output] {
+        var brought: [BitcoinAccount: UInt64] = [:]
+        for coin in coins { brought[coin.origin.account(holding: coin.kind), default: 0] += coin.output.amount }
+        return try psbt.transaction.outputs.enumerated().map { index, output in
+            let claims = try changeClaims(of: index, in: psbt, fingerprint: coins[0].origin.fingerprint)
+            for claim in claims {
+                let account = claim.origin.account(holding: claim.kind)
+                guard let left = brought[account] else { continue }
+                let change = min(output.amount, left)
+                brought[account] = left - change
+                return Output(script: output.script, own: claim, change: change, paid: output.amount - change)
+            }
+            return Output(script: output.script, own: nil, change: 0, paid: output.amount)
+        }
+    }
+
+    /// The claims that an output is at a place of this wallet where wallet apps look for its kind of script.
+    private static func changeClaims(
+        of index: Int, in psbt: PSBT, fingerprint: [UInt8]
+    ) throws -> [(origin: KeyOrigin, kind: ScriptKind)] {
+        let script = psbt.transaction.outputs[index].script
+        return try KeyOrigin.all(
+            in: psbt.outputs[index], plain: PSBT.OutputKey.derivation.rawValue,
+            taproot: PSBT.OutputKey.taprootDerivation.rawValue, field: "transaction.outputs[\(index)]"
+        ).compactMap { origin in
+            guard origin.fingerprint == fingerprint, origin.isWhereWalletsLook else { return nil }
+            // Below an account's key, the signer checks that the kind is that of the account's purpose.
+            let kinds = origin.beginsAtAccount ? ScriptKind.allCases : [ScriptKind(origin.path)]
+            return kinds.first { $0.script(for: origin.key) == script }.map { (origin, $0) }
+        }
+    }
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Networks
+import TextFormats
+import Wallets
+
+/// A PSBT's claim that a key belongs to a wallet.
+struct KeyOrigin: Sendable, CustomStringConvertible {
+    /// 33 bytes, or 32 for Taproot.
+    let key: [UInt8]
+    /// Of the key at which the path begins. Wallet apps that do not know it write zeros.
+    let fingerprint: [UInt8]
+    let path: DerivationPath
+
+    /// The claims among the entries with these two types. Scripts of one key need one, so only the first few count.
+    static func all(in map: [PSBT.Entry], plain: UInt8, taproot: UInt8, field: String) throws -> [KeyOrigin] {
+        try map.filter { $0.type == plain || $0.type == taproot && $0.value.first == 0 }.prefix(4).map { entry in
+            // For Taproot, the zero says that the key is in no script.
+            try TransactionReader.whole(Array(entry.value.dropFirst(entry.type == taproot ? 1 : 0))) { reader in
+                KeyOrigin(
+                    key: entry.key, fingerprint: try reader.take(4),
+                    path: try DerivationPath(
+                        steps: reader.list(reader.rest.count / 4) { try $0.number() }, field: field))
+            }
+        }
+    }
+
+    /// Whether the path is only a branch and an index. A watch-only wallet that was made from an account's key alone
+    /// knows no more.
+    var beginsAtAccount: Bool { path.steps.count == 2 && path.steps.allSatisfy { $0 < DerivationPath.hardened } }
+
+    var description: String {
+        beginsAtAccount
+            ? "\(path.description.dropFirst(2)) below the account key \(Hex.encode(fingerprint))" : "\(path)"
+    }
+
+    /// Refuses a path that cannot lead to a key of this network.
+    func require(on network: Network, field: String) throws {
+        guard !beginsAtAccount else { return }
+        guard path.coinType != nil else {
+            throw RequestError(
+                .wrongCoinType, field, "has a path that begins neither at the master key nor at an account's key",
+                hint: Self.descriptorHint)
+        }
+        try network.requireOwn(path, field: field)
+    }
+
+    /// Whether wallet apps look for money here: on branch 0 or 1 of an account, at an index of up to 100,000.
+    var isWhereWalletsLook: Bool {
+        let steps = path.steps
+        return (steps.count == 5 || beginsAtAccount) && steps[steps.count - 2] <= 1 && steps[steps.count - 1] <= 100_000
+    }
+
+    /// The balance to which the key belongs, if it holds coins in this kind of script.
+    func account(holding kind: ScriptKind) -> BitcoinAccount {
+        beginsAtAccount ? .keyed(fingerprint: fingerprint, kind) : BitcoinAccount(path)
+    }
+
+    static let descriptorHint =
+        "build the PSBT from the descriptors of POST /derive-account, for the same wallet and passphrase"
+}
+
+/// The keys that a wallet app shows as one balance.
+enum BitcoinAccount: Hashable {
+    /// The four kinds of address (BIP44, 49, 84 and 86) with one coin type and one account number.
+    case standard(coinType: UInt32, number: UInt32)
+    case other(DerivationPath)
+    /// One kind of address below an account's key. ``KeyFinder`` gives each such name a single path.
+    case keyed(fingerprint: [UInt8], ScriptKind)
+
+    init(_ path: DerivationPath) {
+        guard ScriptKind.allCases.contains(where: { $0.purpose == path.purpose }), let coinType = path.coinType,
+            let number = path.accountNumber
+        else {
+            self = .other(path.account)
+            return
+        }
+        self = .standard(coinType: coinType, number: number)
+    }
+}
+
+/// Checks the claims of a PSBT against a wallet.
+struct KeyFinder {
+    /// The account numbers that are tried if a PSBT names only an account's key.
+    static let standardAccounts: Range<UInt32> = 0..<10
+
+    private let keys: Keychain
+    private let coinType: UInt32
+    /// The account of the request's `path`.
+    private let named: DerivationPath?
+    private var found: [BitcoinAccount: DerivationPath] = [:]
+
+    init(_ keys: Keychain, coinType: UInt32, path: DerivationPath?) {
+        self.keys = keys
+        self.coinType = coinType
+        named = path?.account
+    }
+
+    /// The wallet's key, if the claim is true.
+    mutating func key(_ origin: KeyOrigin, holding kind: ScriptKind, field: String) throws -> ExtendedKey {
+        let foreign = RequestError(.foreignKey, field, "names a key of another wallet", hint: KeyOrigin.descriptorHint)
+        var path = origin.path
+        if origin.beginsAtAccount {
+            path = try DerivationPath(steps: account(of: origin, kind, field).steps + path.steps, field: field)
+        } else if origin.fingerprint != keys.fingerprint, !origin.hasNoFingerprint {
+            throw foreign
+        }
+        let own = try keys.key(at: path)
+        guard try own.publicKey().suffix(origin.key.count) == origin.key else { throw foreign }
+        return own
+    }
+
+    /// The account whose key a claim begins at. Its purpose is that of the script, so that wallet apps find the change.
+    private mutating func account(of origin: KeyOrigin, _ kind: ScriptKind, _ field: String) throws -> DerivationPath {
+        let name = BitcoinAccount.keyed(fingerprint: origin.fingerprint, kind)
+        if let path = found[name] { return path }
+        let standard = Self.standardAccounts.map { DerivationPath(hardened: [kind.purpose, coinType, $0]) }
+        let candidates = (named.map { [$0] } ?? []) + standard
+        for path in candidates where path.steps.count == 3 && ScriptKind(path) == kind {
+            let key = try keys.key(at: DerivationPath(steps: path.steps + origin.path.steps, field: field))
+            guard try key.publicKey().suffix(origin.key.count) == origin.key else { continue }
+            found[name] = path
+            return path
+        }
+        throw RequestError(
+            .foreignKey, field,
+            "has a path that begins at an account's key, and none of this wallet's first "
+                + "\(Self.standardAccounts.count) accounts has the key",
+            hint: "name the account in \"path\", such as \(standard[0]); or \(KeyOrigin.descriptorHint)")
+    }
+}
+
+extension KeyOrigin {
+    fileprivate var hasNoFingerprint: Bool { fingerprint == [0, 0, 0, 0] }
+}

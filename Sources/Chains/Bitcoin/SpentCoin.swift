@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Networks
+import Primitives
+import Protocol
+import Wallets
+
+/// An input of a PSBT: the output that it spends, and the key that can.
+struct SpentCoin: Sendable {
+    let index: Int
+    let field: String
+    let output: BitcoinTransaction.Output
+    /// Whether the previous transaction proves the amount.
+    let isProven: Bool
+    let origin: KeyOrigin
+    let kind: ScriptKind
+    private let tree: [UInt8]
+    private let sighash: UInt8
+
+    init(_ index: Int, of psbt: PSBT, on network: Network) throws {
+        let map = psbt.inputs[index]
+        let field = "transaction.inputs[\(index)]"
+        let signatures: [PSBT.InputKey] = [.signature, .taprootSignature, .leafSignature, .finalScript, .finalWitness]
+        guard signatures.allSatisfy({ map[$0] == nil }) else { throw RequestError.alreadySigned(field) }
+        self.index = index
+        self.field = field
+        output = try Self.output(of: psbt.transaction.inputs[index], map, field)
+        isProven = map[.previousTransaction] != nil
+        tree = map[.treeRoot] ?? []
+        (origin, kind) = try Self.owner(of: output.script, map, field)
+        try origin.require(on: network, field: field)
+        let redeemScript = kind == .nestedP2WPKH ? ScriptKind.witnessProgram(for: origin.key) : nil
+        guard map[.redeemScript] == nil || map[.redeemScript] == redeemScript, map[.witnessScript] == nil else {
+            throw RequestError(.wrongUTXO, field, "has a script that does not belong to the coin that it spends")
+        }
+        switch (map[.sighash], kind) {
+        case (nil, .p2tr), ([0, 0, 0, 0], .p2tr): sighash = 0
+        case (nil, _), ([1, 0, 0, 0], _): sighash = 1
+        default:
+            throw RequestError(
+                .badSighash, field, "asks for a signature that does not cover the whole transaction",
+                hint: "use the sighash type ALL, or DEFAULT for Taproot")
+        }
+    }
+
+    static func unproven(_ field: String) -> RequestError {
+        RequestError(
+            .missingUTXO, field, "lacks its previous transaction, so the fee cannot be computed",
+            hint: "add the whole previous transaction (non_witness_utxo) to every input")
+    }
+
+    private static func output(
+        of input: BitcoinTransaction.Input, _ map: [PSBT.Entry], _ field: String
+    ) throws -> BitcoinTransaction.Output {
+        let claimed = try map[.witnessUTXO].map {
+            try TransactionReader.whole($0) { try BitcoinTransaction.Output(&$0) }
+        }
+        guard let bytes = map[.previousTransaction] else {
+            guard let claimed else { throw unproven(field) }
+            return claimed
+        }
+        let previous = try BitcoinTransaction(bytes, mayHaveWitnesses: true)
+        guard previous.hash == input.previous, let output = previous.outputs.dropFirst(Int(input.index)).first,
+            claimed == nil || claimed == output
+        else { throw RequestError(.wrongUTXO, field, "describes another coin than the one that it spends") }
+        return output
+    }
+
+    private static func owner(
+        of script: [UInt8], _ map: [PSBT.Entry], _ field: String
+    ) throws -> (KeyOrigin, ScriptKind) {
+        let origins = try KeyOrigin.all(
+            in: map, plain: PSBT.InputKey.derivation.rawValue, taproot: PSBT.InputKey.taprootDerivation.rawValue,
+            field: field)
+        for origin in origins {
+            let kind = ScriptKind.allCases.first { $0.script(for: origin.key, tree: map[.treeRoot] ?? []) == script }
+            if let kind { return (origin, kind) }
+        }
+        throw RequestError(
+            .foreignKey, field, "has no derivation of a key that can spend it alone",
+            hint: "add the BIP32 derivation; only P2WPKH, P2SH-P2WPKH, P2PKH and Taproot's key path can be signed")
+    }
+
+    /// The signature as a script needs it, with its type.
+    func signature(by key: ExtendedKey, _ hashes: SignatureHashes, _ entropy: EntropySource) throws -> [UInt8] {
+        guard kind == .p2tr else {
+            let script = ScriptKind.payToKey(hash: ChainHash.hash160(origin.key))
+            let digest =
+                kind == .p2pkh
+                ? hashes.legacy(index, script: script) : hashes.segwit(index, script: script, amount: output.amount)
+            return Self.der(try key.sign(digest)) + [sighash]
+        }
+        let signature = try key.signSchnorr(
+            hashes.taproot(index, type: sighash), tweak: ScriptKind.tweak(for: origin.key, tree: tree),
+            randomness: entropy.bytes(32))
+        return sighash == 0 ? signature : signature + [sighash]
+    }
+
+    /// r and s as a sequence of two signed integers (BIP66).
+    static func der(_ signature: [UInt8]) -> [UInt8] {
+        let integers = [0..<32, 32..<64].flatMap { half -> [UInt8] in
+            let bytes = Amount(bytes: Array(signature[half])).bytes
+            return [0x02] + (bytes.first ?? 0x80 >= 0x80 ? [0] + bytes : bytes).sized
+        }
+        return [0x30] + integers.sized
+    }
+
+    /// Puts the signature into the PSBT and into the final transaction.
+    func add(_ signature: [UInt8], to map: inout [PSBT.Entry], _ input: inout BitcoinTransaction.Input) {
+        let type: PSBT.InputKey = kind == .p2tr ? .taprootSignature : .signature
+        map.append(PSBT.Entry(type: type.rawValue, key: kind == .p2tr ? [] : origin.key, value: signature))
+        switch kind {
+        case .p2tr: input.witness = [signature]
+        case .p2pkh: input.script = signature.sized + origin.key.sized
+        case .p2wpkh: input.witness = [signature, origin.key]
+        case .nestedP2WPKH:
+            let program = ScriptKind.witnessProgram(for: origin.key)
+            input.script = program.sized
+            input.witness = [signature, origin.key]
+            if map[.redeemScript] == nil {
+                map.append(PSBT.Entry(type: PSBT.InputKey.redeemScript.rawValue, value: program))
+            }
+        }
+    }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Networks
+import Primitives
+import TextFormats
+import Wallets
+
+/// Ethereum, and every chain with its transactions.
+struct EVMFamily: ChainFamily {
+    func address(of key: ExtendedKey) throws -> String { try EthereumAddress(of: key).description }
+
+    func address(in node: JSONNode) throws(RequestError) -> Address { try EthereumAddress(node).neutral }
+
+    func read(_ request: SigningRequest) throws -> any Signable {
+        switch request.kind {
+        case .transaction: return try SignableEthereumTransaction(request)
+        case .typedData: return try SignableTypedData(request)
+        case .message:
+            return try SignableMessage(request) { message, key in
+                try key.signAsEIP191(Array("\u{19}Ethereum Signed Message:\n\(message.count)".utf8) + message)
+            }
+        case .digest: throw request.unsupported
+        }
+    }
+}
+
+extension ExtendedKey {
+    /// r ‖ s ‖ v, with v as 27 or 28.
+    func signAsEIP191(_ bytes: [UInt8]) throws -> String {
+        var signature = try sign(ChainHash.keccak256(bytes))
+        signature[64] += 27
+        return Hex.encode(signature)
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Primitives
+import Protocol
+import TextFormats
+import Wallets
+
+/// An account on any EVM chain.
+struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
+    /// 20 bytes.
+    let bytes: [UInt8]
+
+    init(_ bytes: [UInt8]) throws(RequestError) {
+        guard bytes.count == 20 else { throw .malformed("has an address that does not have 20 bytes") }
+        self.bytes = bytes
+    }
+
+    init(of key: ExtendedKey) throws {
+        bytes = Array(ChainHash.keccak256(Array(try key.point().dropFirst())).suffix(20))
+    }
+
+    /// Reads an address. One in mixed case must have the checksum of EIP-55, which catches typing errors.
+    init(_ node: JSONNode) throws(RequestError) {
+        bytes = try node.hex(count: 20)
+        let written = try node.utf8().suffix(40)
+        let isMixed = written.contains { $0 >= 0x61 } && written.contains { (0x41...0x46).contains($0) }
+        guard !isMixed || written == digits[...] else {
+            throw node.refusal(.badEncoding, "has a wrong checksum (EIP-55)", hint: "copy the address again")
+        }
+    }
+
+    private var digits: [UInt8] {
+        var digits = Array(Hex.encode(bytes).utf8)
+        let hash = ChainHash.keccak256(digits)
+        for place in digits.indices where digits[place] >= 0x61 {
+            if hash[place / 2] & (place.isMultiple(of: 2) ? 0x80 : 0x08) != 0 { digits[place] -= 0x20 }
+        }
+        return digits
+    }
+
+    /// With the checksum of EIP-55.
+    var description: String { "0x" + String(decoding: digits, as: UTF8.self) }
+
+    /// As an intent has it.
+    var neutral: Address { Address(bytes: bytes, text: description) }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import TextFormats
+
+// Each library writes a transaction a little differently. What can have only one meaning is read; what could change the
+// signed bytes is refused.
+
+extension EthereumTransaction {
+    private static let fields = [
+        "to", "value", "nonce", "gas", "chainId", "maxFeePerGas", "maxPriorityFeePerGas", "type", "data", "gasPrice",
+        "from", "accessList", "gasLimit", "input",
+    ]
+    /// Unsigned transactions have zeros here. `hash` follows from the rest.
+    private static let signatureFields = ["v", "r", "s", "yParity", "sig", "signature", "hash"]
+    /// The lists of later types, which libraries also write when they are empty.
+    private static let laterLists = ["authorizationList", "blobVersionedHashes", "blobs", "commitments", "proofs"]
+    /// The types as viem names them.
+    private static let typeNames = ["legacy", "eip2930", "eip1559", "eip4844", "eip7702"]
+
+    /// Reads an object as for `eth_signTransaction`, its JSON as a text, or the unsigned bytes in hexadecimal digits.
+    init(_ written: JSONNode) throws {
+        let node = try written.unwrapped()
+        guard node.kind != .string else {
+            let digits = try node.characters()
+            try self.init(bytes: Hex.decode(digits.span) ?? node.hex())
+            return
+        }
+        var strangers: [JSONNode.Stranger] = []
+        let object = try node.object(Self.fields + Self.signatureFields + Self.laterLists) { stranger in
+            if !stranger.isNull, strangers.isEmpty { strangers.append(stranger) }
+        }
+        try Self.requireNoSignature(in: object)
+        let type = try Self.type(of: object)
+        if let stranger = strangers.first { throw stranger.refusal(among: Self.fields) }
+        try Self.requireNoFieldOfAnotherType(in: object, type: type)
+        try self.init(type: type, object)
+        try check()
+    }
+
+    private init(type: UInt8, _ object: JSONBody) throws {
+        self.type = type
+        chainID = try object["chainId"]?.quantity() ?? .zero
+        nonce = try object.required("nonce").quantity(bits: 64)
+        priorityFee = type == 2 ? try object.required("maxPriorityFeePerGas").quantity() : .zero
+        price = try object.required(type == 2 ? "maxFeePerGas" : "gasPrice").quantity()
+        let limit = try Self.either("gas", "gasLimit", in: object) { try $0.quantity(bits: 64) }
+        gas = try limit ?? object.required("gas").quantity()
+        value = try object["value"]?.quantity() ?? .zero
+        data = try Self.either("data", "input", in: object) { try $0.hex() } ?? []
+        to = try Self.recipient(in: object)
+        sender = try object["from"].map { try EthereumAddress($0) }
+        accessList = try object["accessList"]?.elements(atMost: 4096).map(Self.access) ?? []
+    }
+
+    /// Without `type`, the fields decide.
+    private static func type(of object: JSONBody) throws -> UInt8 {
+        guard let node = object["type"] else {
+            if object["maxFeePerGas"] != nil || object["maxPriorityFeePerGas"] != nil { return 2 }
+            return object["accessList"] != nil ? 1 : 0
+        }
+        let named = try node.kind == .string ? typeNames.firstIndex(of: node.string()) : nil
+        let number = try named.map(UInt64.init) ?? node.quantity(bits: 64).low
+        guard number <= 2 else { throw unknownType }
+        return UInt8(number)
+    }
+
+    private static func requireNoFieldOfAnotherType(in object: JSONBody, type: UInt8) throws {
+        let prices = type == 2 ? ["gasPrice"] : ["maxFeePerGas", "maxPriorityFeePerGas"]
+        let lists = (type == 0 ? ["accessList"] : []) + laterLists
+        let foreign = prices.compactMap { object[$0] } + lists.compactMap { object[$0] }.filter { !$0.isEmptyList }
+        guard let first = foreign.first else { return }
+        throw first.refusal(.unknownField, "does not belong to a transaction of type \(type)")
+    }
+
+    private static func requireNoSignature(in object: JSONBody) throws {
+        func isZero(_ name: String) -> Bool { object[name].map { (try? $0.quantity()) == .zero } ?? true }
+        // EIP-155 puts the chain id in the place of v until there is a signature.
+        let holdsChainID = (try? object["v"]?.quantity()) == (try? object["chainId"]?.quantity())
+        guard ["r", "s", "yParity", "sig", "signature"].allSatisfy(isZero), isZero("v") || holdsChainID else {
+            throw RequestError.alreadySigned()
+        }
+    }
+
+    /// web3.py writes `0x` for a new contract.
+    private static func recipient(in object: JSONBody) throws -> EthereumAddress? {
+        guard let node = object["to"], try !node.hex().isEmpty else { return nil }
+        return try EthereumAddress(node)
+    }
+
+    /// A field that libraries know by two names.
+    private static func either<Value: Equatable>(
+        _ name: String, _ other: String, in object: JSONBody, _ read: (JSONNode) throws -> Value
+    ) throws -> Value? {
+        let first = try object[name].map(read)
+        guard let node = object[other] else { return first }
+        let second = try read(node)
+        guard first == nil || first == second else {
+            throw node.refusal(.unknownField, "contradicts \"\(name)\"", hint: "send only one of them")
+        }
+        return second
+    }
+
+    private static func access(_ node: JSONNode) throws -> Access {
+        let entry = try node.object(["address", "storageKeys"])
+        return Access(
+            address: try EthereumAddress(entry.required("address")),
+            keys: try entry.required("storageKeys").elements(atMost: 4096).map { try $0.hex(count: 32) })
+    }
+}
+
+extension JSONNode {
+    /// A number as Ethereum's libraries write it: also `0x` for zero, and the `BigNumber` of ethers 5.
+    func quantity(bits: Int = 256) throws(RequestError) -> Amount {
+        let number = bigNumber ?? self
+        return try number.digits() == Array("0x".utf8) ? .zero : number.amount(bits: bits)
+    }
+
+    /// The digits in `{"type":"BigNumber","hex":…}`, or in `{"_hex":…,"_isBigNumber":true}`.
+    var bigNumber: JSONNode? {
+        guard kind == .object, let object = try? object(["type", "hex", "_hex", "_isBigNumber"]) else { return nil }
+        if Set(object.names) == ["type", "hex"], (try? object["type"]?.string()) == "BigNumber" {
+            return object["hex"]
+        }
+        return Set(object.names).subtracting(["_isBigNumber"]) == ["_hex"] ? object["_hex"] : nil
+    }
+
+    fileprivate var isEmptyList: Bool { (try? elements(atMost: 0)) != nil }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+
+/// An unsigned transaction of type 0 (EIP-155), 1 (EIP-2930) or 2 (EIP-1559). Its bytes are always written from these
+/// values, so it signs what it shows.
+struct EthereumTransaction: Equatable, Sendable {
+    struct Access: Equatable {
+        let address: EthereumAddress
+        let keys: [[UInt8]]
+    }
+
+    let type: UInt8
+    let chainID: Amount
+    let nonce: Amount
+    /// Zero unless the type is 2.
+    let priorityFee: Amount
+    /// The highest price of one unit of gas.
+    let price: Amount
+    let gas: Amount
+    /// nil creates a contract.
+    let to: EthereumAddress?
+    let value: Amount
+    let data: [UInt8]
+    let accessList: [Access]
+    /// The account that the client expects to sign. It is not part of the bytes.
+    let sender: EthereumAddress?
+
+    static var unknownType: RequestError { RequestError(.notSupported, "transaction.type", "must be 0, 1 or 2") }
+
+    /// Refuses what no network accepts, and what would lose money by mistake.
+    func check() throws {
+        guard (1...64).contains(chainID.bitCount) else {
+            throw RequestError(
+                .badChainID, "transaction.chainId", "must be present, and from 1 to 2^64 - 1",
+                hint: "without it, the transaction would be valid on every chain; Ethereum's main network has 1")
+        }
+        guard nonce < Amount(UInt64.max) else {
+            throw RequestError(.outOfRange, "transaction.nonce", "must be below 2^64 - 1 (EIP-2681)")
+        }
+        // A forgotten recipient would burn the value in an empty contract.
+        guard to != nil || !data.isEmpty else { throw RequestError(.missingField, "transaction.to", "is required") }
+        guard priorityFee <= price else {
+            throw RequestError(.outOfRange, "transaction.maxPriorityFeePerGas", "must not be above maxFeePerGas")
+        }
+    }
+
+    /// The bytes that are hashed, or with a signature r ‖ s ‖ v those that are sent to the network.
+    func encoded(signature: [UInt8]? = nil) -> [UInt8] {
+        var fields: [UInt8] = []
+        if type > 0 { fields.append(rlp: chainID.bytes) }
+        fields.append(rlp: nonce.bytes)
+        if type == 2 { fields.append(rlp: priorityFee.bytes) }
+        for field in [price.bytes, gas.bytes, to?.bytes ?? [], value.bytes, data] { fields.append(rlp: field) }
+        if type > 0 { fields.append(rlpList: encodedAccessList) }
+        for field in lastFields(signature) { fields.append(rlp: field.bytes) }
+        var bytes = type == 0 ? [] : [type]
+        bytes.append(rlpList: fields)
+        return bytes
+    }
+
+    /// v, r and s. An unsigned transaction of type 0 has its chain and two zeros in their place.
+    private func lastFields(_ signature: [UInt8]?) -> [Amount] {
+        guard let signature else { return type == 0 ? [chainID, .zero, .zero] : [] }
+        let parity = UInt64(signature[64])
+        let v = type == 0 ? chainID.times(2, plus: 35 + parity) : Amount(parity)
+        return [v, Amount(bytes: Array(signature[0..<32])), Amount(bytes: Array(signature[32..<64]))]
+    }
+
+    private var encodedAccessList: [UInt8] {
+        accessList.reduce(into: []) { list, access in
+            var entry: [UInt8] = []
+            entry.append(rlp: access.address.bytes)
+            entry.append(rlpList: access.keys.reduce(into: []) { $0.append(rlp: $1) })
+            list.append(rlpList: entry)
+        }
+    }
+}
+
+// MARK: Reading the bytes
+
+extension EthereumTransaction {
+    init(bytes: [UInt8]) throws {
+        self = try TransactionReader.whole(bytes) { reader in
+            let isTyped = bytes.first ?? 0 < 0xC0
+            let type = isTyped ? try reader.byte() : 0
+            guard !isTyped || type == 1 || type == 2 else { throw Self.unknownType }
+            return try reader.rlpList { try EthereumTransaction(type: type, fields: &$0) }
+        }
+        try check()
+    }
+
+    private init(type: UInt8, fields list: inout TransactionReader) throws {
+        self.type = type
+        let leadingChainID = type > 0 ? try list.rlpAmount("chainId") : .zero
+        nonce = try list.rlpAmount("nonce", bits: 64)
+        priorityFee = type == 2 ? try list.rlpAmount("maxPriorityFeePerGas") : .zero
+        price = try list.rlpAmount(type == 2 ? "maxFeePerGas" : "gasPrice")
+        gas = try list.rlpAmount("gas", bits: 64)
+        let recipient = try list.rlpBytes()
+        to = recipient.isEmpty ? nil : try EthereumAddress(recipient)
+        value = try list.rlpAmount("value")
+        data = try list.rlpBytes()
+        accessList = type > 0 ? try list.rlpElements { try $0.rlpList(Self.access) } : []
+        sender = nil
+        let v = try Self.emptySignature(&list)
+        guard type == 0 || v == .zero else { throw RequestError.alreadySigned() }
+        chainID = type == 0 ? v : leadingChainID
+    }
+
+    /// Reads the places of v, r and s, if they are there. go-ethereum writes zeros for a missing signature.
+    ///
+    /// - Returns: v.
+    private static func emptySignature(_ list: inout TransactionReader) throws -> Amount {
+        guard !list.rest.isEmpty else { return .zero }
+        let v = try list.rlpAmount("chainId")
+        guard try list.rlpBytes().isEmpty, try list.rlpBytes().isEmpty else { throw RequestError.alreadySigned() }
+        return v
+    }
+
+    private static func access(_ entry: inout TransactionReader) throws -> Access {
+        Access(
+            address: try EthereumAddress(entry.rlpBytes()),
+            keys: try entry.rlpElements { keys in
+                let key = try keys.rlpBytes()
+                guard key.count == 32 else {
+                    throw RequestError.malformed("has a storage key that does not have 32 bytes")
+                }
+                return key
+            })
+    }
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+package import Intent
+import Networks
+import Primitives
+package import Quorum
+import TextFormats
+import Wallets
+
+/// A signature or an export, with the bytes that members approve and that name it in the audit log.
+package struct WalletOperation: Sendable {
+    /// What rules judge, and members see.
+    package let use: WalletUse
+    private let payload: [UInt8]
+    /// What is signed, as the client wrote it.
+    private let content: JSONNode?
+
+    /// A signature.
+    package init(_ signable: any Signable, from content: JSONNode, origin: WalletOrigin?, walletID: [UInt8]?) {
+        use = WalletUse(origin: origin, walletID: walletID, .sign(signable.intent))
+        payload = signable.payload
+        self.content = content
+    }
+
+    /// An export. That of a derived phrase is named by its origin alone.
+    package init(exportTo recipient: QuorumPublicKey, origin: WalletOrigin?, walletID: [UInt8]?) {
+        use = WalletUse(
+            origin: origin, walletID: origin == nil ? walletID : nil,
+            .export(recipient: recipient.bytes, fingerprint: recipient.fingerprint))
+        payload = recipient.bytes
+        content = nil
+    }
+
+    /// `export`, or the field that holds what is signed.
+    package var kind: String { use.intent?.kind.rawValue ?? "export" }
+
+    /// What a member signs.
+    package func message(quorumKey: [UInt8], validUntil: Int64) -> [UInt8] {
+        OperationMessage.bytes(
+            quorumKey: quorumKey, kind: kind, seed: use.origin.map { ($0.type, $0.data, $0.strength) } ?? ("", "", 0),
+            walletID: use.walletID, chain: use.intent?.network.name ?? "", path: use.intent?.path ?? "",
+            payload: payload, validUntil: UInt64(clamping: validUntil))
+    }
+
+    /// Names the operation in the audit log.
+    package func hash(quorumKey: [UInt8]) -> [UInt8] { SHA256.digest(message(quorumKey: quorumKey, validUntil: 0)) }
+
+    /// The `operation` of an answer. A member's tool ignores `words`, and reads the content itself.
+    package func json(quorumKey: [UInt8]) -> [UInt8] {
+        let words = Screen.rows(of: use).suffix(256).map { $0.label.isEmpty ? $0.text : "\($0.label): \($0.text)" }
+        let facts = JSONValue.fields([
+            "kind": .string(kind), "quorum_key_fingerprint": .hex(quorumKey),
+            "seed_type": use.origin.map { .string($0.type) }, "seed_data": use.origin.map { .string($0.data) },
+            "strength": use.origin.map { .number($0.strength) }, "wallet_id": use.walletID.map(JSONValue.hex),
+            "chain": use.intent.map { .string($0.network.name) }, "path": use.intent?.path.map(JSONValue.string),
+            "recipient": use.intent == nil ? .hex(payload) : nil,
+            "words": .array(words.map { .string(String($0.unicodeScalars.prefix(512))) }),
+        ]).compact()
+        guard let content else { return facts }
+        return Array(facts.dropLast()) + Array(",\"\(kind)\":".utf8) + content.written + [UInt8(ascii: "}")]
+    }
+}
+
+extension WalletOperation {
+    /// Reads the `operation` of an answer, or a request that has `wallet_id` in place of a sealed wallet. Other fields
+    /// are ignored.
+    package init(_ node: JSONNode) throws {
+        let object = try node.object()
+        let origin = try object["seed_type"].map { type in
+            WalletOrigin(
+                type: try type.string(), data: try object.required("seed_data").string(),
+                strength: UInt16(try object["strength"]?.number(in: 128...256) ?? 256))
+        }
+        if origin == nil {
+            _ = try object.required(
+                "wallet_id", hint: "name a sealed wallet by its id, or a derived one by seed_type and seed_data")
+        }
+        let walletID = try object["wallet_id"]?.hex(count: SHA256.byteCount)
+        let contents = SigningKind.allCases.map(\.rawValue) + ["recipient"]
+        guard contents.count(where: { object[$0] != nil }) == 1 else {
+            throw node.refusal(
+                .missingField, "must have exactly one of transaction, message, typed_data, digest and recipient")
+        }
+        if let recipient = object["recipient"] {
+            guard let key = try? QuorumPublicKey(recipient.hex(count: QuorumPublicKey.byteCount)) else {
+                throw recipient.refusal(.badEncoding, "is not a public key")
+            }
+            self.init(exportTo: key, origin: origin, walletID: walletID)
+        } else {
+            let request = try SigningRequest(object)
+            self.init(try request.read(), from: request.content, origin: origin, walletID: walletID)
+        }
+    }
+}

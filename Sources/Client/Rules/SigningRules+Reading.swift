@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Networks
+package import Rules
+
+extension SigningRules {
+    /// Reads a document as the enclave does.
+    package init(_ bytes: [UInt8]) throws {
+        try self.init(bytes, addresses: Network.address)
+    }
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Chains
+import Contract
+import Intent
+import Networks
+import Primitives
+import Protocol
+import Quorum
+import Rules
+import Synchronization
+import TextFormats
+import Wallets
+
+/// Rules and their approvals.
+final class HeldRules: Sendable {
+    let rules: SigningRules
+    let approvals: [OperationApproval]
+
+    /// Reads `document` and `approvals`. The approvals are not verified.
+    init(_ body: JSONBody) throws {
+        rules = try SigningRules(Array(body[RulesCalls.document].utf8), addresses: Network.address)
+        approvals = try body[RulesCalls.approvals.optional]?.map(OperationApproval.init) ?? []
+    }
+
+    var members: [JSONMember] {
+        [
+            JSONMember(name: "document", value: .string(String(decoding: rules.bytes, as: UTF8.self))),
+            JSONMember(name: "approvals", value: approvals.isEmpty ? .null : .array(approvals.map(\.json))),
+        ]
+    }
+}
+
+/// The oldest rules that an enclave accepts.
+struct RulesFloor: Sendable {
+    var version: UInt64 = 0
+    /// Zeros if only the version is known.
+    var hash = [UInt8](repeating: 0, count: SHA256.byteCount)
+
+    /// What the quorum key signs for one receiver, so that no older floor can be replayed.
+    func message(for setupKey: QuorumPublicKey) -> [UInt8] {
+        Array("renclave/rules-floor/v1\0".utf8) + setupKey.fingerprint + version.littleEndianBytes + hash
+    }
+
+    func admits(_ rules: SigningRules) -> Bool {
+        rules.version > version || rules.version == version && (hash == rules.hash || hash == RulesFloor().hash)
+    }
+}
+
+extension Enclave {
+    /// Takes rules that the manifest set has approved. The same rules again change nothing.
+    func loadRules(_ request: RulesText) throws -> WalletResult {
+        let held = try HeldRules(JSONBody(request.json, RulesCalls.load.request))
+        let rules = held.rules
+        var decision = Decision()
+        try changeRules { holdings in
+            guard holdings.rules?.rules.hash != rules.hash else { return nil }
+            let approvers = try judge(held, holdings)
+            let text = "loaded version \(rules.version) of the rules, approved by \(approvers.joined(separator: ", "))"
+            decision.operation = rules.hash
+            if let last = request.context?.lastEntry {
+                decision.receipt = try enter([AuditEvent(.rules, at: wallMilliseconds, text, decision)], after: last)
+            } else {
+                audit.note(AuditEvent(.rules, at: wallMilliseconds, text, decision))
+            }
+            return held
+        }
+        let callers = Set(rules.callers.map(\.name))
+        callRates.withLock { $0 = $0.filter { callers.contains($0.key) } }
+        let answer = JSONValue.fields([
+            "version": .number(rules.version), "hash": .hex(rules.hash), "receipt": decision.receipt?.json,
+        ])
+        return WalletResult(answer: answer.compact(), usesKey: false, decision)
+    }
+
+    /// - Returns: who has approved.
+    private func judge(_ held: HeldRules, _ holdings: Holdings) throws -> [String] {
+        guard let manifest = holdings.members?.checked else { throw EnclaveError(.internalFailure) }
+        let (rules, members) = (held.rules, manifest.manifestSet)
+        try rules.require(quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+        guard let floor = holdings.floor else {
+            throw RequestError(
+                .olderRules, message: "The key came without \"rules\", so any rules could be outdated.",
+                hint: "restart the enclave, then forward the whole answer of export-key, or let members unlock it")
+        }
+        guard floor.admits(rules) else {
+            throw RequestError(
+                .olderRules, "version", "is not above \(floor.version), which the enclave or its members have seen",
+                hint: "load the newest rules, or approve these with a higher version")
+        }
+        try rules.requireValid(at: wallMilliseconds)
+        let approvers = try MemberApprovals(manifest: manifest, now: wallMilliseconds).approvers(
+            held.approvals, of: rules.approvalMessage)
+        guard approvers.count >= members.threshold else {
+            throw RequestError(
+                .notEnoughApprovals, "approvals",
+                "has \(approvers.count) of the \(members.threshold) members who must approve",
+                hint: "each member runs renclave rules approve")
+        }
+        return approvers
+    }
+
+    func heldRules() throws(EnclaveError) -> RulesText {
+        RulesText(json: JSONValue.object(try read { $0.holdings.rules }?.members ?? []).compact())
+    }
+
+    func rulesStatus(of holdings: Holdings) -> RulesStatus {
+        let rules = holdings.rules?.rules
+        let signs: RulesStatus.Signing =
+            rules.map { wallMilliseconds < $0.validUntil ? .byRules : .nothing }
+            ?? (signsEverything(holdings) ? .everything : .nothing)
+        return RulesStatus(
+            signs: signs, lowestVersion: holdings.floor?.version, version: rules?.version,
+            validUntil: rules?.validUntil,
+            problem: holdings.rulesProblem)
+    }
+
+    /// Only in development, and only for a key that has never had rules.
+    func signsEverything(_ holdings: Holdings) -> Bool {
+        !identity.policy.rules.requiresSigningRules && !holdings.hasHadRules
+    }
+
+    // MARK: With the key to another enclave
+
+    /// The signed floor and the rules. An enclave that knows no floor must not invent one.
+    func forwardedRules(of holdings: Holdings, to setupKey: QuorumPublicKey) throws(QuorumError) -> [UInt8]? {
+        guard let floor = holdings.floor, let key = holdings.key, !signsEverything(holdings) else { return nil }
+        let signed: [(String, JSONValue)] = [
+            ("version", .number(floor.version)), ("hash", .hex(floor.hash)),
+            ("signature", .hex(try key.pair.sign(floor.message(for: setupKey)))),
+        ]
+        return JSONValue.object(signed.map(JSONMember.init) + (holdings.rules?.members ?? [])).compact()
+    }
+
+    /// Reads what ``forwardedRules(of:to:)`` wrote. The quorum key vouches for the rules, so they outlast the members
+    /// who approved them. Rules that this build cannot read do not stop the key: their version stays as the floor.
+    func receivedRules(
+        _ json: [UInt8]?, from quorumKey: QuorumPublicKey, to setupKey: QuorumPublicKey
+    ) throws(EnclaveError) -> ReceivedRules {
+        guard let json else {
+            return ReceivedRules(floor: identity.policy.rules.requiresSigningRules ? nil : RulesFloor())
+        }
+        guard let body = try? JSONBody(answer: json, RulesFloor.forwardedFields),
+            let floor = try? RulesFloor(body, from: quorumKey, to: setupKey)
+        else { throw EnclaveError(.badSignature, field: "rules") }
+        guard body.has(RulesCalls.document) else { return ReceivedRules(floor: floor) }
+        do {
+            return ReceivedRules(floor: floor, rules: try HeldRules(body))
+        } catch let refusal as RequestError {
+            let problem = "This build cannot read version \(floor.version) of the rules. \(refusal.message)"
+            return ReceivedRules(floor: floor, problem: problem)
+        } catch {
+            throw EnclaveError(.badSignature, field: "rules")
+        }
+    }
+}
+
+/// What came with a forwarded key.
+struct ReceivedRules {
+    let floor: RulesFloor?
+    var rules: HeldRules?
+    /// Why this build cannot use the rules.
+    var problem: String?
+}
+
+extension RulesFloor {
+    private static let version = Field("version", Whole<UInt64>(), "Of the floor.")
+    private static let hash = Field("hash", Bytes("a hash", SHA256.byteCount), "Of the floor.")
+    private static let signature = Field("signature", Bytes("a signature", P256.signatureBytes), "By the quorum key.")
+    fileprivate static let forwardedFields = Fields([
+        version, hash, signature, RulesCalls.document, RulesCalls.approvals,
+    ])
+
+    /// Reads a floor that the quorum key has signed for this receiver. A document beside it must have its hash.
+    fileprivate init(_ body: JSONBody, from quorumKey: QuorumPublicKey, to setupKey: QuorumPublicKey) throws {
+        // A share can raise the floor beyond 63 bits, which the form of the field does not read.
+        self.init(version: try body.required(Self.version.name).amount(bits: 64).low, hash: try body[Self.hash])
+        try quorumKey.verify(body[Self.signature], of: message(for: setupKey))
+        if let document = try body[RulesCalls.document.name]?.utf8(), SHA256.digest(document) != hash {
+            throw EnclaveError(.badSignature)
+        }
+    }
+}

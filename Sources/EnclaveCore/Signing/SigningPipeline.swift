@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import Intent
+import Primitives
+import Protocol
+import Rules
+import Synchronization
+import Wallets
+
+/// The way of one call to a wallet: authenticate, read, decide, sign, record.
+///
+/// The handler calls ``authenticate(_:bodyDigest:)`` and reads the body. Every signature and every export then goes
+/// through ``perform(_:walletID:approvals:withoutRules:_:)``, which does the other three steps.
+final class SigningPipeline: Sendable {
+    /// What the steps so far have found.
+    struct Progress {
+        var caller: KnownCaller?
+        var decision = Decision()
+    }
+
+    let enclave: Enclave
+    /// From the gateway, and not trusted.
+    let context: CallContext?
+    let progress = Mutex(Progress())
+
+    init(_ enclave: Enclave, _ context: CallContext?) {
+        self.enclave = enclave
+        self.context = context
+    }
+
+    /// For the gateway's metrics and the receipt; nil if nothing was decided.
+    var decision: Decision? { progress.withLock { $0.decision == Decision() ? nil : $0.decision } }
+
+    /// Finds the caller. With rules, every call needs one.
+    func authenticate(_ call: Call, bodyDigest: [UInt8]) throws {
+        guard let rules = try enclave.read({ $0.holdings.rules })?.rules else {
+            guard context?.needsCaller == true else { return }
+            throw RequestError(
+                .badCaller, message: "The enclave holds no rules, so it knows no callers.",
+                hint: "run renclave rules load")
+        }
+        let now = enclave.wallMilliseconds
+        let caller = try rules.caller(of: context, path: call.path, bodyDigest: bodyDigest, at: now)
+        progress.withLock { progress in
+            progress.caller = caller
+            progress.decision.caller = caller.name
+        }
+        try requireWithinRate(caller)
+        try rules.requireValid(at: now)
+    }
+
+    private func requireWithinRate(_ caller: KnownCaller) throws {
+        guard let limit = caller.callsPerMinute else { return }
+        let time = WallClock.uptimeMilliseconds() * 1_000_000
+        let isWithin = enclave.callRates.withLock {
+            $0[caller.name, default: RateLimit()].admits(perMinute: limit, at: time)
+        }
+        guard isWithin else {
+            throw RequestError(.rateLimited, message: "The rules allow this caller \(limit) calls a minute.")
+        }
+    }
+
+    /// How many accounts the rules would have to derive to decide.
+    func cost(of intent: Intent) throws -> Int {
+        try enclave.read { $0.holdings.rules }?.rules.cost(of: intent) ?? 0
+    }
+
+    /// Signs, if that is permitted.
+    func sign(
+        _ signable: any Signable, from content: JSONNode, with wallet: Wallet, origin: WalletOrigin?,
+        approvals: BroughtApprovals
+    ) throws -> Signed {
+        let walletID = wallet.names.identifier
+        let operation = WalletOperation(signable, from: content, origin: origin, walletID: walletID)
+        return try perform(operation, walletID: walletID, approvals: approvals, withoutRules: .asPolicySays) {
+            let signed = try signable.sign(
+                with: Keychain(wallet, for: signable.intent.network), entropy: enclave.entropy)
+            return (signed, signed.texts.identifier)
+        }
+    }
+
+    /// Decides, acts and records. If any step throws, the product does not leave.
+    ///
+    /// - Parameter act: gives the product, and for a transaction its id on the chain.
+    func perform<Product>(
+        _ operation: WalletOperation, walletID: [UInt8], approvals: BroughtApprovals, withoutRules: WithoutRules,
+        _ act: () throws -> (product: Product, transaction: String?)
+    ) throws -> Product {
+        let approvers = try decide(operation, approvals: approvals, withoutRules: withoutRules)
+        let done = try act()
+        try record(operation, walletID: walletID, approvedBy: approvers, transaction: done.transaction)
+        return done.product
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import Intent
+import Primitives
+import Protocol
+import Quorum
+import SecretMemory
+
+// How the errors of the enclave's modules cross the socket.
+
+extension Reason {
+    /// The reason that the client gets.
+    init(of error: any Error) {
+        switch error {
+        case let error as RequestError: self = error.reason
+        case is ApprovalsNeeded: self = .approvalRequired
+        default: self = EnclaveError(any: error).code.reason
+        }
+    }
+}
+
+extension RefusalMessage {
+    /// nil for an error that travels as a code.
+    init?(_ error: any Error) {
+        switch error {
+        // Earlier gateways know these two only as a code. Each gateway then finds the same fault in the body.
+        case let error as RequestError where ![.invalidJSON, .duplicateKey].contains(error.reason):
+            self.init(
+                reason: error.reason.rawValue, message: error.message, field: error.field, hint: error.hint, wanted: nil
+            )
+        case let error as ApprovalsNeeded:
+            self.init(
+                reason: Reason.approvalRequired.rawValue,
+                message:
+                    "The rule \"\(error.rule ?? "")\" demands \(error.needed) approvals; the call has \(error.given).",
+                field: nil,
+                hint: "each member runs renclave approve-operation with this answer; then send the same request with "
+                    + "\"approvals\" and \"valid_until_ms\"",
+                wanted: WantedOperation(
+                    json: error.operation.json(quorumKey: error.quorumKey), threshold: UInt32(error.needed),
+                    validUntil: error.validUntil))
+        default: return nil
+        }
+    }
+}
+
+extension ApprovalsNeeded {
+    /// The message for a derived phrase that no rule decides on; otherwise nil.
+    var ofManifestSet: WantedApprovals? {
+        guard rule == nil, let origin = operation.use.origin, let strength = SeedStrength(rawValue: origin.strength),
+            case .export(let recipient, _) = operation.use.act
+        else { return nil }
+        return WantedApprovals(
+            export: .init(
+                quorumKeyFingerprint: quorumKey, seedType: origin.type, seedData: origin.data, strength: strength,
+                recipient: recipient),
+            threshold: UInt32(needed), validUntil: validUntil)
+    }
+}
+
+extension WalletResult {
+    /// The result of some work, or its refusal.
+    init(_ work: () throws -> WalletResult) throws(EnclaveError) {
+        do {
+            self = try work()
+        } catch {
+            guard let refusal = RefusalMessage(error) else { throw EnclaveError(any: error) }
+            self.init(refusal, nil)
+        }
+    }
+}
+
+extension EnclaveError {
+    /// The code for an error of any of the enclave's modules.
+    init(any error: any Error) {
+        switch error {
+        case let error as EnclaveError: self = error
+        case is RequestError: self.init(.badBody)
+        case let error as SecretMemoryError: self.init(lower: error)
+        case let error as PrimitiveError: self.init(lower: error)
+        case let error as QuorumError: self.init(lower: error)
+        default: self.init(.internalFailure)
+        }
+    }
+}

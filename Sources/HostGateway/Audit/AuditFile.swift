@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CLinux
+import Glibc
+import ProcessStart
+import Protocol
+import Settings
+import Synchronization
+import TextFormats
+
+/// `AUDIT_FILE`. It is opened before the sandbox forbids that. All pointers are valid for their counts during the
+/// calls.
+package final class AuditFile: Sendable {
+    /// With less free space, calls are refused. The rest is for the entries of calls that have begun.
+    private static let reserveBytes: UInt = 4 << 20
+    /// More than two of the longest lines.
+    private static let tailBytes = 65_536
+
+    private let descriptor: Int32
+    /// What the disk has not taken yet.
+    private let pending = Mutex<[UInt8]>([])
+    /// After a failed flush, the kernel may have dropped bytes and would not say so again.
+    private let flushError = Atomic<Int32>(0)
+    private let size: Atomic<Int>
+    /// The last entry when the file was opened.
+    let last: Receipt?
+
+    /// nil if the gateway keeps no audit log.
+    package init?(_ settings: GatewaySettings) throws(FileProblem) {
+        guard let path = settings.lock.auditFile else { return nil }
+        func problem(_ flaw: String) -> FileProblem { FileProblem(LockSettings.audit, "\(path) \(flaw)") }
+        signal(SIGXFSZ, SIG_IGN)
+        let descriptor = unsafe open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0o640)
+        guard descriptor >= 0, fdatasync(descriptor) == 0 else {
+            throw problem("cannot be written: \(SystemError(errno))")
+        }
+        guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
+            throw problem("is used by another gateway; give each its own")
+        }
+        let size = max(0, lseek(descriptor, 0, SEEK_END))
+        var tail = [UInt8](repeating: 0, count: min(size, Self.tailBytes))
+        guard unsafe pread(descriptor, &tail, tail.count, size - tail.count) == tail.count else {
+            throw problem("cannot be read")
+        }
+        var lines = tail.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        let torn = lines.removeLast()
+        let last = lines.last.flatMap { try? JSONValue(parsing: Array($0)) }.flatMap(Receipt.init)
+        guard lines.isEmpty ? size == torn.count && #"{"run":""#.utf8.starts(with: torn.prefix(8)) : last != nil else {
+            throw problem("does not end with an entry; keep it as evidence, and name a new file")
+        }
+        // No answer left for a line that a crash has torn.
+        guard torn.isEmpty || ftruncate(descriptor, size - torn.count) == 0 else {
+            throw problem("ends with half an entry")
+        }
+        (self.descriptor, self.last) = (descriptor, last)
+        self.size = Atomic(size - torn.count)
+        // The name of a new file must reach the disk too.
+        let directory = unsafe open(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_CLOEXEC)
+        if directory >= 0 { _ = (fsync(directory), close(directory)) }
+    }
+
+    var hasRoom: Bool {
+        var status = statvfs()
+        return unsafe fstatvfs(descriptor, &status) != 0 || status.f_blocks == 0
+            || status.f_bavail * status.f_frsize >= Self.reserveBytes
+    }
+
+    /// Appends lines and flushes them; this blocks. After an error, the next call continues where this one stopped.
+    func append(_ lines: [UInt8]) throws(FileProblem) {
+        let error: Int32 = pending.withLock { pending in
+            pending += lines
+            while !pending.isEmpty {
+                let count = unsafe write(descriptor, pending, pending.count)
+                guard count >= 0 || errno == EINTR else { return errno }
+                pending.removeFirst(max(0, count))
+                size.add(max(0, count), ordering: .relaxed)
+            }
+            if fdatasync(descriptor) != 0 { flushError.store(errno, ordering: .relaxed) }
+            return flushError.load(ordering: .relaxed)
+        }
+        guard error == 0 else { throw FileProblem(LockSettings.audit, "cannot be written: \(SystemError(error))") }
+        var status = stat()
+        guard unsafe fstat(descriptor, &status) == 0, status.st_nlink > 0,
+            status.st_size >= size.load(ordering: .relaxed)
+        else {
+            throw FileProblem(LockSettings.audit, "was removed, replaced or cut; put it back, and restart the gateway")
+        }
+    }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// An account, a contract or an output's script. Addresses with the same bytes are equal, however they are written.
+package struct Address: Hashable, Sendable, CustomStringConvertible {
+    /// Empty if only the network knows them. No rule can name such an address.
+    package let bytes: [UInt8]
+    /// As the network's wallet apps write it.
+    package let description: String
+
+    package init(bytes: [UInt8], text: String) {
+        self.bytes = bytes
+        description = text
+    }
+
+    /// Compares the bytes.
+    package static func == (one: Address, other: Address) -> Bool { one.bytes == other.bytes }
+
+    /// Hashes the bytes.
+    package func hash(into hasher: inout Hasher) { hasher.combine(bytes) }
+}
+
+/// Who gets money, or may take it.
+package struct Receiver: Sendable {
+    package let address: Address
+    /// Set if the address may be an account that the network keeps for an owner, whom rules can name instead.
+    package let accounts: OwnedAccounts?
+
+    package init(_ address: Address, among accounts: OwnedAccounts?) {
+        self.address = address
+        self.accounts = accounts
+    }
+}
+
+/// The accounts that a network keeps for one token, one for each owner.
+package struct OwnedAccounts: Sendable {
+    /// Equal names give equal accounts, so that results can be kept.
+    package let name: [UInt8]
+    /// The bytes of an owner's account. It costs about as much as a signature.
+    package let account: @Sendable (_ owner: Address) -> [UInt8]?
+
+    package init(name: [UInt8], account: @escaping @Sendable (Address) -> [UInt8]?) {
+        self.name = name
+        self.account = account
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// A fact for a screen, which no rule judges.
+package struct Detail: Sendable {
+    /// What the fact says.
+    package enum Content: Sendable {
+        case words(Wording)
+        /// What a caller wrote, in UTF-8 or not. A screen never lets it pass for the enclave's words.
+        case text([UInt8])
+        /// Bytes of any length.
+        case data([UInt8])
+    }
+
+    package let label: String
+    package let content: Content
+
+    package init(_ label: String, _ words: Wording) {
+        self.label = label
+        content = .words(words)
+    }
+
+    package init(_ label: String, text: [UInt8]) {
+        self.label = label
+        content = .text(text)
+    }
+
+    package init(_ label: String, data: [UInt8]) {
+        self.label = label
+        content = .data(data)
+    }
+}
+
+/// A reader's own words, with values in them. Values become text only on a screen, which most signatures never have.
+package struct Wording: Sendable, ExpressibleByStringInterpolation {
+    /// Words, or a value.
+    package enum Piece: Sendable {
+        case value(any CustomStringConvertible & Sendable)
+        case money(Money)
+    }
+
+    /// Collects the pieces of a literal.
+    package struct StringInterpolation: StringInterpolationProtocol {
+        fileprivate var pieces: [Piece] = []
+
+        package init(literalCapacity: Int, interpolationCount: Int) {
+            pieces.reserveCapacity(2 * interpolationCount + 1)
+        }
+
+        /// Adds words.
+        package mutating func appendLiteral(_ words: String) { pieces.append(.value(words)) }
+
+        /// Adds a number, an address or a path; never a text that a caller chose.
+        package mutating func appendInterpolation(_ value: some CustomStringConvertible & Sendable) {
+            pieces.append(.value(value))
+        }
+
+        /// Adds an amount with its unit.
+        package mutating func appendInterpolation(_ money: Money) { pieces.append(.money(money)) }
+    }
+
+    package let pieces: [Piece]
+
+    package init(stringLiteral words: String) {
+        pieces = [.value(words)]
+    }
+
+    package init(stringInterpolation: StringInterpolation) {
+        pieces = stringInterpolation.pieces
+    }
+}

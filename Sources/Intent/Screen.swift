@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Networks
+import TextFormats
+
+/// One line for a person. Without a label, it continues the line above.
+package typealias Statement = (label: String, text: String)
+
+/// What a person must know before they sign or approve, made from the same intent that rules judge.
+///
+/// A terminal shows the end of a long screen. So whatever a caller can make long comes first, and receivers, warnings,
+/// totals and the fee come last.
+package struct Screen {
+    /// Longer labels are not aligned, so that they cannot push other lines beyond the edge.
+    package static let labelColumns = 14
+
+    /// More movements than these are summed up by receiver, because they may not fit on a terminal.
+    private static let fewMovements = 4
+
+    private let intent: Intent
+    private let isWhole: Bool
+
+    /// The screen of a signature.
+    ///
+    /// - Parameter isWhole: shows long texts and data uncut.
+    package static func rows(of intent: Intent, isWhole: Bool = false) -> [Statement] {
+        let screen = Screen(intent: intent, isWhole: isWhole)
+        return screen.place + screen.background + screen.movements + screen.warnings + screen.totals + screen.fee
+    }
+
+    /// The screen of a signature or an export, with its wallet.
+    package static func rows(of use: WalletUse, isWhole: Bool = false) -> [Statement] {
+        var wallet: [Statement] = []
+        if let origin = use.origin {
+            wallet += ForeignText.rows("Seed type", text: Array(origin.type.utf8), isWhole: true)
+            wallet += ForeignText.rows("Seed data", text: Array(origin.data.utf8), isWhole: true)
+            wallet.append(("Strength", "\(origin.strength) bits"))
+        }
+        if let identifier = use.walletID { wallet.append(("Wallet id", Hex.encode(identifier))) }
+        switch use.act {
+        case .sign(let intent):
+            return [("Operation", "Sign a \(intent.kind.rawValue)")] + wallet + rows(of: intent, isWhole: isWhole)
+        case .export(_, let fingerprint):
+            return [("Operation", "Give a wallet's seed phrase to the recipient")] + wallet
+                + [("Recipient", Hex.encode(fingerprint))]
+        }
+    }
+
+    private var place: [Statement] {
+        var rows: [Statement] = [("Chain", intent.network.shown)]
+        if let path = intent.path { rows.append(("Path", path)) }
+        return rows
+    }
+
+    /// Everything that moves nothing, or that cannot be read.
+    private var background: [Statement] {
+        let contents = intent.actions.compactMap { action -> Detail? in
+            switch action {
+            case .pay, .allow, .change: nil
+            case .call(let call): call.method == nil ? Detail("Unknown data", data: call.data) : nil
+            case .deploy(let code, _): Detail("Code", data: code)
+            case .memo(let text): Detail("Memo", text: text)
+            case .unread(let detail, _): detail
+            }
+        }
+        return (intent.details + intent.order + contents).flatMap(rows)
+    }
+
+    private var warnings: [Statement] {
+        var reasons: [String] = []
+        for action in intent.actions {
+            if let why = action.warning, !reasons.contains(why) { reasons.append(why) }
+        }
+        return reasons.map { ("Warning", $0) }
+    }
+
+    private var movements: [Statement] {
+        let all = intent.actions.compactMap(movement)
+        let chain: [Statement] = intent.chainID.map { [("Chain id", "\($0)")] } ?? []
+        return chain + all + (all.count > Self.fewMovements ? sumsByReceiver : [])
+    }
+
+    private func movement(_ action: Action) -> Statement? {
+        switch action {
+        case .pay(let transfer): ("Pay", text(transfer))
+        case .allow(let transfer): ("Allow", text(transfer))
+        case .change(let transfer): ("Change", text(transfer))
+        case .call(let call):
+            ("Call", "\(call.method ?? "an UNKNOWN method") of \(call.contract)\(attached(call.value))")
+        case .deploy(_, let value): ("Deploy", "a new contract\(attached(value))")
+        case .memo, .unread: nil
+        }
+    }
+
+    /// What each receiver gets in all, the largest number last.
+    private var sumsByReceiver: [Statement] {
+        let byReceiver = Dictionary(grouping: intent.transfers, by: \.receiver.address.description)
+        let sums = byReceiver.flatMap { receiver, transfers in
+            Self.sums(of: transfers.map(\.money)).map { (amount: $0.amount, line: "\(text($0)) to \(receiver)") }
+        }
+        return sums.sorted { $0 < $1 }.map { ("In all", $0.line) } + [("Receivers", "\(byReceiver.count)")]
+    }
+
+    /// The sum of each asset, unless a single line tells it.
+    private var totals: [Statement] {
+        let spending = intent.spending.filter { $0.amount != .zero }
+        guard spending.count > 1 || intent.transfers.count > Self.fewMovements else { return [] }
+        return Self.sums(of: spending).map { ("Total", text($0)) }
+    }
+
+    /// Tokens in their order, then the coin.
+    private static func sums(of moneys: [Money]) -> [Money] {
+        var assets: [Asset] = []
+        var sums: [Asset: Amount] = [:]
+        for money in moneys {
+            if sums[money.asset] == nil, money.asset != .coin { assets.append(money.asset) }
+            sums[money.asset] = sums[money.asset, default: .zero] + money.amount
+        }
+        return (assets + [.coin]).compactMap { asset in sums[asset].map { Money($0, asset) } }
+    }
+
+    private var fee: [Statement] {
+        guard let fee = intent.fee else { return [] }
+        return [("Fee", (fee.isExact ? "" : "at most ") + text(Money(fee.amount, .coin)) + text(fee.remark))]
+    }
+
+    // MARK: Values as text
+
+    private func rows(_ detail: Detail) -> [Statement] {
+        switch detail.content {
+        case .words(let words): [(detail.label, text(words))]
+        case .text(let bytes): ForeignText.rows(detail.label, text: bytes, isWhole: isWhole)
+        case .data(let bytes): ForeignText.rows(detail.label, data: bytes, isWhole: isWhole)
+        }
+    }
+
+    private func attached(_ coins: Amount) -> String { coins == .zero ? "" : ", with \(text(Money(coins, .coin)))" }
+
+    private func text(_ transfer: Transfer) -> String {
+        "\(text(transfer.money)) to \(transfer.receiver.address)\(text(transfer.remark))"
+    }
+
+    private func text(_ money: Money) -> String { money.text(on: intent.network, chainID: intent.chainID) }
+
+    private func text(_ words: Wording) -> String {
+        words.pieces.map { piece in
+            switch piece {
+            case .value(let value): value.description
+            case .money(let money): text(money)
+            }
+        }.joined()
+    }
+}
+
+extension Action {
+    /// Why the screen does not tell all that this does.
+    fileprivate var warning: String? {
+        switch self {
+        case .pay, .allow, .change, .memo: nil
+        case .call(let call): call.method == nil ? "the call data cannot be read, and can move any token" : nil
+        case .deploy: "the code of a new contract cannot be read"
+        case .unread(_, let why): why
+        }
+    }
+}

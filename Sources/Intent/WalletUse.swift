@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// A signature or an export with one wallet: what rules decide on, and what members see.
+package struct WalletUse: Sendable {
+    /// What is done with the wallet.
+    package enum Act: Sendable {
+        case sign(Intent)
+        /// Gives the phrase to the holder of a public key.
+        case export(recipient: [UInt8], fingerprint: [UInt8])
+    }
+
+    /// nil for a wallet that is not derived from the quorum key.
+    package let origin: WalletOrigin?
+    /// nil for the export of a derived phrase, which is the same for every passphrase.
+    package let walletID: [UInt8]?
+    package let act: Act
+
+    package init(origin: WalletOrigin?, walletID: [UInt8]?, _ act: Act) {
+        self.origin = origin
+        self.walletID = walletID
+        self.act = act
+    }
+
+    /// nil for an export.
+    package var intent: Intent? {
+        if case .sign(let intent) = act { intent } else { nil }
+    }
+}
+
+/// What a derived wallet is made from, besides the quorum key.
+package struct WalletOrigin: Sendable {
+    package let type: String
+    package let data: String
+    /// Bits of entropy.
+    package let strength: UInt16
+
+    package init(type: String, data: String, strength: UInt16) {
+        self.type = type
+        self.data = data
+        self.strength = strength
+    }
+}

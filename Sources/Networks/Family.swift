@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// Networks that share their code. Each family has a folder or a file in `Chains`.
+package enum Family: Sendable {
+    case bitcoin(BitcoinFormat)
+    case evm
+    case solana
+    case tron
+    case cosmos(prefix: String)
+    case xrp
+    case stellar
+    case aptos
+    case sui
+
+    /// How a transaction moves tokens, which decides how a rule names them.
+    package enum Tokens: Sendable {
+        /// The enclave reads none.
+        case unknown
+        /// By calling a method of the token's contract.
+        case byMethod
+        /// Beside coins, and several at a time.
+        case byInstruction
+    }
+
+    package var curve: Curve {
+        switch self {
+        case .bitcoin, .evm, .tron, .cosmos, .xrp: .secp256k1
+        case .solana, .stellar, .aptos, .sui: .ed25519
+        }
+    }
+
+    package var tokens: Tokens {
+        switch self {
+        case .evm: .byMethod
+        case .solana: .byInstruction
+        case .bitcoin, .tron, .cosmos, .xrp, .stellar, .aptos, .sui: .unknown
+        }
+    }
+
+    /// Whether one network stands for many chains, each with its id and its own coin.
+    package var hasChainIDs: Bool {
+        if case .evm = self { true } else { false }
+    }
+}
+
+/// The curves of wallets' keys.
+package enum Curve: String, CaseIterable, Sendable {
+    case secp256k1, ed25519
+}
+
+/// How Bitcoin or a relative writes addresses and extended public keys.
+package struct BitcoinFormat: Sendable {
+    /// The first byte of a P2PKH address.
+    package let keyPrefix: UInt8
+    /// The first byte of a P2SH address.
+    package let scriptPrefix: UInt8
+    /// The start of a bech32 address; nil without SegWit.
+    package let witnessPrefix: String?
+    /// The first four bytes of an extended public key.
+    package let accountVersion: UInt32
+    /// Those that differ by the path's purpose (SLIP-132).
+    package let accountVersions: [UInt32: UInt32]
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+extension Network {
+    /// Every network. Where several have one coin type, a path alone names the first.
+    package static let all: [Network] = [
+        Network(
+            name: "bitcoin",
+            family: .bitcoin(
+                BitcoinFormat(
+                    keyPrefix: 0x00, scriptPrefix: 0x05, witnessPrefix: "bc", accountVersion: xpub,
+                    accountVersions: [49: 0x049D_7CB2, 84: 0x04B2_4746])),
+            coinType: 0, firstPath: .addresses(purpose: 84), coin: Coin("BTC", decimals: 8),
+            signs: [.transaction, .message]),
+        Network(
+            name: "bitcoin_testnet", family: .bitcoin(testFormat(scriptPrefix: 0xC4, witnessPrefix: "tb")),
+            coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test BTC", decimals: 8),
+            signs: [.transaction, .message], relatives: testNetworks),
+        Network(
+            name: "bitcoin_regtest", family: .bitcoin(testFormat(scriptPrefix: 0xC4, witnessPrefix: "bcrt")),
+            coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test BTC", decimals: 8),
+            signs: [.transaction, .message], relatives: testNetworks),
+        Network(
+            name: "litecoin",
+            family: .bitcoin(
+                BitcoinFormat(
+                    keyPrefix: 0x30, scriptPrefix: 0x32, witnessPrefix: "ltc", accountVersion: xpub,
+                    accountVersions: [44: 0x019D_A462, 49: 0x01B2_6EF6, 84: 0x04B2_4746])),
+            coinType: 2, firstPath: .addresses(purpose: 84), coin: Coin("LTC", decimals: 8), signs: [.digest]),
+        Network(
+            name: "dogecoin",
+            family: .bitcoin(
+                BitcoinFormat(
+                    keyPrefix: 0x1E, scriptPrefix: 0x16, witnessPrefix: nil, accountVersion: 0x02FA_CAFD,
+                    accountVersions: [:])),
+            coinType: 3, firstPath: .addresses(purpose: 44), coin: Coin("DOGE", decimals: 8), signs: [.digest]),
+        Network(
+            name: "ethereum", family: .evm, coinType: 60, firstPath: .addresses(purpose: 44),
+            coin: Coin("ETH", decimals: 18), signs: [.transaction, .message, .typedData]),
+        Network(
+            name: "tron", family: .tron, coinType: 195, firstPath: .addresses(purpose: 44),
+            coin: Coin("TRX", decimals: 6), signs: [.digest]),
+        Network(
+            name: "cosmos", family: .cosmos(prefix: "cosmos"), coinType: 118, firstPath: .addresses(purpose: 44),
+            coin: Coin("ATOM", decimals: 6), signs: [.digest],
+            relatives: "osmosis and every other chain with coin type 118"),
+        Network(
+            name: "osmosis", family: .cosmos(prefix: "osmo"), coinType: 118, firstPath: .addresses(purpose: 44),
+            coin: Coin("OSMO", decimals: 6), signs: [.digest],
+            relatives: "cosmos and every other chain with coin type 118"),
+        Network(
+            name: "xrp", family: .xrp, coinType: 144, firstPath: .addresses(purpose: 44),
+            coin: Coin("XRP", decimals: 6), signs: [.digest]),
+        Network(
+            name: "solana", family: .solana, coinType: 501, firstPath: .hardened(zeros: 2),
+            coin: Coin("SOL", decimals: 9), signs: [.transaction, .message]),
+        Network(
+            name: "stellar", family: .stellar, coinType: 148, firstPath: .hardened(zeros: 1),
+            coin: Coin("XLM", decimals: 7), signs: [.digest]),
+        Network(
+            name: "aptos", family: .aptos, coinType: 637, firstPath: .hardened(zeros: 3),
+            coin: Coin("APT", decimals: 8), signs: []),
+        Network(
+            name: "sui", family: .sui, coinType: 784, firstPath: .hardened(zeros: 3),
+            coin: Coin("SUI", decimals: 9), signs: [.digest]),
+    ]
+
+    /// BIP32's version of an extended public key.
+    package static let xpub: UInt32 = 0x0488_B21E
+
+    private static let testNetworks = "every test network with coin type 1"
+
+    private static func testFormat(scriptPrefix: UInt8, witnessPrefix: String) -> BitcoinFormat {
+        BitcoinFormat(
+            keyPrefix: 0x6F, scriptPrefix: scriptPrefix, witnessPrefix: witnessPrefix, accountVersion: 0x0435_87CF,
+            accountVersions: [49: 0x044A_5262, 84: 0x045F_1CF6])
+    }
+
+    /// The network with this name.
+    package init?(named name: String) {
+        guard let network = Self.all.first(where: { $0.name.utf8.elementsEqual(name.utf8) }) else { return nil }
+        self = network
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Intent
+import Networks
+import TextFormats
+
+// The four conditions that say whom and what a rule is for. Every other condition is read in their scope.
+
+/// The programs that may use the rule.
+package struct Callers: Condition {
+    package static let name = "callers"
+    package let names: Set<String>
+
+    init(_ node: JSONNode, among known: Set<String>) throws {
+        names = try node.set { caller in
+            let name = try caller.string()
+            guard known.contains(name) else { throw caller.refusal(.badRules, "is not in the list \"callers\"") }
+            return name
+        }
+    }
+
+    package func holds(for use: WalletUse, by caller: String) -> Bool { names.contains(caller) }
+
+    package var statements: [Statement] { [("callers", names.listed)] }
+}
+
+/// The wallets: derived ones by their type, all others by their ids. A rule that names none matches nothing.
+package struct NamedWallets: Condition {
+    package static let name = "seed_types or wallets"
+    /// In UTF-8: texts that Swift finds equal can give different wallets.
+    package let seedTypes: Set<[UInt8]>
+    package let identifiers: Set<[UInt8]>
+
+    init(seedTypes: JSONNode?, identifiers: JSONNode?) throws {
+        self.seedTypes = try seedTypes?.set { try $0.utf8() } ?? []
+        self.identifiers = try identifiers?.set { try $0.hex(count: 32) } ?? []
+    }
+
+    package func holds(for use: WalletUse, by caller: String) -> Bool {
+        if let origin = use.origin { return seedTypes.contains(Array(origin.type.utf8)) }
+        guard let identifier = use.walletID else { return false }
+        return identifiers.contains(identifier)
+    }
+
+    package var statements: [Statement] {
+        let derived = seedTypes.map {
+            "every wallet of type \(ForeignText.quoted(String(decoding: $0, as: UTF8.self)))"
+        }
+        let all = derived + identifiers.map(Hex.encode)
+        return [("wallets", all.isEmpty ? "none" : all.listed)]
+    }
+}
+
+/// The kinds of operation. Without the field, only transactions.
+package struct Allowed: Condition {
+    package static let name = "allows"
+    let kinds: Set<OperationKind>
+
+    init(_ node: JSONNode?) throws {
+        kinds = try node?.set { try $0.one(of: OperationKind.all, \.word) } ?? [.sign(.transaction)]
+    }
+
+    package func holds(for use: WalletUse, by caller: String) -> Bool { kinds.contains(OperationKind(of: use)) }
+
+    package var statements: [Statement] {
+        let words = kinds.map { kind in
+            switch kind {
+            case .sign(.digest): "digest (ANY payment)"
+            case .export: "export of the PHRASE (the same for every passphrase)"
+            case .sign(.transaction), .sign(.message), .sign(.typedData): kind.word
+            }
+        }
+        return [("allows", words.listed)]
+    }
+}
+
+/// The network of a signature. An export has none.
+package struct OnNetwork: Condition {
+    package static let name = "chain"
+    let network: Network?
+
+    init(_ node: JSONNode?) throws {
+        network = try node.map(NetworkName().read)
+    }
+
+    /// Refuses a rule for signatures without a network that makes them.
+    static func require(_ kind: SigningKind, in object: JSONBody, _ scope: RuleScope) throws {
+        let node = try object.required(name)
+        guard scope.network?.signs.contains(kind) != true else { return }
+        throw node.refusal(
+            .badRules, "names a chain that cannot sign a \(kind.rawValue)", hint: "say in \"allows\" what may be signed"
+        )
+    }
+
+    package func holds(for use: WalletUse, by caller: String) -> Bool {
+        guard let intent = use.intent else { return true }
+        return intent.network == network
+    }
+
+    package var statements: [Statement] { network.map { [("chain", $0.shown)] } ?? [] }
+}

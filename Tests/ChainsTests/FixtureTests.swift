@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Contract
+import Foundation
+import Intent
+import Networks
+import Primitives
+import Quorum
+import Rules
+import Testing
+import TextFormats
+import VectorKit
+import Wallets
+
+@testable import Chains
+
+/// A file in `Tests/Fixtures/chains`, whose README describes it.
+struct Fixture: CustomTestStringConvertible, Sendable {
+    private static let folder = Vectors.ownFolder.deletingLastPathComponent().appending(path: "Fixtures/chains")
+    static let all = ((try? FileManager.default.subpathsOfDirectory(atPath: folder.path)) ?? [])
+        .filter { $0.hasSuffix(".json") }.sorted().map(Fixture.init)
+
+    let testDescription: String
+    var url: URL { Self.folder.appending(path: testDescription) }
+
+    func fields() throws -> JSONBody { try JSONNode(parsing: Array(Data(contentsOf: url))).object() }
+}
+
+@Suite("the cases of each chain")
+struct FixtureTests {
+    private let wallet: Wallet
+
+    init() throws {
+        wallet = try .of()
+    }
+
+    @Test("a request has its intent, its screen, and its answer or its refusal", arguments: Fixture.all)
+    func run(fixture: Fixture) throws {
+        let fields = try fixture.fields()
+        do {
+            let answer = try answer(fields, of: fixture)
+            #expect(fields["refusal"] == nil)
+            let expected = try fields.required("answer").object()
+            for name in expected.names { #expect(try answer[name] == expected.required(name).string(), "\(name)") }
+        } catch let error as RequestError {
+            let expected = try #require(fields["refusal"], "\(error)").object()
+            #expect(try error.reason.rawValue == expected.required("reason").string())
+            #expect(try "\(error.message) \(error.hint ?? "")".contains(expected.required("says").string()), "\(error)")
+        }
+    }
+
+    @Test("every network has an address that another library gave")
+    func coverage() throws {
+        let published = try Vector("chains.json", isOwn: true).cases.list[0].addresses.list.map(\.chain.string)
+        let own = try Fixture.all.map { try $0.fields() }.filter { try $0["answer"]?.object()["address"] != nil }
+            .map { try $0.required("request").object().required("chain").string() }
+        #expect(Set(published + own) == Set(Network.all.map(\.name)))
+    }
+
+    private func answer(_ fields: JSONBody, of fixture: Fixture) throws -> [String: String] {
+        let body = try JSONNode(parsing: fields.required("request").written).object()
+        guard SigningKind.allCases.contains(where: { body[$0.rawValue] != nil }) else {
+            let network = try Network(in: body, path: nil)
+            let key = try wallet.key(at: DerivationPath(in: body) ?? network.defaultPath, on: network.family.curve)
+            return ["address": try network.address(of: key)]
+        }
+        let request = try SigningRequest(body)
+        let signable = try request.read()
+        try compare(signable.intent, with: fields, of: fixture)
+        if let rules = fields["rules"] { try decide(signable.intent, by: rules) }
+        let signed = try signable.sign(with: Keychain(wallet, for: request.network), entropy: EntropySource())
+        let texts = signed.texts
+        #expect(signable.isAnswered(by: texts))
+        return [
+            "signature": texts.signature, "psbt": texts.psbt, "signed_transaction": texts.transaction,
+            "transaction_id": texts.identifier, "hint": signable.hint,
+            "address": try request.network.address(of: signed.key),
+        ].compactMapValues(\.self)
+    }
+
+    private func compare(_ intent: Intent, with fields: JSONBody, of fixture: Fixture) throws {
+        let screen = Screen.rows(of: intent).map { $0.label.isEmpty ? $0.text : "\($0.label): \($0.text)" }
+        let own = ["intent": intent.facts, "screen": screen]
+        guard ProcessInfo.processInfo.environment["RENCLAVE_WRITE_FIXTURES"] == nil else {
+            return try fixture.write(fields, replacing: own)
+        }
+        for (name, lines) in own {
+            #expect(try fields.required(name).elements(atMost: 1000).map { try $0.string() } == lines)
+        }
+    }
+
+    private func decide(_ intent: Intent, by rules: JSONNode) throws {
+        let key = Hex.encode(P256.compressed(try QuorumKeyPair.generate(from: EntropySource()).publicKey.signingPoint))
+        let subjects = #"{"callers":["app"],"seed_types":["hot"],"#
+        let list = try rules.elements(atMost: 16).map {
+            subjects + String(decoding: $0.written.dropFirst(), as: UTF8.self)
+        }
+        let document = """
+            {"format":"renclave/rules/v1","quorum_key":"\(key.suffix(64))","namespace":"test","version":1,
+            "valid_until":"2100-01-01","callers":[{"name":"app","public_key":"\(key)"}],
+            "rules":[\(list.joined(separator: ","))]}
+            """
+        let use = WalletUse(origin: WalletOrigin(type: "hot", data: "", strength: 256), walletID: nil, .sign(intent))
+        let failures = try SigningRules(Array(document.utf8)).outcomes(for: use, by: "app").map(\.failure)
+        guard failures.contains(nil) else {
+            throw RequestError(.notPermitted, message: failures.compactMap(\.self).joined(separator: ", "))
+        }
+    }
+}
+
+extension Fixture {
+    /// Writes the lists of lines, and leaves every other field as it is.
+    fileprivate func write(_ fields: JSONBody, replacing lists: [String: [String]]) throws {
+        let kept = try fields.names.filter { lists[$0] == nil }.map {
+            "  \"\($0)\": \(String(decoding: try fields.required($0).written, as: UTF8.self))"
+        }
+        let written = lists.sorted { $0.key < $1.key }.map { name, lines in
+            let quoted = lines.map { "    " + String(decoding: JSONValue.string($0).compact(), as: UTF8.self) }
+            return "  \"\(name)\": [\n\(quoted.joined(separator: ",\n"))\n  ]"
+        }
+        try Data("{\n\((kept + written).joined(separator: ",\n"))\n}\n".utf8).write(to: url)
+    }
+}
+
+extension Intent {
+    /// What rules judge, one fact on each line.
+    fileprivate var facts: [String] {
+        let subject =
+            switch subject {
+            case .transaction(let fee, let lifetime): "transaction, fee \(fee.amount), valid \(lifetime)"
+            case .typedData(let type, let contract): "typed_data \(type) of \(contract?.description ?? "no contract")"
+            case .message, .digest: kind.rawValue
+            }
+        return ["\(network.name)\(chainID.map { " \($0)" } ?? ""): \(subject)"] + actions.map(\.fact)
+    }
+}
+
+extension Action {
+    fileprivate var fact: String {
+        func text(_ transfer: Transfer) -> String {
+            guard case .token(let contract, _) = transfer.money.asset else {
+                return "\(transfer.money.amount) to \(transfer.receiver.address)"
+            }
+            return
+                "\(transfer.money.amount) of \(contract?.description ?? "some token") to \(transfer.receiver.address)"
+        }
+        return switch self {
+        case .pay(let transfer): "pay \(text(transfer))"
+        case .allow(let transfer): "allow \(text(transfer))"
+        case .change(let transfer): "change \(text(transfer))"
+        case .call(let call): "call \(call.method ?? "unread") of \(call.contract) with \(call.value)"
+        case .deploy(let code, let value): "deploy \(code.count) bytes with \(value)"
+        case .memo(let text): "memo of \(text.count) bytes"
+        case .unread(let detail, _): "unread: \(detail.label)"
+        }
+    }
+}
