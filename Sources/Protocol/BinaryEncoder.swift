@@ -213,7 +213,8 @@ private struct Fields<Key: CodingKey>: KeyedEncodingContainerProtocol {
 
     private func present<T>(_ value: T?, _ key: Key, _ write: (T) throws -> Void) throws {
         guard encoder.layout.lacks(key) else { return try encoder.append(optional: value, write) }
-        try encoder.append(later: value, mayBeLost: StructLayout.dispensable.contains(key.stringValue), write)
+        // An enclave that does not see the value would not do what was requested.
+        guard value == nil || StructLayout.dispensable.contains(key.stringValue) else { throw FrameError.malformed }
     }
 
     func nestedContainer<Nested: CodingKey>(

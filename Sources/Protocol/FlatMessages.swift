@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// A frequent or large message, which codes its fields without keyed containers. Those look up generic types
-/// at run time, for each field. The bytes are the same as with them.
+/// A message of a signature, which codes its fields without keyed containers. Those look up generic types at run time,
+/// for each field, which shows in the cost of a signature under rules (`docs/performance.md`). The bytes are the same
+/// as with them.
 package protocol FlatMessage: Codable, Sendable {
     /// Reads the fields in order.
     init(fields: BinaryDecoder) throws(FrameError)
@@ -21,49 +22,6 @@ extension RequestHead: FlatMessage {
         fields.append(identifier)
         fields.append(deadlineMilliseconds)
         fields.append(requestIdentifier)
-    }
-}
-
-extension GenerateSeedRequest: FlatMessage {
-    package init(fields: BinaryDecoder) throws(FrameError) {
-        try self.init(
-            strength: fields.readStrength(), language: fields.readWord(), passphrase: fields.readOptionalSecret())
-    }
-
-    package func write(fields: BinaryEncoder) {
-        fields.append(strength.rawValue)
-        fields.append(language.rawValue)
-        fields.append(optional: passphrase) { fields.append($0) }
-    }
-}
-
-extension DeriveSeedRequest: FlatMessage {
-    package init(fields: BinaryDecoder) throws(FrameError) {
-        try self.init(
-            seedType: fields.readString(), seedData: fields.readString(), strength: fields.readStrength(),
-            language: fields.readWord(), passphrase: fields.readOptionalSecret())
-    }
-
-    package func write(fields: BinaryEncoder) {
-        fields.append(seedType)
-        fields.append(seedData)
-        GenerateSeedRequest(strength: strength, language: language, passphrase: passphrase).write(fields: fields)
-    }
-}
-
-extension SeedResult: FlatMessage {
-    package init(fields: BinaryDecoder) throws(FrameError) {
-        try self.init(
-            strength: fields.readStrength(), language: fields.readWord(), phrase: fields.readSecretField(),
-            entropy: fields.readSecretField(), seed: fields.readOptionalSecret())
-    }
-
-    package func write(fields: BinaryEncoder) {
-        fields.append(strength.rawValue)
-        fields.append(language.rawValue)
-        fields.append(phrase)
-        fields.append(entropy)
-        fields.append(optional: seed) { fields.append($0) }
     }
 }
 
@@ -141,7 +99,7 @@ extension Receipt: FlatMessage {
 }
 
 extension BinaryDecoder {
-    func readOptionalBytes() throws(FrameError) -> [UInt8]? {
+    fileprivate func readOptionalBytes() throws(FrameError) -> [UInt8]? {
         try readPresence() ? Array(readBytes()) : nil
     }
 
@@ -153,11 +111,6 @@ extension BinaryDecoder {
 
     fileprivate func readOptional<Value: Decodable>() throws(FrameError) -> Value? {
         try readPresence() ? decode(Value.self) : nil
-    }
-
-    fileprivate func readStrength() throws(FrameError) -> SeedStrength {
-        guard let strength = SeedStrength(rawValue: try readInteger(UInt16.self)) else { throw .malformed }
-        return strength
     }
 
     fileprivate func readWord<Word: RawRepresentable<String>>() throws(FrameError) -> Word {

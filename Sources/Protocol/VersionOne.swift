@@ -6,33 +6,14 @@ import TextFormats
 // The differences of protocol version 1. Remove this file together with that version.
 
 extension StructLayout {
-    /// Optional fields that version 1 does not have, in messages that are not flat.
-    private static let later = dispensable.union(["expectedManifest"])
+    /// Optional fields that version 1 does not have.
+    private static let later = dispensable.union(["expectedManifest", "isForQuorumOS", "succession"])
     /// Those that may be left out without a word. Production signs nothing without the rules; the others only inform.
     static let dispensable: Set<String> = ["rules", "memberChanges", "entered"]
 
     /// Whether version 1 lacks this optional field.
     func lacks(_ key: some CodingKey) -> Bool {
         self == .fixed && Self.later.contains(key.stringValue)
-    }
-}
-
-extension BinaryEncoder {
-    /// Writes an optional field that version 1 does not have. An enclave that does not see its value would not do what
-    /// was requested, so that is refused.
-    ///
-    /// - Parameter mayBeLost: true for ``StructLayout/dispensable`` fields.
-    func append<Value>(later value: Value?, mayBeLost: Bool = false, _ write: (Value) throws -> Void) throws {
-        guard layout == .fixed else { return try append(optional: value, write) }
-        guard value == nil || mayBeLost else { throw FrameError.malformed }
-    }
-}
-
-extension BinaryDecoder {
-    /// Reads an optional field that version 1 does not have.
-    func readLater<Value>(_ read: () throws(FrameError) -> Value) throws(FrameError) -> Value? {
-        guard layout == .open, try readPresence() else { return nil }
-        return try read()
     }
 }
 

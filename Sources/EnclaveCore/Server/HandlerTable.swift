@@ -180,7 +180,7 @@ struct HandlerTable: Sendable {
     }
 
     /// Adds an operation that returns a phrase: at once, or from a worker if there is a passphrase to stretch.
-    private mutating func addSeed<Request: FlatMessage>(
+    private mutating func addSeed<Request>(
         _ operation: EnclaveOperation<Request, SeedResult>,
         _ order: @escaping @Sendable (Enclave, Request) throws(EnclaveError) -> SeedOrder
     ) {
