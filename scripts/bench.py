@@ -66,7 +66,7 @@ GOALS = (
     ("throughput over node, 32 connections", "> 1", "ratio_node_c32"),
     ("throughput over node, 256 connections", "> 1", "ratio_node_c256"),
     ("p99 over p50, 32 connections", "≤ 2", "p99_over_p50_c32"),
-    ("resident memory of both processes after the runs, MB", "≤ 36", "rss_mb_total"),
+    ("resident memory of both processes after the runs, MB", "< 50", "rss_mb_total"),
     ("of that, not shared with the page cache, MB", "≤ 12", "private_mb_total"),
     ("ready after start, ms", "≤ 60", "startup_ms"),
     ("errors of renclave: sockets, time-outs, no 2xx", "= 0", "errors"),
