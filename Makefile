@@ -10,13 +10,14 @@ CHECKS := --explicit-target-dependency-import-check error
 SWIFT_SOURCES := Sources Tests Fuzz Benchmarks Package.swift
 RELEASE_DIR = $(shell swift build -c release --show-bin-path)
 DEBUG_DIR = $(shell swift build --show-bin-path)
+PYTEST := .build/python/bin/python -B -m pytest
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-to-build setup-to-test build build-pair dev-build run trial-key run-vm run-enclave run-host
 .PHONY: docker-build docker-test setup-machine image archive test-nitro
 .PHONY: install uninstall deb test-deb
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
-.PHONY: test-documents test-openapi
+.PHONY: test-system test-documents test-openapi
 .PHONY: fuzz fmt lint clippy bench clean
 
 help: ## List the targets (default)
@@ -37,7 +38,7 @@ setup-to-test:
 
 build: setup-to-build ## Build the release executables
 	@scripts/build.sh $(PRODUCTS)
-	@scripts/check-imports.sh --release
+	@scripts/check/imports.sh --release
 
 dev-build: setup-to-build ## Build everything in debug mode
 	@swift build $(CHECKS)
@@ -64,6 +65,9 @@ run-host: build-pair ## Run the gateway alone
 test: setup-to-test ## Build everything, then run all tests and checks
 	@scripts/test.sh
 
+test-system: setup-to-test dev-build ## Run the Python tests (ARGS='-n 2 -k WORDS': options of pytest)
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) $(ARGS)
+
 test-flow: setup-to-test dev-build ## Test the life cycle of a quorum key, from genesis to recovery
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_complete_tee_flow.sh
 
@@ -75,27 +79,25 @@ test-forwarding: setup-to-test dev-build ## Test forwarding a quorum key between
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_tee_chain.sh
 
 test-fleet: setup-to-test dev-build ## Test three instances behind HAProxy: crashes, restarts, a new release
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_fleet.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_fleet.py
 
 test-network: setup-to-test dev-build ## Test the TAP device and the network test, in separate network namespaces
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_tap_network.sh
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test_network_api.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/tap-network.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/network-api.sh
 
 test-chart: setup-to-test dev-build ## Test the Helm chart and its pods, without Kubernetes
-	@scripts/check-chart.py --self-check
-	@scripts/check-chart.py
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-chart-pods.py
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_chart*.py
 
 test-machine: setup-to-test dev-build ## Test an enclave that is alone in a virtual machine
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-machine.py
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_{image,machine}.py
 
 test-openapi: setup-to-test dev-build ## Check a running instance against its OpenAPI document, with schemathesis
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-openapi.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/openapi.sh
 
 test-documents: setup-to-test dev-build ## Run the commands in the documentation
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-documents.sh docs/tee-instance-management.md
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-documents.sh docs/ceremony-steps.md
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test-documents.sh docs/tee-to-tee-sharing.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/tee-instance-management.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/ceremony-steps.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/tee-to-tee-sharing.md
 
 docker-build: ## Build the container image (ARGS='--prebuilt .build/release' uses existing executables)
 	@docker/scripts/build-image.sh $(ARGS)
@@ -106,17 +108,17 @@ docker-test: setup-to-test dev-build ## Test the container image: contents, API,
 image: setup-to-build ## Build the image for AWS Nitro, and its measurements (ENCLAVE=FILE uses an executable)
 	@scripts/setup.sh --check --image || scripts/setup.sh --image
 	@$(if $(ENCLAVE),true,scripts/build.sh renclave-enclave)
-	@scripts/build-kernel.sh .build/image/kernel
-	@scripts/image.py .build/image/kernel "$(or $(ENCLAVE),$(RELEASE_DIR)/renclave-enclave)" .build/image $(ARGS)
+	@scripts/machine/build-kernel.sh .build/image/kernel
+	@scripts/machine/image.py .build/image/kernel "$(or $(ENCLAVE),$(RELEASE_DIR)/renclave-enclave)" .build/image $(ARGS)
 
 archive: build ## Pack the gateway, the tools and the units for a Nitro enclave's parent, in .build/archive
-	@scripts/build-archive.sh
+	@scripts/package/build-archive.sh
 
 test-nitro: image archive ## Test image and archive, and production's rules, in QEMU's emulation of a Nitro enclave
 	@scripts/setup.sh --check --nitro || scripts/setup.sh --nitro
 	@scripts/build.sh renclave-enclave-rehearsal
-	@scripts/build-qemu.sh .build/machine/qemu-nitro
-	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" scripts/test-nitro.py
+	@scripts/machine/build-qemu.sh .build/machine/qemu-nitro
+	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) Tests/System/nitro
 
 fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
 	@scripts/fuzz.sh $(ARGS)
@@ -124,32 +126,34 @@ fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
 fmt: ## Format the Swift sources in place
 	@swift format -i -p -r $(SWIFT_SOURCES)
 
-lint: setup-to-test ## Check format, texts, scripts and imports, without a build
+lint: setup-to-test ## Check format, lengths, texts, scripts and imports, without a build
 	@swift format lint -s -p -r $(SWIFT_SOURCES)
-	@scripts/check-format.sh
-	@scripts/check-scripts.sh
-	@scripts/check-docs.sh
-	@scripts/check-promises.py
-	@scripts/check-imports.sh --sources
+	@scripts/check/format.sh
+	@scripts/check/scripts.sh
+	@scripts/check/docs.sh
+	@scripts/check/promises.py
+	@scripts/check/imports.sh --sources
+	@scripts/check/lengths.py
+	@scripts/check/enclave_lines.py
 
 clippy: lint ## The same as lint
 
 install: ## Install what "make build" built, with its services (DESTDIR, PREFIX=/usr/local)
-	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/install.sh
+	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/package/install.sh
 
 uninstall: ## Remove what "make install" installed
-	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/install.sh --uninstall
+	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/package/install.sh --uninstall
 
 deb: build ## Build the Debian packages renclave-server and renclave in .build/deb
-	@scripts/build-deb.sh
+	@scripts/package/build-deb.sh
 
 test-deb: deb ## Test the Debian packages in a booted container (needs root, podman, debootstrap)
-	@scripts/test-deb.sh
+	@scripts/test/deb.sh
 
 bench: build ## Compare the speed with other servers, and of ceremonies with their curve operations
 	@scripts/setup.sh --check --bench || scripts/setup.sh --bench
 	@RENCLAVE_BENCH=1 scripts/build.sh bare-hummingbird empty-gateway curve-floor
-	@.build/python/bin/python scripts/bench.py $(ARGS)
+	@.build/python/bin/python scripts/bench/bench.py $(ARGS)
 
 clean: ## Remove all build output
 	@rm -rf .build

@@ -1,0 +1,228 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The Helm chart in packaging/helm renders to correct objects, and these tests find faults that are planted in it."""
+
+import contextlib
+import functools
+import http.server
+import json
+import random
+import shutil
+import threading
+
+import chart_objects
+import jsonschema
+import pytest
+import yaml
+from chart_objects import CHART, ChartError, Release, helm, render
+
+FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
+DEFAULTS = yaml.load((CHART / "values.yaml").read_text(), chart_objects.Reader)
+VALUES = jsonschema.Draft7Validator(json.loads((CHART / "values.schema.json").read_text()))
+
+SETS = {
+    "default": {},
+    "no tokens": {"tokens": "none"},
+    "tokens of the operator": {"tokens": "existing"},
+    "production": {"mode": "production", "expectedQuorumKey": FINGERPRINT, "image": {"digest": "sha256:" + 64 * "a"}},
+    "required anti-affinity": {"antiAffinity": "required", "replicas": 5},
+    "anywhere": {"antiAffinity": "none", "topologySpread": {"enabled": False}},
+    "no network policy": {"networkPolicy": {"enabled": False}, "podDisruptionBudget": {"enabled": False}},
+    "clients": {
+        "networkPolicy": {
+            "clients": [
+                {"namespaceSelector": {"matchLabels": {"team": "wallets"}},
+                 "podSelector": {"matchLabels": {"app": "signer"}}},
+                {"ipBlock": {"cidr": "192.0.2.0/24", "except": ["192.0.2.128/25"]}},
+            ],
+            "dns": [{"ipBlock": {"cidr": "169.254.20.10/32"}}],
+        }
+    },
+    "monitored": {"podMonitor": {"enabled": True}},
+    "monitored under another name": {"podMonitor": {"enabled": True}, "nameOverride": "signer"},
+    "private root": {"developmentRoot": {"existingSecret": "trial-root"}, "settings": {"MAX_IN_FLIGHT": "256"}},
+    "one instance": {"replicas": 1, "drainSeconds": 0, "gateway": {"port": 8080, "address": "::"}},
+    "everything else": {
+        "fullnameOverride": "on", "imagePullSecrets": [{"name": "registry"}], "nodeSelector": {"disk": "no"},
+        "tolerations": [{"key": "tee", "operator": "Exists", "effect": "NoSchedule"}], "priorityClassName": "high",
+        "podLabels": {"tier": "1"}, "podAnnotations": {"note": "it's \"so\": # yes"},
+        "serviceAccount": {"create": False, "name": "given"}, "podMonitor": {"enabled": True, "labels": {"a": "b"}},
+        "service": {"type": "LoadBalancer", "port": 443, "annotations": {"internal": "true"}},
+        "enclave": {"resources": {"requests": {"cpu": 1, "memory": "64Mi"}, "limits": {"cpu": 2, "memory": "1Gi"}}},
+        "settings": {"QUEUE_LENGTH": "0", "REQUEST_TIMEOUT_MS": "1000"},
+    },
+}
+
+# Values that the schema must refuse.
+REFUSED = {
+    "an unknown value": {"replica": 3},
+    "an unknown nested value": {"gateway": {"prot": 3000}},
+    "no instances": {"replicas": 0},
+    "text instead of a number": {"replicas": "3"},
+    "an unknown mode": {"mode": "debug"},
+    "half a fingerprint": {"expectedQuorumKey": FINGERPRINT[:32]},
+    "a setting that the chart sets itself": {"settings": {"ENCLAVE_UID": "0"}},
+    "an unknown setting": {"settings": {"MAX_INFLIGHT": "1"}},
+    "a number as a setting, which helm would write as 1e+06": {"settings": {"MAX_BODY_BYTES": 1048576}},
+    "a loopback address": {"gateway": {"address": "127.0.0.1"}},
+    "a port that needs root": {"gateway": {"port": 80}},
+    "a label that selects the pods": {"podLabels": {"app.kubernetes.io/name": "other"}},
+    "a budget that allows evicting all instances": {"podDisruptionBudget": {"maxUnavailable": 3}},
+    "a repository with a tag": {"image": {"repository": "renclave-v2:latest"}},
+    "an invalid digest": {"image": {"digest": "latest"}},
+    "an unknown anti-affinity": {"antiAffinity": "hard"},
+    "a client that is not a network policy peer": {"networkPolicy": {"clients": [{"cidr": "192.0.2.0/24"}]}},
+    "an invalid name": {"fullnameOverride": "Renclave"},
+    "an empty section": {"enclave": None},
+}
+
+# Single values for every place; those that the schema accepts there must render to correct objects.
+CANDIDATES = [
+    "", "a", "on", "null", "123", "1e3", "x-1", "a: b", "# a", "\"", "'", "{{ .Values }}", "é", "no", "~", "a b", "0.0",
+    "sha256:" + 64 * "0", 64 * "9", 64 * "e", 63 * "a", 0, 1, 2, 5, 1024, 65535, 999999, -1, True, False, None, [],
+    ["a"], {"a": "b"}, {"a": "true"}, {"x/y": "on"}, [{"name": "s"}], "required", "none", "production",
+    "LoadBalancer", "::", "DoNotSchedule", "trace", "text", "1h", {"MAX_IN_FLIGHT": "1 # 2"}, {"QUEUE_LENGTH": "it's"},
+    [{"ipBlock": {"cidr": "10.0.0.0/8"}}], [{"podSelector": {}}],
+]
+RANDOM_SETS, SEED = 50, 1
+
+# A template, a text in it, the faulty text, and a part of the expected message.
+FAULTS = [
+    ("service.yaml", "kind: Service", "kind: Service\nkind: Service", "occurs twice"),
+    ("service.yaml", ".Values.service.port", ".Values.service.prot", "a value is missing"),
+    ("service.yaml", "{{- end }}", "", "unexpected EOF"),
+    ("service.yaml", "targetPort: http", "targetPort: on", "needs quotation marks"),
+    ("service.yaml", "targetPort: http", "targetPort: web", "'http' was expected"),
+    ("service.yaml", "spec:", "spec:\n  publishNotReadyAddresses: true", "instances that are ready"),
+    ("service.yaml", "include \"renclave.fullname\"", "include \"renclave.headless\"", "too many"),
+    ("service-headless.yaml", "publishNotReadyAddresses: true", "", "without a key"),
+    ("serviceaccount.yaml", "include \"renclave.serviceAccount\" .", "\"other\"", "service account"),
+    ("configmap.yaml", "data:", "data: {{ end }}", "unexpected {{end}}"),
+    ("configmap.yaml", ".Release.Namespace", "\"other\"", "one namespace"),
+    ("networkpolicy.yaml", "port: {{ .Values.gateway.port }}", "port: 22", "only the gateway's port"),
+    ("networkpolicy.yaml", "port: 53", "port: 443", "name servers"),
+    ("poddisruptionbudget.yaml", "{{ .Values.podDisruptionBudget.maxUnavailable }}", "2", "not one of"),
+    ("podmonitor.yaml", "{{- include \"renclave.selector\" . | nindent 6 }}", "a: b", "every selector"),
+    ("podmonitor.yaml", "jobLabel: app.kubernetes.io/name", "", "the job that the alerts expect"),
+    ("_helpers.tpl", "LOG_LEVEL:", "LOG_LEVLE:", "all settings exist"),
+    ("_helpers.tpl", ".Values.gateway.address | quote", "lookup \"v1\"", "lookup"),
+    ("_helpers.tpl", "renclave.headless\" . }}.{{", "renclave.fullname\" . }}.{{", "PEERS"),
+    ("_helpers.tpl", "readOnlyRootFilesystem: true", "readOnlyRootFilesystem: false", "True was expected"),
+    ("_helpers.tpl", "allowPrivilegeEscalation: false", "privileged: true", "'privileged' was unexpected"),
+    ("statefulset.yaml", "replicas: {{ .Values.replicas }}", "replicas: \"3\"", "not of type 'integer'"),
+    ("statefulset.yaml", "defaultMode: 292", "defaultMode: 0444", "needs quotation marks"),
+    ("statefulset.yaml", "containerPort: {{ .Values.gateway.port }}", "containerPort: 3001", "where it listens"),
+    ("statefulset.yaml", "livenessProbe:", "other:", "'other' was unexpected"),
+    ("statefulset.yaml", "path: /readyz", "path: /livez", "readinessProbe"),
+    ("statefulset.yaml", "runAsUser: 10002", "runAsUser: 10001", "different users"),
+    ("statefulset.yaml", "readOnly: true", "", "writes to no volume"),
+    ("statefulset.yaml", "drainSeconds 5", "drainSeconds 4", "stops after its gateway"),
+    ("statefulset.yaml", "drainSeconds 11", "drainSeconds 10", "time to stop"),
+]
+
+
+def merged(base, over):
+    """Merge values as helm does: mappings by member, everything else as a whole."""
+    if not isinstance(base, dict) or not isinstance(over, dict):
+        return over
+    return base | {name: merged(base.get(name), value) for name, value in over.items()}
+
+
+def problems(values, name="tee", namespace="vault", chart=CHART):
+    """A message for each problem of a release with these values."""
+    try:
+        return chart_objects.problems(render(values, name, namespace, chart), namespace)
+    except ChartError as error:
+        return [str(error)]
+
+
+def each_place(values, one):
+    """Sets of values that give only this one, each in another place."""
+    for name, value in values.items():
+        if isinstance(value, dict) and value:
+            yield from ({name: inner} for inner in each_place(value, one))
+        else:
+            yield {name: one}
+
+
+@pytest.fixture(scope="module")
+def random_sets():
+    """Values, the name of a release, and its namespace."""
+    generator = random.Random(SEED)
+    accepted = [values for one in CANDIDATES for values in each_place(DEFAULTS, one)
+                if VALUES.is_valid(merged(DEFAULTS, values))]
+    return [(functools.reduce(merged, generator.sample(accepted, 30)),
+             generator.choice(["a", "on", "renclave", 53 * "r"]), generator.choice(["default", "123", "no"]))
+            for _ in range(RANDOM_SETS)]
+
+
+@pytest.mark.parametrize("name", SETS)
+def test_usual_values_give_correct_objects(name):
+    assert not problems(SETS[name])
+
+
+@pytest.mark.parametrize("number", range(RANDOM_SETS))
+def test_random_values_that_the_schema_accepts_give_correct_objects(random_sets, number):
+    assert not problems(*random_sets[number]), json.dumps(random_sets[number])
+
+
+@pytest.mark.parametrize("name", REFUSED)
+def test_the_schema_refuses(name):
+    assert any("specifications of the schema" in problem for problem in problems(REFUSED[name]))
+
+
+def test_helm_lint_finds_nothing():
+    helm("lint", "--strict", CHART, values=SETS["everything else"])
+
+
+@contextlib.contextmanager
+def api_server(secret):
+    """Yield the URL of a server that knows just enough of Kubernetes for helm to look for the tokens."""
+    kinds = {"v1": ["Secret", "ConfigMap", "Service", "ServiceAccount"], "apps/v1": ["StatefulSet"],
+             "policy/v1": ["PodDisruptionBudget"], "networking.k8s.io/v1": ["NetworkPolicy"]}
+    groups = [{"name": version.split("/")[0], "versions": [{"groupVersion": version, "version": "v1"}]}
+              for version in kinds if version != "v1"]
+    answers = {"/version": {"major": "1", "minor": "33", "gitVersion": "v1.33.0"},
+               "/api": {"kind": "APIVersions", "versions": ["v1"]}, "/apis": {"kind": "APIGroupList", "groups": groups},
+               "/api/v1/namespaces/vault/secrets/tee-renclave-tokens": secret}
+    for version, names in kinds.items():
+        answers["/api/v1" if version == "v1" else f"/apis/{version}"] = {
+            "kind": "APIResourceList", "groupVersion": version, "resources": [
+                {"name": f"{name.lower()}s", "kind": name, "namespaced": True, "verbs": ["get"]} for name in names]}
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            answer = answers.get(self.path.partition("?")[0])
+            self.send_response(200 if answer else 404)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps(answer or {"kind": "Status", "reason": "NotFound", "code": 404}).encode())
+
+        def log_message(self, *_):
+            pass
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+def test_an_upgrade_adds_no_tokens():
+    with api_server(None) as url:
+        assert render({}, upgraded_on=url) == render({"tokens": "none"})
+
+
+def test_an_upgrade_changes_neither_the_tokens_nor_the_pods():
+    with api_server({"apiVersion": "v1", "kind": "Secret", "data": {"peer": "YQ=="}}) as url:
+        first, later = Release(render({})), Release(render({}, upgraded_on=url))
+    assert later.set == first.set and later.of("Secret")[0].get("data") == {"peer": "YQ=="}
+
+
+@pytest.mark.parametrize(("file", "text", "fault", "expected"), FAULTS, ids=[f"{row[0]}: {row[3]}" for row in FAULTS])
+def test_a_planted_fault_is_found(tmp_path, file, text, fault, expected):
+    chart = shutil.copytree(CHART, tmp_path / CHART.name)
+    template = chart / "templates" / file
+    template.write_text(template.read_text().replace(text, fault))
+    found = problems({"podMonitor": {"enabled": True}, "developmentRoot": {"existingSecret": "trial-root"}},
+                     chart=chart)
+    assert any(expected in one for one in found), found

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The dashboard and the alerts fit what a gateway serves, and a call can be traced through both logs."""
+
+import json
+import re
+import subprocess
+
+import promql_parser
+from instances import ROOT, Instance, ask, find_executables, wait_until
+from needs import find_tool, lacks_tool
+from rules_trial import SMALL, payment
+
+MONITORING = ROOT / "packaging/monitoring"
+ALERTS = re.findall(r"expr: (.*)", (MONITORING / "alerts.yml").read_text())
+PANELS = [target["expr"] for panel in json.loads((MONITORING / "dashboard.json").read_text())["panels"]
+          for target in panel["targets"]]
+
+
+def test_the_dashboard_and_the_alerts_use_only_metrics_and_labels_that_are_served(instance, members):
+    members.load(instance, SMALL)
+    members.caller(instance).call("/sign", **payment())
+    members.caller(instance).refuses("not_permitted", "/sign", **payment(101))
+    served = {"up": set()}
+    for name, labels in re.findall(r"(?m)^(\w+)(.*)", ask(instance.port, "GET", "/metrics")[2].decode()):
+        served.setdefault(name, set()).update(re.findall(r'(\w+)="', labels))
+    assert PANELS and ALERTS
+    for query in ALERTS + PANELS:
+        promql_parser.parse(query)
+        labels = re.findall(r'(\w+)[=!]~?=?"', query) + re.findall(r"\w+", " ".join(re.findall(r"by \((.*?)\)", query)))
+        for name in re.findall(r"renclave_\w+|^up", query):
+            assert set(labels) <= served[name] | {"job", "instance", "namespace"}, query
+
+
+def test_a_new_gateway_serves_every_series_of_an_alert_or_a_rate_and_its_counters_are_0(folder):
+    with Instance("new", folder, find_executables(), {"AUDIT_FILE": str(folder / "audit")}).running() as instance:
+        # Waiting for the gateway has used this route.
+        lines = [line for line in ask(instance.port, "GET", "/metrics")[2].decode().splitlines()
+                 if "/readyz" not in line]
+    selector = r"(renclave_\w+)(?:\{(.*?)\})?"
+    alerts, panels = "\n".join(ALERTS), "\n".join(PANELS)
+    counters = re.findall(rf"(?:rate|increase)\({selector}", alerts + panels)
+    assert counters
+    for name, labels in re.findall(selector, alerts) + counters:
+        values = {line.split()[-1] for line in lines if re.match(rf"{name}\b", line) and labels in line}
+        assert values, f"{name}{{{labels}}} has no series"
+        assert values == {"0"} or (name, labels) not in counters, f"{name}{{{labels}}} starts at {values}"
+
+
+def test_each_alert_has_a_test():
+    assert set(re.findall(r"alert: (\w+)", (MONITORING / "alerts.yml").read_text())) == set(
+        re.findall(r'alertname="(\w+)"', (MONITORING / "alerts.test.yml").read_text()))
+
+
+def test_each_alert_fires_when_it_should_and_not_before():
+    if not (promtool := find_tool("promtool")):
+        lacks_tool('promtool is missing; run "make setup"')
+    ran = subprocess.run([promtool, "test", "rules", MONITORING / "alerts.test.yml"], capture_output=True, text=True,
+                         check=False)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+
+
+def test_both_processes_log_the_trace_of_a_call(instance, members):
+    members.load(instance, SMALL)
+    body, trace = json.dumps({"seed_type": "hot", "seed_data": "1"} | payment()), "4bf92f35" * 4
+    ask(instance.port, "POST", "/sign", body,
+        {"Authorization": members.header("/sign", body), "traceparent": f"00-{trace}-00f067aa0ba902b7-01"})
+    log = members.trial.folder / "first.log"
+    wait_until("both log the trace", lambda: {"enclave", "host"} <= set(
+        re.findall(rf"renclave-(enclave|host).*trace_id={trace}", log.read_text())))

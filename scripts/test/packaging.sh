@@ -1,0 +1,213 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+#
+# Tests the systemd units, "make install", "make uninstall", "make deb", and both processes under the system call
+# filters of their units.
+#
+# It replaces the release build with small programs that call the executables that instances.sh finds, so it takes only
+# seconds. scripts/test/deb.sh installs real packages on a booted system.
+#
+# shellcheck disable=SC2154 # instances.sh sets the variables
+set -uo pipefail
+
+cd "$(dirname "$0")/../.." || exit 1
+# shellcheck source=scripts/lib/instances.sh
+. scripts/lib/instances.sh
+programs=(genesis_key_generator renclave renclave-enclave renclave-enclave-dev renclave-host)
+export SOURCE_DATE_EPOCH=1700000000
+
+make_stand_ins() {
+    local name kind
+    mkdir "$folder/bin"
+    for name in "${programs[@]}"; do
+        [[ $name == renclave-enclave* ]] && kind=-static || kind=-pie
+        cc -s "$kind" -DPROGRAM="\"$bin_dir/$name\"" -x c -o "$folder/bin/$name" - <<<'
+            #include <unistd.h>
+            int main(int count, char **words) { (void)count; execv(PROGRAM, words); return 127; }
+        ' || exit 1
+    done
+    export RENCLAVE_BIN_DIR=$folder/bin RENCLAVE_POLICY=$folder/renclave.policy.json
+    sha256sum "$folder/bin/renclave-enclave" >"$RENCLAVE_POLICY"
+}
+
+# expected_files <prefix> <folder of the units>
+expected_files() {
+    local documents=(docs/*.md CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md)
+    printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1"/lib/renclave/make-{users,token}
+    printf "644 $1/share/man/man1/%s.1\n" "${programs[@]}"
+    printf "644 $2/%s\n" renclave-{enclave,host,network}.service nftables.service.d/renclave.conf
+    printf "644 $1/share/doc/renclave/%s\n" "${documents[@]##*/}" examples/{nitro,private-root,production,renclave}.conf
+    printf '644 %s\n' "$1/lib/sysusers.d/renclave.conf" "$1/share/renclave/renclave.policy.json" \
+        /etc/renclave/renclave.conf
+}
+
+# test_install <prefix> <folder of the units>
+test_install() {
+    local -x DESTDIR=$folder/root PREFIX=$1
+    clean "make install to $1 succeeds without output" "$(scripts/package/install.sh 2>&1)"
+    clean "it installs these files to $1, with these modes" \
+        "$(diff <(expected_files "$@" | sort) <(cd "$DESTDIR" && find . -type f -printf '%m /%P\n' | sort))"
+    clean "every user can read its folders" "$(find "$DESTDIR" -mindepth 1 -type d ! -perm 755)"
+    clean "the units call the executables in $1" "$(grep -h '^Exec' "$DESTDIR$2"/*{.service,/renclave.conf} |
+        grep -v "^Exec[A-Za-z]*=-\?$1/bin/renclave")"
+    clean "make uninstall succeeds without output" "$(scripts/package/install.sh --uninstall 2>&1)"
+    clean "it removes all files" "$(find "$DESTDIR" -type f -o -path '*/[a-z]*/renclave' ! -path "$DESTDIR$1")"
+
+    scripts/package/install.sh
+    echo 'LOG_LEVEL=debug' >>"$DESTDIR/etc/renclave/renclave.conf"
+    scripts/package/install.sh
+    equal "changed settings stay, and make uninstall says so" \
+        "Kept, because you changed it: $DESTDIR/etc/renclave/renclave.conf" \
+        "$(scripts/package/install.sh --uninstall 2>&1)"
+    equal "… and nothing else stays" "$DESTDIR/etc/renclave/renclave.conf:LOG_LEVEL=debug" \
+        "$(grep -r '^[^#]' "$DESTDIR")"
+    rm -r "$DESTDIR"
+}
+
+test_refusals() {
+    local -x DESTDIR=$folder/other
+    echo 'of another enclave' >"$folder/old.json"
+    RENCLAVE_POLICY=$folder/old.json scripts/package/install.sh
+    clean "measurements of another enclave are not installed" "$(find "$DESTDIR" -name '*.json')"
+    DESTDIR=$folder/none
+    equal "without executables make install says so" \
+        "install: $folder/renclave does not exist; run \"make build\" first" \
+        "$(RENCLAVE_BIN_DIR=$folder scripts/package/install.sh 2>&1)"
+    equal "PREFIX must be an absolute path" \
+        'install: PREFIX must be an absolute path without spaces, commas, % or &' \
+        "$(PREFIX=usr scripts/package/install.sh 2>&1)"
+    clean "… and nothing is installed" "$(ls "$DESTDIR" 2>/dev/null)"
+}
+
+# test_unit <name> <exposure that systemd may find, in tenths>
+test_unit() {
+    sed "s,/usr/bin/,$folder/bin/," "packaging/systemd/$1.service" >"$folder/units/$1.service"
+    clean "systemd accepts every line of $1.service" \
+        "$(systemd-analyze verify --man=no --recursive-errors=no "$folder/units/$1.service" 2>&1)"
+    clean "the exposure of $1.service is at most $2 tenths" "$(systemd-analyze security --no-pager --offline=true \
+        --threshold="$2" "packaging/systemd/$1.service" >"$folder/output" || grep Overall "$folder/output")"
+}
+
+test_units() {
+    mkdir -p "$folder/units/nftables.service.d"
+    test_unit renclave-enclave 6
+    test_unit renclave-host 14
+    test_unit renclave-network 18
+    printf '[Service]\nType=oneshot\nExecStart=/bin/true\n' >"$folder/units/nftables.service"
+    sed 's,/usr/bin/renclave,/bin/true,' packaging/systemd/nftables.service.d/renclave.conf \
+        >"$folder/units/nftables.service.d/renclave.conf"
+    clean "systemd accepts every line that is added to nftables.service" \
+        "$(systemd-analyze verify --man=no --recursive-errors=no "$folder/units/nftables.service" 2>&1)"
+    clean "the gateway's unit starts no enclave, which would end the bridge on the parent of a Nitro enclave" \
+        "$(grep -nE '^(Wants|Requires|Requisite|BindsTo|Upholds|PartOf)=.*renclave' \
+            packaging/systemd/renclave-host.service)"
+    clean "systemd restarts after errors that a later start may not have" \
+        "$(grep -nE '^RestartPreventExitStatus=.*\<(69|70|75)\>' packaging/systemd/*.service)"
+    clean "no unit changes the user ids by which the processes recognise each other" \
+        "$(grep -nE '^(PrivateUsers|DynamicUser)=' packaging/systemd/*.service)"
+}
+
+# make_users <check> <expected output> <user> <group>: stand-ins provide this user and group, and refuse every change.
+make_users() {
+    printf '%s\n' "$3" >"$folder/users/passwd"
+    printf '%s\n' "$4" >"$folder/users/group"
+    equal "$1" "$2" "$(PATH=$folder/users:$PATH packaging/systemd/make-users /dev/null 2>&1)"
+}
+
+test_users() {
+    local there='make-users: the user renclave-' stranger='renclave-enclave:x:5:100::/:/usr/sbin/nologin'
+    mkdir "$folder/users"
+    printf '#!/bin/sh\necho "changed: $*"\nexit 9\n' >"$folder/users/systemd-sysusers"
+    printf '#!/bin/sh\ngrep "^$2" "%s/$1" || exit 2\n' "$folder/users" >"$folder/users/getent"
+    chmod +x "$folder"/users/*
+    make_users "a user who can log in is not used for the gateway" \
+        "${there}host already exists and can log in; rename that user or set its shell to nologin" \
+        'renclave-host:x:5:6::/:/bin/sh' 'renclave:x:6:'
+    there+='enclave already exists with another group than renclave; rename that user first'
+    make_users "nor a user with another group for the enclave" "$there" "$stranger" 'renclave:x:6:'
+    make_users "nor if the group renclave does not exist" "$there" "$stranger" ''
+    make_users "nor a person's group for the services" \
+        'make-users: the group renclave already exists, with the user renclave; rename that group first' \
+        'renclave:x:1000:1000::/home/renclave:/bin/bash' 'renclave:x:1000:'
+    make_users "correct users are accepted" 'changed: /dev/null' \
+        'renclave-host:x:5:6::/:/usr/sbin/nologin' 'renclave:x:6:'
+}
+
+# Both processes must accept the settings template, unchanged and with every line enabled. The socket's folder is a
+# file, and the address is of no machine, so the start fails after the settings are read.
+test_template() {
+    local name program
+    sed -n 's/^#\([A-Z_]*=.\)/\1/p' packaging/renclave.conf >"$folder/all.conf"
+    for name in packaging/renclave.conf "$folder/all.conf" Tests/Vectors/files/1/renclave.conf; do
+        for program in renclave-enclave-dev renclave-host; do
+            clean "$program accepts ${name#"$folder/"}" "$(CONFIG_FILE=$name ENCLAVE_SOCKET=/dev/null/none \
+                HOST_ADDRESS=192.0.2.1 timeout 20 "$program" 2>&1 | grep -E 'there is no setting|allowed:|own line')"
+        done
+    done
+}
+
+test_packages() {
+    local package file root others
+    run "make deb succeeds" scripts/package/build-deb.sh "$folder/first"
+    run "… and again" env TZ=Asia/Tokyo scripts/package/build-deb.sh "$folder/second"
+    clean "both times give the same packages" "$(diff -rq "$folder/first" "$folder/second")"
+    for package in renclave renclave-server; do
+        root=$folder/$package
+        file=$(echo "$folder/first/${package}"_*.deb)
+        dpkg-deb -R "$file" "$root"
+        clean "all files of $package belong to root" "$(dpkg-deb -c "$file" | grep -v ' root/root ')"
+        clean "its files have the right modes" "$(cd "$root" && find . -type f ! -perm 644 \
+            ! \( -perm 755 \( -path './usr/bin/*' -o -path './DEBIAN/p*' -o -name 'make-*' \) \))"
+        clean "its checksums are correct and complete" "$(cd "$root" && md5sum --quiet -c DEBIAN/md5sums 2>&1
+            diff <(find . -type f ! -path './DEBIAN/*' -printf '%P\n' | sort) <(cut -c 35- DEBIAN/md5sums | sort))"
+        # For the members' https, and for the services' users.
+        [[ $package == renclave ]] && others=ca-certificates || others=passwd
+        clean "it depends on $others, the C library, and only expected packages" "$(dpkg-deb -f "$file" Depends |
+            grep -vE "^$others, libc6 \(>= [0-9.]+\)(, lib[a-z0-9-]+ \([^)]*\))*$")"
+        for file in "$root"/usr/share/man/man1/*; do
+            clean "the manual page ${file##*/} has no errors" \
+                "$(MANROFFSEQ='' MANWIDTH=80 man --warnings -E UTF-8 -l -Tutf8 -Z "$file" 2>&1 >/dev/null)"
+        done
+    done
+    equal "members get the measurements of the enclave's image" "$(<"$RENCLAVE_POLICY")" \
+        "$(<"$folder/renclave/usr/share/renclave/renclave.policy.json")"
+    clean "dpkg treats the files in /etc as configuration files" "$(cd "$folder/renclave-server" &&
+        diff <(find etc -type f -printf '/%p\n' | sort) DEBIAN/conffiles)"
+    ! command -v lintian >/dev/null || clean "lintian finds no problems" "$(lintian --allow-root --fail-on none \
+        --suppress-tags mismatched-override,unused-override "$folder"/first/*.deb 2>&1)"
+}
+
+# Tests the API, ceremonies and forwarding, while any system call that the units refuse ends the process.
+test_filters() {
+    local filter=$root/scripts/test/run-filtered.py unit=$root/packaging/systemd/renclave name said
+    clean "the filter is active" "$("$filter" "$unit-enclave.service" /usr/bin/python3 -c \
+        'import socket; socket.socket(socket.AF_INET); print("a socket of IPv4")' 2>/dev/null)"
+    mkdir "$folder/filtered"
+    ln -s "$bin_dir"/{renclave,genesis_key_generator} "$folder/filtered"
+    for name in enclave-dev host; do
+        # With a group, so that the enclave also changes the socket's group.
+        printf '#!/bin/sh\nexport ENCLAVE_SOCKET_GROUP=%d\nexec %q %q %q "$@"\n' "$(id -g)" "$filter" \
+            "$unit-${name%-dev}.service" "$bin_dir/renclave-$name" >"$folder/filtered/renclave-$name"
+        chmod +x "$folder/filtered/renclave-$name"
+    done
+    for name in test/running test_tee_to_tee_key_sharing; do
+        said=$(RENCLAVE_BIN_DIR=$folder/filtered "scripts/$name.sh" 2>&1) && said=''
+        clean "scripts/$name.sh passes under the filters" "$said"
+    done
+}
+
+prepare
+forget_settings
+make_stand_ins
+test_install /usr/local /usr/local/lib/systemd/system
+test_install /usr /usr/lib/systemd/system
+test_install /opt/renclave /etc/systemd/system
+test_refusals
+test_units
+test_users
+test_template
+test_packages
+test_filters
+printf '%d passed, %d failed\n' "$passed" "$failed"
+((failed == 0))
