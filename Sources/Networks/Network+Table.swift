@@ -28,6 +28,10 @@ extension Network {
                     accountVersions: [44: 0x019D_A462, 49: 0x01B2_6EF6, 84: 0x04B2_4746])),
             coinType: 2, firstPath: .addresses(purpose: 84), coin: Coin("LTC", decimals: 8), signs: [.digest]),
         Network(
+            name: "litecoin_testnet", family: .bitcoin(testFormat(scriptPrefix: 0x3A, witnessPrefix: "tltc")),
+            coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test LTC", decimals: 8), signs: [],
+            relatives: testNetworks),
+        Network(
             name: "dogecoin",
             family: .bitcoin(
                 BitcoinFormat(
