@@ -17,6 +17,7 @@ import tempfile
 import pytest
 
 pytest.register_assert_rewrite("people", "rules_trial", "wallet_chains", "wallet_trial")
+from people import Company, Person
 from rules_trial import Members
 from wallet_trial import PRODUCTION, Trial
 
@@ -111,6 +112,24 @@ def instance(trial):
 @pytest.fixture
 def members(trial, instance):
     return Members(trial, instance)
+
+
+@pytest.fixture
+def homes(once, folder):
+    """A folder with the homes of three members after their ceremony, and that of Dave, who has only a key."""
+    def found(folder):
+        with contextlib.ExitStack() as stack:
+            Company(folder, stack)
+        Person("dave", folder)
+
+    for name in "alice", "bob", "carol", "dave":
+        shutil.copytree(once("company", found) / name, folder / name)
+    return folder
+
+
+@pytest.fixture
+def company(homes, stack):
+    return Company(homes, stack)
 
 
 class Shared:

@@ -77,6 +77,14 @@ class Company:
         for instance in self.instances:
             wait_until("it has the key", lambda instance=instance: has_key(instance), 0.02)
 
+    def start(self, name, program=None):
+        """Start one more instance, without the key and without PEERS."""
+        instance = Instance(name, self.folder, find_executables(), {
+            "ENCLAVE_REHEARSE_PRODUCTION": "true", "AUDIT_FILE": str(self.folder / f"{name}.jsonl")})
+        if program:
+            instance.commands["enclave"] = [program]
+        return self._stack.enter_context(instance.running())
+
     def approve(self, words, *people, at=None):
         """Each approves, and passes the file on."""
         for before, person in zip([people[0], *people], people):

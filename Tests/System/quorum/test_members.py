@@ -2,7 +2,6 @@
 # Copyright (c) the renclave authors
 """A member who has left is gone, and no one trusts a manifest that the members have not approved."""
 
-import contextlib
 import json
 import os
 import random
@@ -10,32 +9,9 @@ import re
 import shutil
 
 import pytest
-from instances import Instance, another_build, ask, find_executables, wait_until
+from instances import another_build, ask, wait_until
 from people import FILE, Company, Person, has_key, restart
 from rules_trial import information
-
-
-@pytest.fixture(scope="module")
-def homes(once):
-    """The members' homes after their ceremony, and that of Dave, who has only a key. Tests work on copies."""
-    def found(folder):
-        with contextlib.ExitStack() as stack:
-            Company(folder, stack)
-        Person("dave", folder)
-
-    return [once("company", found) / name for name in ("alice", "bob", "carol", "dave")]
-
-
-@pytest.fixture
-def folder(folder, homes):
-    for home in homes:
-        shutil.copytree(home, folder / home.name)
-    return folder
-
-
-@pytest.fixture
-def company(folder, stack):
-    return Company(folder, stack)
 
 
 def test_a_member_who_has_read_the_new_file_gives_no_old_share_without_rollback(company):
@@ -66,7 +42,7 @@ def test_every_command_that_reads_a_finished_change_remembers_it(company):
         assert "--rollback" in alice.run(first, "unlock", "old.quorum", code=1).stderr, command
 
 
-def test_an_enclave_that_has_split_the_key_counts_only_the_new_members(company, stack):
+def test_an_enclave_that_has_split_the_key_counts_only_the_new_members(company):
     alice, bob, carol, first = *company.people, company.first
     company.load_rules(alice, bob)
     assert company.pays(first, alice, carol)
@@ -75,18 +51,16 @@ def test_an_enclave_that_has_split_the_key_counts_only_the_new_members(company, 
     assert not company.pays(first, alice, carol)
     assert company.pays(first, alice, dave)
     assert "unknown_member" in carol.run(first, "rules", "load", "rules.json", "--quorum", FILE, code=1).stderr
-    second = stack.enter_context(Instance("second", company.folder, find_executables(), {
-        "ENCLAVE_REHEARSE_PRODUCTION": "true"}).running())
+    second = company.start("second")
     carol.run(second, "unlock", FILE, "--from", first.url, code=1)
     alice.run(None, "forward", "--from", first.url, "--to", second.url)
     assert information(second)["namespace"]["nonce"] == 2
 
 
-def test_unlock_and_status_fail_for_an_enclave_with_other_members_than_the_file(company, stack):
+def test_unlock_and_status_fail_for_an_enclave_with_other_members_than_the_file(company):
     alice, bob, carol, first = *company.people, company.first
     company.load_rules(alice, bob)
-    second = stack.enter_context(Instance("second", company.folder, find_executables(), {
-        "ENCLAVE_REHEARSE_PRODUCTION": "true", "AUDIT_FILE": str(company.folder / "second.jsonl")}).running())
+    second = company.start("second")
     alice.run(second, "unlock", FILE, "--from", first.url)
     dave = company.replace(carol, "dave", alice, bob)
     assert company.pays(second, alice, carol), "without PEERS, no one has told it"
@@ -102,8 +76,8 @@ def test_unlock_and_status_fail_for_an_enclave_with_other_members_than_the_file(
 
 
 @pytest.mark.parametrize("order", [(0, 1, 2), (2, 1, 0)])
-def test_a_fleet_drops_the_member_at_once_and_restarts_with_the_new_members(folder, stack, order):
-    company = Company(folder, stack, size=3)
+def test_a_fleet_drops_the_member_at_once_and_restarts_with_the_new_members(homes, stack, order):
+    company = Company(homes, stack, size=3)
     alice, bob, carol = company.people
     company.load_rules(alice, bob)
     company.form_fleet()
@@ -117,8 +91,8 @@ def test_a_fleet_drops_the_member_at_once_and_restarts_with_the_new_members(fold
         assert company.pays(instance, alice, dave) and not company.pays(instance, alice, carol)
 
 
-def test_an_instance_that_missed_the_change_takes_it_from_its_peers(folder, stack):
-    company = Company(folder, stack, size=2)
+def test_an_instance_that_missed_the_change_takes_it_from_its_peers(homes, stack):
+    company = Company(homes, stack, size=2)
     company.form_fleet()
     second = company.instances[1]
     second.stop("gateway")
@@ -129,18 +103,18 @@ def test_an_instance_that_missed_the_change_takes_it_from_its_peers(folder, stac
     assert "carol" not in json.dumps(present["manifest_envelope"])
 
 
-def test_no_sequence_of_restarts_joins_and_unlocks_gives_a_removed_member_power(folder, stack):
+def test_no_sequence_of_restarts_joins_and_unlocks_gives_a_removed_member_power(homes, stack):
     """RENCLAVE_STEPS runs more steps."""
-    company, source = Company(folder, stack, size=2), random.Random(30)
+    company, source = Company(homes, stack, size=2), random.Random(30)
     alice, bob, carol = company.people
     company.load_rules(alice, bob)
     company.form_fleet()
-    old = folder / "old.quorum"
+    old = homes / "old.quorum"
     shutil.copy(alice.file, old)
     dave = company.replace(carol, "dave", alice, bob)
     for person in alice, dave:
         person.run(None, "drill", FILE, code=None)
-    new, loaded = folder / "new.quorum", 0
+    new, loaded = homes / "new.quorum", 0
     shutil.copy(bob.file, new)
     for step in range(int(os.environ.get("RENCLAVE_STEPS", "30"))):
         instance, other = source.sample(company.instances, 2)
@@ -187,12 +161,9 @@ def test_only_approve_sees_a_proposal(company):
     assert "The key of no member" in ran.stderr
 
 
-def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(company, stack):
+def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(company):
     alice, bob, _ = company.people
-    newer = Instance("newer", company.folder, find_executables(), company.first.settings | {
-        "AUDIT_FILE": str(company.folder / "newer.jsonl"), "ENCLAVE_SOCKET": str(company.folder / "newer.sock")})
-    newer.settings["HOST_PORT"], newer.commands["enclave"] = str(newer.port), [another_build(company.folder)]
-    stack.enter_context(newer.running())
+    newer = company.start("newer", another_build(company.folder))
     shutil.copy(alice.file, alice.home / "before.quorum")
     words = re.search(r"(?m)^Words +(.*)", alice.run(newer, "ceremony", "update", FILE).stdout)[1]
     shutil.copy(alice.file, alice.home / "proposed.quorum")
@@ -216,13 +187,13 @@ def test_unlock_loads_the_rules_whichever_member_completes_the_key(company, last
     assert company.pays(company.first, alice, bob)
 
 
-def test_an_instance_with_the_key_logs_a_peer_that_it_cannot_follow(folder, stack):
-    company = Company(folder, stack, size=2)
+def test_an_instance_with_the_key_logs_a_peer_that_it_cannot_follow(homes, stack):
+    company = Company(homes, stack, size=2)
     company.form_fleet()
     second = company.instances[1]
     second.stop("gateway")
-    (folder / "tokens").write_text(f"other operator {'00' * 32}\n")
-    second.settings["API_TOKENS_FILE"] = str(folder / "tokens")
+    (homes / "tokens").write_text(f"other operator {'00' * 32}\n")
+    second.settings["API_TOKENS_FILE"] = str(homes / "tokens")
     second.start("gateway")
-    log = folder / "i0.log"
+    log = homes / "i0.log"
     wait_until("it is logged", lambda: re.search("cannot follow.*token_required", log.read_text()), 0.05)
