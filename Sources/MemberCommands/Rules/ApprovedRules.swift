@@ -37,6 +37,11 @@ struct ApprovedRules: Sendable {
         approvals += other.approvals.filter { !approvals.contains($0) }
     }
 
+    /// Whether enough of these members have approved.
+    func isComplete(under manifest: CheckedManifest) -> Bool {
+        rules.valid(approvals, under: manifest).count >= manifest.manifestSet.threshold
+    }
+
     /// The same rules with only the valid approvals of these members.
     func checked(under manifest: CheckedManifest) -> ApprovedRules {
         ApprovedRules(rules, approvals: rules.valid(approvals, under: manifest))

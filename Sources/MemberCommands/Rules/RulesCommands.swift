@@ -153,7 +153,7 @@ struct RulesLoadCommand: MemberCommand {
             ? session.output.json(answer.json ?? "")
             : session.output.lines(["Version \(version) of the rules is in force."])
         if manifest != nil {
-            try RulesMemory(quorumKey: file.rules.quorumKey, in: session).remember(approved, in: session)
+            try RulesMemory(quorumKey: file.rules.quorumKey, in: session).rememberInForce(approved, in: session)
         }
         return .done
     }
@@ -201,7 +201,7 @@ struct RulesShowCommand: MemberCommand {
         if memory.highest > rules.version {
             session.output.remark("Warning: You have seen version \(memory.highest), which is not in force here.")
         }
-        try memory.remember(ApprovedRules(rules, approvals: valid), in: session)
+        try memory.rememberInForce(ApprovedRules(rules, approvals: valid), in: session)
         return .done
     }
 }

@@ -25,18 +25,22 @@ struct RulesForgetCommand: MemberCommand {
     var yes = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let manifest = try own.manifest(in: session)
-        let (version, quorumKey) = try draft(under: manifest, in: session)
+        let manifests = try own.manifests(in: session)
+        let (version, quorumKey) = try draft(under: manifests.last, in: session)
         let memory = RulesMemory(quorumKey: quorumKey, in: session)
         guard memory.knows(version) else {
             throw CommandFailure.failed("You have not seen version \(version). The highest is \(memory.highest).")
         }
-        if let manifest, let known = memory.approved(version: version, in: session),
-            known.checked(under: manifest).approvals.count >= manifest.manifestSet.threshold
-        {
+        let known = memory.approved(version: version, in: session)
+        if memory.wasInForce(version) {
+            session.output.remark("Warning: Version \(version) has been in force, so it is not a draft.")
+        } else if let known, manifests.contains(where: known.isComplete) {
             session.output.remark("Warning: Enough members have approved version \(version), so it is not a draft.")
-            session.output.remark("If you forget it, an enclave that you unlock accepts the rules before it again.")
+        } else {
+            session.output.remark("Warning: Other members may have finished version \(version). Ask them first.")
         }
+        session.output.remark("If you forget it, an enclave that you unlock accepts the rules before it again.")
+
         try Confirmation.demandPossible(isGiven: yes, in: session)
         try Confirmation.ask("Forget version \(version) of the rules?", isGiven: yes, in: session)
         try memory.forget(version)

@@ -11,7 +11,7 @@ import TextFormats
 /// restarted enclave takes no older rules, and `renclave unlock` loads its text.
 ///
 /// Each version has files of its own, so two commands at once lose nothing: `7` has the hash, and `7.json` the body of
-/// `POST /rules` with the approvals that are known.
+/// `POST /rules` with the approvals that are known. `7.in-force` is there if an enclave has held that version.
 struct RulesMemory {
     /// More than a date or the seconds since 1970 need as a version, and a millionth of all versions.
     private static let largestStep: UInt64 = 10_000_000_000
@@ -30,13 +30,21 @@ struct RulesMemory {
 
     func knows(_ version: UInt64) -> Bool { versions.contains(version) }
 
+    /// Whether this user has seen an enclave hold a version. One that they only approved may have been in force too.
+    func wasInForce(_ version: UInt64) -> Bool { markOfForce(version).map(MemberFiles.exists) ?? false }
+
+    private func markOfForce(_ version: UInt64) -> String? {
+        directory.map { Directory.path(of: "\(version).in-force", in: $0) }
+    }
+
     /// Refuses rules that would undo newer ones, or stand beside others with the same version.
     func demandNewest(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
         guard rules.version > highest || read("\(highest)", in: session) == Array(Hex.encode(rules.hash).utf8) else {
             throw .failed(
                 "These rules have version \(rules.version), but you have seen other rules with version \(highest).",
-                hint: "Use those, or give these a higher version. If version \(highest) was only a draft: "
-                    + "renclave rules forget \(highest)")
+                hint: "Use those, or give these a higher version."
+                    + (wasInForce(highest)
+                        ? "" : " If version \(highest) was only a draft: renclave rules forget \(highest)"))
         }
     }
 
@@ -70,11 +78,19 @@ struct RulesMemory {
         }
     }
 
+    /// Records rules that an enclave holds.
+    func rememberInForce(_ approved: ApprovedRules, in session: CommandSession) throws(CommandFailure) {
+        try remember(approved, in: session)
+        guard let path = markOfForce(approved.rules.version) else { return }
+        try StagedFile(Span(), for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+    }
+
     func forget(_ version: UInt64) throws(CommandFailure) {
         guard let path = directory.map({ Directory.path(of: "\(version)", in: $0) }) else { return }
         // The paths are copied for the calls.
         guard unsafe unlink(path) == 0 else { throw .system("\(path) cannot be removed", errno) }
         unsafe unlink("\(path).json")
+        if let mark = markOfForce(version) { unsafe unlink(mark) }
     }
 
     private func read(_ name: String, in session: CommandSession) -> [UInt8]? {

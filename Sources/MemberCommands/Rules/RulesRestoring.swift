@@ -45,13 +45,13 @@ struct RulesRestoring: Sendable {
             guard held < memory.highest else { return }
             throw .failed(
                 "You have approved or seen version \(memory.highest), but too few approvals of today's members are at "
-                    + "hand. If it is a draft that you want to drop: renclave rules forget \(memory.highest)")
+                    + "hand.")
         }
         guard newest.rules.version > held else { return }
         let answer = try await client.call(RulesCalls.load, newest.json)
         guard answer.status == 200 else { throw answer.refusal(from: address) }
         session.output.remark("Version \(newest.rules.version) of the rules is in force.")
-        try memory.remember(newest, in: session)
+        try memory.rememberInForce(newest, in: session)
     }
 
     private func memory(of manifest: CheckedManifest) -> RulesMemory {
