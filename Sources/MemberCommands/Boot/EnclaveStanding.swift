@@ -23,6 +23,10 @@ struct EnclaveStanding: Sendable {
     let memberChanges: UInt32
     /// The version of the rules that it holds.
     let rulesVersion: Int64?
+    /// It accepts no older rules: the highest version that it has held, or that a member named with their share.
+    let lowestRulesVersion: Int64?
+    /// Whether it signs without rules, as a development enclave does.
+    let signsEverything: Bool
     /// Why it cannot use the rules that came with the key.
     let rulesProblem: String?
     private let fingerprint: [UInt8]?
@@ -37,6 +41,8 @@ struct EnclaveStanding: Sendable {
         sharesReceived = try body[keys.received] ?? 0
         memberChanges = try body[keys.memberChanges] ?? 0
         rulesVersion = try body[keys.rules]?[RulesCalls.Status.keys.version]
+        lowestRulesVersion = try body[keys.rules]?[RulesCalls.Status.keys.lowestVersion]
+        signsEverything = try body[keys.rules]?[RulesCalls.Status.keys.signs] ?? "everything" == "everything"
         rulesProblem = try body[keys.rules]?[RulesCalls.Status.keys.problem]
         fingerprint = try body[keys.fingerprint]
         keyCheck = try body[keys.keyCheck]

@@ -63,6 +63,9 @@ struct RulesMemory {
         return try? ApprovedRules(JSONBody(bytes, RulesCalls.load.request))
     }
 
+    /// The rules of the highest version.
+    func newest(in session: CommandSession) -> ApprovedRules? { approved(version: highest, in: session) }
+
     func remember(_ approved: ApprovedRules, in session: CommandSession) throws(CommandFailure) {
         guard let directory else {
             throw .misuse("There is no home directory to remember the rules in.", hint: "Set XDG_STATE_HOME.")

@@ -2,7 +2,9 @@
 # Copyright (c) the renclave authors
 """After a restart, unlock loads the rules that its members stand behind, or says why it cannot."""
 
+import pytest
 from people import FILE, restart
+from rules_trial import information
 
 
 def test_rules_that_were_in_force_are_never_called_a_draft(company):
@@ -26,3 +28,34 @@ def test_rules_that_earlier_members_approved_are_no_draft(company):
     company.approve_rules(carol, alice)
     company.replace(carol, "dave", alice, bob)
     assert "not a draft" in alice.run(None, "rules", "forget", 1, "--quorum", FILE, "--yes").stderr
+
+
+@pytest.mark.parametrize("is_replaced", [False, True])
+def test_rules_that_every_member_forgot_do_not_come_back_from_the_gateway(company, is_replaced):
+    alice, bob, carol, first = *company.people, company.first
+    company.load_rules(alice, bob)
+    company.approve_rules(alice, bob)
+    restart(first)
+    bob.run(first, "unlock", FILE)
+    for person in alice, bob:
+        person.run(None, "rules", "forget", "rules.json", "--yes")
+        (person.home / "rules.json.approvals").unlink()
+    if is_replaced:
+        with (alice.home / "rules.json").open("a") as draft:
+            draft.write(" ")
+        alice.run(None, "rules", "approve", "rules.json", "--quorum", FILE, "--yes")
+    restart(first)
+    company.unlock(first, alice, carol if is_replaced else bob)
+    assert information(first)["rules"].get("version") == (None if is_replaced else 1)
+
+
+def test_the_last_member_is_told_if_the_rules_of_another_lack_approvals(company):
+    alice, bob, carol, first = *company.people, company.first
+    company.load_rules(alice, bob)
+    restart(first)
+    assert "The rules are not loaded. Version 1" in company.unlock(first, alice, carol).stderr
+    assert "Version 1 of the rules is in force" in bob.run(first, "unlock", FILE).stderr
+
+
+def test_unlock_says_so_if_no_member_knows_any_rules(company):
+    assert "signs nothing until it has rules" in company.unlock(company.first, company.carol).stderr
