@@ -152,10 +152,10 @@ extension QuorumUnlocking.Place {
     ///
     /// - Parameter member: nil if only the shares of others are sent.
     func shares(
-        of member: OwnKeyOptions.Member?, beside others: [(share: ShareSealing, manifestHash: [UInt8])],
+        of member: OwnKeyOptions.Member?, beside others: [RemoteShare],
         _ nonces: NonceOptions, in session: CommandSession
     ) throws(CommandFailure) -> [ShareSealing] {
-        let fitting = others.filter { $0.manifestHash == manifest.checked.hash }.map(\.share)
+        let fitting = others.filter { $0.manifestHash == manifest.checked.hash }.map(\.sealing)
         guard fitting.count == others.count else {
             throw .failed(
                 "A share in --add is for another enclave.",

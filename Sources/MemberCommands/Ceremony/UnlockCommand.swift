@@ -71,12 +71,15 @@ struct UnlockCommand: MemberCommand {
         switch try await unlocking.prepare(quorum) {
         case .loaded(let report):
             try say(report, to: session.output)
+            if !added.isEmpty {
+                await rules.offer(under: quorum.present.manifest.checked, with: added.compactMap(\.rules))
+            }
             await rules.load(under: quorum.present.manifest.checked)
         case .waiting(let place):
             let member = try own.find(for: place.manifest.checked.shareSet, in: session)
             if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
             let shares = try place.shares(of: member, beside: added, nonces, in: session)
-            await rules.offer(under: place.manifest.checked)
+            await rules.offer(under: place.manifest.checked, with: added.compactMap(\.rules))
             let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
             try save(place.quorum, isLoaded: result?.report != nil, in: session)
             let status = try tell(result, at: place, to: session.output)
@@ -86,7 +89,9 @@ struct UnlockCommand: MemberCommand {
             let member = try own.read(for: place.manifest.checked.shareSet, in: session)
             guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { break }
             session.output.remark("The gateway cannot be reached. Send this line to the member who sent you the file:")
-            try session.output.lines([MemberMessage.share(share, manifestHash: place.manifest.checked.hash).line])
+            let manifest = place.manifest.checked
+            let remote = RemoteShare(sealing: share, manifestHash: manifest.hash, rules: rules.own(under: manifest))
+            try session.output.lines([MemberMessage.share(remote).line])
         }
         return .done
     }

@@ -20,8 +20,8 @@ struct AdditionOptions: ParsableArguments {
     /// - Returns: the sealed shares, which are for a waiting enclave and are not kept.
     func apply(
         to file: inout QuorumFile, in session: CommandSession
-    ) throws(CommandFailure) -> [(share: ShareSealing, manifestHash: [UInt8])] {
-        var shares: [(share: ShareSealing, manifestHash: [UInt8])] = []
+    ) throws(CommandFailure) -> [RemoteShare] {
+        var shares: [RemoteShare] = []
         for text in add {
             guard let message = try message(in: text, adding: &file, session) else { continue }
             switch message {
@@ -30,7 +30,7 @@ struct AdditionOptions: ParsableArguments {
             case .change(let approvals):
                 guard let change = file.change?.change else { continue }
                 file.add(ApprovedChange(change), approvals)
-            case .share(let share, let hash): shares.append((share, hash))
+            case .share(let share): shares.append(share)
             }
         }
         return shares

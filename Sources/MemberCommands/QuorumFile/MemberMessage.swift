@@ -10,7 +10,7 @@ import TextFormats
 /// secret, and short enough to be pasted into a chat as one line.
 enum MemberMessage: Sendable {
     case approval(Approval)
-    case share(ShareSealing, manifestHash: [UInt8])
+    case share(RemoteShare)
     case drill(DrillAnswer)
     /// Approvals of a change of members.
     case change([ChangeMembersRequest.Approval])
@@ -42,12 +42,7 @@ enum MemberMessage: Sendable {
         if let approval = json.member("approval") {
             self = .approval(try Approval.decode(approval.compact()))
         } else if let share = json.member("share") {
-            self = .share(
-                ShareSealing(
-                    alias: try share.required("member_alias").text(),
-                    envelope: try share.required("sealed_share").hexBytes(count: SealedShare.byteCount),
-                    signature: try share.required("signature").hexBytes()),
-                manifestHash: try share.required("manifest_hash").hexBytes(count: 32))
+            self = .share(try RemoteShare(share))
         } else if let approvals = json.member("change") {
             self = .change(
                 try approvals.elements().map { (approval) throws(QuorumError) in
@@ -61,15 +56,39 @@ enum MemberMessage: Sendable {
     private var json: JSONValue {
         switch self {
         case .approval(let approval): .fields(["approval": approval.json])
-        case .share(let share, let hash):
-            .fields([
-                "share": .fields([
-                    "member_alias": .string(share.alias), "sealed_share": .hex(share.envelope),
-                    "signature": .hex(share.signature), "manifest_hash": .hex(hash),
-                ])
-            ])
+        case .share(let share): .fields(["share": share.json])
+
         case .drill(let answer): .fields(["drill": answer.json])
         case .change(let approvals): .fields(["change": .array(approvals.map(\.json))])
         }
+    }
+}
+
+/// The share of a member who does not reach the gateway.
+struct RemoteShare: Sendable {
+    let sealing: ShareSealing
+    /// Of the enclave that it is sealed for.
+    let manifestHash: [UInt8]
+    /// The rules whose version the share names. The enclave accepts no older ones.
+    let rules: ApprovedRules?
+}
+
+extension RemoteShare {
+    fileprivate init(_ json: JSONValue) throws(QuorumError) {
+        sealing = ShareSealing(
+            alias: try json.required("member_alias").text(),
+            envelope: try json.required("sealed_share").hexBytes(count: SealedShare.byteCount),
+            signature: try json.required("signature").hexBytes())
+        manifestHash = try json.required("manifest_hash").hexBytes(count: 32)
+        // Rules that this version cannot read must not stop the share.
+        rules = json.member("rules").flatMap { try? ApprovedRules(JSONBody($0.compact(), RulesCalls.load.request)) }
+    }
+
+    fileprivate var json: JSONValue {
+        .fields([
+            "member_alias": .string(sealing.alias), "sealed_share": .hex(sealing.envelope),
+            "signature": .hex(sealing.signature), "manifest_hash": .hex(manifestHash),
+            "rules": rules.flatMap { try? JSONValue(parsing: $0.json) },
+        ])
     }
 }

@@ -13,11 +13,14 @@ struct RulesRestoring: Sendable {
     let address: GatewayAddress
     let session: CommandSession
 
+    /// The rules that this member has approved or seen last.
+    func own(under manifest: CheckedManifest) -> ApprovedRules? { memory(of: manifest).newest(in: session) }
+
     /// Leaves rules with the gateway, for the member who completes the key and may know fewer approvals.
     ///
     /// - Parameter others: those of members who do not reach the gateway.
     func offer(under manifest: CheckedManifest, with others: [ApprovedRules] = []) async {
-        for rules in others + [memory(of: manifest).newest(in: session)].compactMap(\.self) {
+        for rules in others + [own(under: manifest)].compactMap(\.self) {
             _ = try? await GatewayClient.withClient(of: address, in: session) {
                 try await $0.call(RulesCalls.offer, rules.json)
             }

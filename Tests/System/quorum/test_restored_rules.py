@@ -59,3 +59,14 @@ def test_the_last_member_is_told_if_the_rules_of_another_lack_approvals(company)
 
 def test_unlock_says_so_if_no_member_knows_any_rules(company):
     assert "signs nothing until it has rules" in company.unlock(company.first, company.carol).stderr
+
+
+def test_the_line_of_a_member_who_does_not_reach_the_gateway_brings_their_rules(company):
+    alice, bob, carol, first = *company.people, company.first
+    company.load_rules(alice, bob)
+    company.load_rules(carol, bob)
+    restart(first)
+    alice.run(first, "unlock", FILE)
+    alice.send(FILE, bob)
+    line = bob.run(None, "unlock", FILE).stdout.strip()
+    assert "Version 2 of the rules is in force" in alice.run(first, "unlock", FILE, "--add", line).stderr
