@@ -50,10 +50,10 @@ struct EnclaveMeeting: Sendable {
     /// Checks that an enclave with the key has the members of a file. One that is behind is told of the change.
     func requireMembers(of file: QuorumFile) async throws(CommandFailure) {
         let present = file.present.manifest.checked
-        guard standing.manifestHash != present.hash else { return }
-        let held = try await OfferedManifest.held(by: client).checked()
-        guard let difference = held.memberDifference(from: present) else { return }
-        if let (manifest, shares) = file.lastChange, held.nonce < manifest.checked.nonce {
+        let members = try await EnclaveMembers.ask(
+            client, manifestHash: standing.manifestHash, haveChanged: standing.memberChanges > 0, knowing: present)
+        guard let difference = members.difference(from: present) else { return }
+        if let (manifest, shares) = file.lastChange, members.counted.nonce < manifest.checked.nonce {
             let news = BootStandardRequest(
                 manifestEnvelope: manifest.envelope.json.compact(),
                 commitments: CommitmentsText(json: shares.commitmentsText))
@@ -74,20 +74,5 @@ struct EnclaveMeeting: Sendable {
             "\(manifest.approvals.count) of \(manifest.checked.manifestSet.threshold) members have approved.",
             hint: "Still to approve: \(manifest.silent.map(\.quoted).joined(separator: ", ")). "
                 + "They run renclave approve, and you add what they send with --add.")
-    }
-}
-
-extension CheckedManifest {
-    /// What is wrong with an enclave that has this manifest; nil if it has the members of the user's own.
-    func memberDifference(from own: CheckedManifest) -> CommandFailure? {
-        guard !hasMembers(of: own) else { return nil }
-        guard nonce < own.nonce else {
-            return .failed(
-                "The enclave has other members than your quorum file, in manifest \(nonce).",
-                hint: "Ask another member for the newest file. If it has no such change, stop this enclave.")
-        }
-        return .failed(
-            "The enclave has manifest \(nonce), with the members from before the last change.",
-            hint: "Restart the enclave, and load the key again with the new file: renclave unlock FILE.quorum")
     }
 }

@@ -26,6 +26,8 @@ struct EnclaveReport: Sendable {
     /// The number of shares that restore the key.
     let threshold: UInt32?
     let sharesReceived: UInt32?
+    /// How often the members have changed, as far as the enclave knows.
+    let memberChanges: UInt32
     /// What it signs, in words.
     let rules: String?
 
@@ -45,6 +47,7 @@ struct EnclaveReport: Sendable {
         }
         threshold = try body[keys.threshold]
         sharesReceived = try body[keys.received]
+        memberChanges = try body[keys.memberChanges] ?? 0
         rules = try body[keys.rules].map(Self.rules)
         let entry = EnclaveInformation.Entry.keys
         let last = try body[keys.history].last

@@ -48,10 +48,10 @@ struct GatewayStatus: Sendable {
     private static func difference(
         of enclave: EnclaveReport?, from own: CheckedManifest?, _ client: GatewayClient
     ) async throws -> CommandFailure? {
-        guard let own, let hash = enclave?.manifestHash, hash != own.hash else { return nil }
-        let held = try await OfferedManifest.held(by: client).checked()
-        guard held.quorumKey == own.quorumKey else { return nil }
-        return held.memberDifference(from: own)
+        guard let own, let enclave, let hash = enclave.manifestHash else { return nil }
+        let members = try await EnclaveMembers.ask(
+            client, manifestHash: hash, haveChanged: enclave.memberChanges > 0, knowing: own)
+        return members.booted.quorumKey == own.quorumKey ? members.difference(from: own) : nil
     }
 
     /// Accepts 200 and 503.

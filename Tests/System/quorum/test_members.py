@@ -197,3 +197,10 @@ def test_an_instance_with_the_key_logs_a_peer_that_it_cannot_follow(homes, stack
     second.start("gateway")
     log = homes / "i0.log"
     wait_until("it is logged", lambda: re.search("cannot follow.*token_required", log.read_text()), 0.05)
+
+
+def test_the_old_file_fails_at_an_enclave_that_knows_the_new_members_and_has_not_restarted(company):
+    alice, bob, carol = company.people
+    company.replace(carol, "dave", alice, bob)
+    for command in ["status", "--quorum", FILE], ["unlock", FILE]:
+        assert "other members than your quorum file" in carol.run(company.first, *command, code=1).stderr
