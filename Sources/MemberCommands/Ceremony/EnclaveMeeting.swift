@@ -49,18 +49,27 @@ struct EnclaveMeeting: Sendable {
 
     /// Checks that an enclave with the key has the members of a file. One that is behind is told of the change.
     func requireMembers(of file: QuorumFile) async throws(CommandFailure) {
+        if let difference = try await tellMembers(of: file)?.difference(from: file.present.manifest.checked) {
+            throw difference
+        }
+    }
+
+    /// Tells the enclave of the file's last change of members, unless it knows.
+    ///
+    /// - Returns: its members before that; nil if it does not hold the file's key.
+    func tellMembers(of file: QuorumFile) async throws(CommandFailure) -> EnclaveMembers? {
         let present = file.present.manifest.checked
+        guard standing.key?.fingerprint == Hex.encode(present.quorumKey.fingerprint) else { return nil }
         let members = try await EnclaveMembers.ask(
             client, manifestHash: standing.manifestHash, haveChanged: standing.memberChanges > 0, knowing: present)
-        guard let difference = members.difference(from: present) else { return }
         if let (manifest, shares) = file.lastChange, members.counted.nonce < manifest.checked.nonce {
             let news = BootStandardRequest(
                 manifestEnvelope: manifest.envelope.json.compact(),
                 commitments: CommitmentsText(json: shares.commitmentsText))
-            // The restart that the error asks for has the same effect.
+            // Each caller asks for a restart, which has the same effect.
             _ = try? await client.call(PresentMembers.tell, news.json)
         }
-        throw difference
+        return members
     }
 
     /// Gives the enclave a manifest, or the approvals that it lacks.

@@ -138,11 +138,25 @@ struct UnlockCommand: MemberCommand {
 // MARK: - From another enclave
 
 extension UnlockCommand {
+    /// Tells both enclaves of the last change of members. The giver may still have the old manifest, as in a rolling
+    /// restart.
+    private func tellMembers(
+        of quorum: QuorumFile, giver: GatewayClient, taker: GatewayClient, in session: CommandSession
+    ) async throws(CommandFailure) {
+        let present = quorum.present.manifest.checked
+        let giving = try await EnclaveMeeting.begin(with: giver).tellMembers(of: quorum)
+        try await EnclaveMeeting.begin(with: taker).requireMembers(of: quorum)
+        guard let giving, let difference = giving.difference(from: present) else { return }
+        guard !giving.areAhead(of: present) else { throw difference }
+        session.output.remark("Warning: \(giver.address.text): \(difference.sentence) Restart it too.")
+    }
+
     private func forward(
         _ quorum: QuorumFile, from giver: GatewayAddress, to taker: GatewayAddress, in session: CommandSession
     ) async throws {
         let trust = try ReleaseTrust(of: quorum.present.manifest.checked, accepted, in: session)
         let report = try await GatewayClient.withClients(of: [giver, taker], in: session) { clients in
+            if !nonces.rollback { try await tellMembers(of: quorum, giver: clients[0], taker: clients[1], in: session) }
             let standing = try await EnclaveStanding.ask(clients[1])
             let manifest = try quorum.manifest(for: standing)
             try quorum.demandConfirmed(manifest)

@@ -204,3 +204,18 @@ def test_the_old_file_fails_at_an_enclave_that_knows_the_new_members_and_has_not
     company.replace(carol, "dave", alice, bob)
     for command in ["status", "--quorum", FILE], ["unlock", FILE]:
         assert "other members than your quorum file" in carol.run(company.first, *command, code=1).stderr
+
+
+@pytest.mark.parametrize("missed", ["giver", "taker"])
+def test_unlock_from_another_enclave_tells_both_of_the_change(company, missed):
+    alice, bob, carol, first = *company.people, company.first
+    company.load_rules(alice, bob)
+    second = company.start("second")
+    alice.run(second, "unlock", FILE, "--from", first.url)
+    company.replace(carol, "dave", alice, bob)
+    if missed == "giver":
+        ran = alice.run(company.start("third"), "unlock", FILE, "--from", second.url)
+    else:
+        ran = alice.run(second, "unlock", FILE, "--from", first.url, code=1)
+    assert not company.pays(second, alice, carol)
+    assert "before the last change" in ran.stderr
