@@ -72,6 +72,13 @@ struct CeremonyMembersCommand: MemberCommand {
         quorum.add(ApprovedChange(change), [])
         let path = try quorum.save(to: file, in: session)
         try say(present.checked, next, Moment(milliseconds: end), path, to: session.output)
+        let newest = quorum.present.manifest.checked
+        if !next.hasBuild(of: newest) {
+            session.output.remark(
+                "Warning: This enclave does not run the release of manifest \(newest.nonce), so the new members get only "
+                    + "the older one. Run this command at an enclave of the newer release instead, or run renclave "
+                    + "ceremony update again when the change is finished.")
+        }
         return .done
     }
 

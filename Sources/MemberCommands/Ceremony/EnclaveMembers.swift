@@ -12,6 +12,11 @@ struct EnclaveMembers: Sendable {
     /// The manifest of the members whose approvals count.
     let counted: CheckedManifest
 
+    /// The hint for an enclave whose build has no manifest with the present members.
+    static let wayToBuild =
+        "Start an enclave of the present members' release. Or let them approve this one: renclave ceremony update, "
+        + "and then renclave approve"
+
     /// Asks an enclave that has a manifest.
     ///
     /// - Parameter own: the user's manifest, which saves a call if it has the enclave's hash.
@@ -37,6 +42,8 @@ struct EnclaveMembers: Sendable {
         guard let old = [booted, counted].first(where: { !$0.hasMembers(of: own) }) else { return nil }
         return .failed(
             "The enclave has manifest \(old.nonce), with the members from before the last change.",
-            hint: "Restart the enclave, and load the key again with the new file: renclave unlock FILE.quorum")
+            hint: booted.hasBuild(of: own)
+                ? "Restart the enclave, and load the key again with the new file: renclave unlock FILE.quorum"
+                : Self.wayToBuild)
     }
 }

@@ -76,7 +76,7 @@ struct QuorumUnlocking: Sendable {
         in meeting: EnclaveMeeting, _ client: GatewayClient, _ quorum: QuorumFile
     ) async throws -> Place {
         var quorum = quorum
-        let hash = try quorum.manifest(for: meeting.standing).checked.hash
+        let hash = try quorum.manifest(for: meeting.standing, allowingFormerMembers: nonces.rollback).checked.hash
         try await meeting.complete(&quorum)
         guard let manifest = quorum.manifest(withHash: hash) else { throw CommandFailure.noQuorumFile }
         let trust = try trust(manifest, in: quorum)
@@ -108,9 +108,9 @@ struct QuorumUnlocking: Sendable {
         let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
         let memory = try nonces.check(manifest.checked, in: session)
         let isKnown = quorum.confirmed.contains {
-            memory.knows($0.checked) && $0.checked.manifest.enclave == manifest.checked.manifest.enclave
-                && $0.checked.manifest.pivot == manifest.checked.manifest.pivot
+            memory.knows($0.checked) && $0.checked.hasBuild(of: manifest.checked)
         }
+
         return isKnown ? trust.anyBuild() : trust.vouching
     }
 
@@ -185,7 +185,8 @@ extension CommandFailure {
 
 extension QuorumFile {
     /// The manifest for an enclave: the one that it has, or the newest for its build.
-    func manifest(for standing: EnclaveStanding) throws(CommandFailure) -> ApprovedManifest {
+    func manifest(for standing: EnclaveStanding, allowingFormerMembers: Bool) throws(CommandFailure) -> ApprovedManifest
+    {
         if let hash = standing.manifestHash {
             if let held = manifest(withHash: hash) { return held }
             throw .failed(
@@ -196,6 +197,11 @@ extension QuorumFile {
             throw .failed(
                 "The members have not approved the build that this enclave runs.",
                 hint: "For a new release: renclave ceremony update, and then renclave approve by enough members")
+        }
+        guard allowingFormerMembers || manifest.checked.hasMembers(of: present.manifest.checked) else {
+            throw .failed(
+                "Only the members from before the last change have approved the build that this enclave runs.",
+                hint: EnclaveMembers.wayToBuild)
         }
         return manifest
     }

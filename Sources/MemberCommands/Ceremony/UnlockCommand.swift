@@ -158,7 +158,7 @@ extension UnlockCommand {
         let report = try await GatewayClient.withClients(of: [giver, taker], in: session) { clients in
             if !nonces.rollback { try await tellMembers(of: quorum, giver: clients[0], taker: clients[1], in: session) }
             let standing = try await EnclaveStanding.ask(clients[1])
-            let manifest = try quorum.manifest(for: standing)
+            let manifest = try quorum.manifest(for: standing, allowingFormerMembers: nonces.rollback)
             try quorum.demandConfirmed(manifest)
             try nonces.requirePresentMembers(manifest.checked, in: session)
             let source = try await ForwardingSource.ask(

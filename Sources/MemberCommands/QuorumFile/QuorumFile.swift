@@ -114,6 +114,11 @@ extension CheckedManifest {
         manifestSet.set == other.manifestSet.set && shareSet.set == other.shareSet.set
     }
 
+    /// Whether both are for the same program, with the same measurements.
+    func hasBuild(of other: CheckedManifest) -> Bool {
+        manifest.enclave == other.manifest.enclave && manifest.pivot == other.manifest.pivot
+    }
+
     var nonce: UInt32 { manifest.namespace.nonce }
 }
 
