@@ -91,7 +91,10 @@ struct CeremonyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ceremony",
         abstract: "Create a quorum key, and change its release or its members.",
-        subcommands: [CeremonyStartCommand.self, CeremonyUpdateCommand.self, CeremonyMembersCommand.self]
+        subcommands: [
+            CeremonyStartCommand.self, CeremonyUpdateCommand.self, CeremonyMembersCommand.self,
+            CeremonyForgetCommand.self,
+        ]
     )
 }
 

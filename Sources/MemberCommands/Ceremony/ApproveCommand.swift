@@ -70,7 +70,9 @@ struct ApproveCommand: MemberCommand {
         // First the record, then the approval: an approval that cannot be recorded is not given.
         let messages = try quorum.approve(manifest.checked, with: keys)
         // A manifest for other members cannot be used before the key is split again. Until then the present one counts.
-        if quorum.pendingChange == nil { try memory.remember(manifest.checked, in: session) }
+        if quorum.pendingChange == nil {
+            try memory.remember(manifest.checked, proposedAfter: quorum.nonceBeforeProposal, in: session)
+        }
         var path = try quorum.save(to: file, in: session)
         let delivery = await Self.deliver(quorum, to: address, in: session)
         if let split = delivery.split {

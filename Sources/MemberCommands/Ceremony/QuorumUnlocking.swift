@@ -106,6 +106,7 @@ struct QuorumUnlocking: Sendable {
     private func trust(_ manifest: ApprovedManifest, in quorum: QuorumFile) throws(CommandFailure) -> EnclaveVouching {
         try quorum.demandConfirmed(manifest)
         let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
+        _ = try nonces.place.memory(after: quorum, in: session)
         let memory = try nonces.check(manifest.checked, in: session)
         let isKnown = quorum.confirmed.contains {
             memory.knows($0.checked) && $0.checked.hasBuild(of: manifest.checked)

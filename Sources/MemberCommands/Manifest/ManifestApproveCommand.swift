@@ -67,7 +67,7 @@ struct ManifestApproveCommand: MemberCommand {
         try Confirmation.ask("Approve this manifest?", isGiven: yes, in: session)
         let approval = try Self.approve(checked, alias: member.alias, with: pair)
         // First the record, then the output: an approval that cannot be recorded is not given.
-        try memory.remember(checked, in: session)
+        try memory.remember(checked, proposedAfter: offered.proposedAfter, in: session)
         try write(approval, of: checked, to: session.output)
         return .done
     }

@@ -22,6 +22,8 @@ struct NonceMemory {
         case lowerNonce(UInt32, below: UInt32)
         case otherManifest(hash: String)
         case otherKey(fingerprint: String)
+        /// The manifest would pass, but for a proposal that the member approved.
+        case proposal(nonce: UInt32)
     }
 
     fileprivate struct Entry {
@@ -29,6 +31,8 @@ struct NonceMemory {
         let quorumKeyFingerprint: String
         let nonce: UInt32
         let manifestHash: String
+        /// For a proposal: the nonce of the manifest that counted before it.
+        var proposedAfter: UInt32?
 
         func isFor(_ other: Entry) -> Bool {
             hasName(of: other) && quorumKeyFingerprint == other.quorumKeyFingerprint
@@ -123,10 +127,13 @@ extension NonceMemory {
             found.append(.otherKey(fingerprint: current.quorumKeyFingerprint))
         }
         guard let known = entries.first(where: { $0.isFor(offered) }) else { return found }
-        if offered.nonce < known.nonce {
+        if let before = known.proposedAfter, before <= offered.nonce, offered.nonce < known.nonce {
+            found.append(.proposal(nonce: known.nonce))
+        } else if offered.nonce < known.nonce {
             found.append(.lowerNonce(offered.nonce, below: known.nonce))
         } else if offered.nonce == known.nonce, offered.manifestHash != known.manifestHash {
-            found.append(.otherManifest(hash: known.manifestHash))
+            found.append(
+                known.proposedAfter == nil ? .otherManifest(hash: known.manifestHash) : .proposal(nonce: known.nonce))
         }
         return found
     }
@@ -136,7 +143,7 @@ extension NonceMemory.Objection {
     fileprivate func isAllowed(by allowance: NonceMemory.Allowance) -> Bool {
         switch self {
         case .otherKey: allowance.rollback || allowance.newQuorumKey
-        case .lowerNonce, .otherManifest: allowance.rollback
+        case .lowerNonce, .otherManifest, .proposal: allowance.rollback
         }
     }
 
@@ -146,6 +153,7 @@ extension NonceMemory.Objection {
             "you accepted nonce \(known), and this manifest has nonce \(offered)"
         case .otherManifest(let hash): "you accepted a different manifest with the same nonce, \(hash)"
         case .otherKey(let fingerprint): "you accepted a different quorum key, \(fingerprint)"
+        case .proposal(let nonce): "you approved manifest \(nonce), which other members may have finished"
         }
     }
 
@@ -153,6 +161,8 @@ extension NonceMemory.Objection {
         switch self {
         case .otherKey: "If all members agreed on a new key, add --new-quorum-key."
         case .lowerNonce, .otherManifest: "If all members agreed to this, add --rollback."
+        case .proposal:
+            "If they did, use their quorum file and that release. If they dropped it: renclave ceremony forget FILE.quorum"
         }
     }
 }
@@ -162,18 +172,58 @@ extension NonceMemory.Objection {
 extension NonceMemory {
     /// Records that a manifest was accepted; never lowers a nonce.
     ///
-    /// Reads and compares the record again under a lock, because another command may have changed it.
-    mutating func remember(_ manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
-        let agreed = Entry(manifest)
+    /// - Parameter present: for a proposal, the nonce of the manifest that counts until enough members approve.
+    mutating func remember(
+        _ manifest: CheckedManifest, proposedAfter present: UInt32? = nil, in session: CommandSession
+    ) throws(CommandFailure) {
+        try change(Entry(manifest), in: session) { (memory, known) throws(CommandFailure) in
+            var agreed = Entry(manifest)
+            // The warnings for allowed conflicts were already printed.
+            try memory.check(memory.objections(to: agreed), name: agreed.name, in: nil)
+            if let known, known.nonce > agreed.nonce { return known }
+            let before = known.map { $0.proposedAfter ?? $0.nonce } ?? 0
+            if let present, before < agreed.nonce { agreed.proposedAfter = max(present, before) }
+            return agreed
+        }
+    }
+
+    /// The nonce of the proposal that this member approved, and has not seen finished.
+    func proposal(for manifest: CheckedManifest) -> UInt32? {
+        entries.first { $0.isFor(Entry(manifest)) && $0.proposedAfter != nil }?.nonce
+    }
+
+    /// Records that the members have finished the proposal, if it is one of these manifests.
+    mutating func finishProposal(among confirmed: [CheckedManifest], in session: CommandSession) throws(CommandFailure)
+    {
+        guard let finished = confirmed.first(where: knows), proposal(for: finished) != nil else { return }
+        try change(Entry(finished), in: session) { _, known in
+            known.flatMap { $0.nonce > finished.nonce ? $0 : nil } ?? Entry(finished)
+        }
+    }
+
+    /// Goes back from a proposal to the manifest that counts, but never behind what counted before the proposal.
+    mutating func forgetProposal(keeping present: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+        try change(Entry(present), in: session) { (_, known) throws(CommandFailure) in
+            guard let before = known?.proposedAfter, before <= present.nonce else {
+                throw .failed(
+                    "This quorum file is older than what you accepted before the proposal. Nothing was changed.",
+                    hint: "Use the newest copy of the file.")
+            }
+            return Entry(present)
+        }
+    }
+
+    /// Replaces the entry of a quorum key. Reads the record again under a lock, because another command may have changed
+    /// it.
+    private mutating func change(
+        _ key: Entry, in session: CommandSession, to next: (NonceMemory, Entry?) throws(CommandFailure) -> Entry
+    ) throws(CommandFailure) {
         try Directory.make(directory)
         let lock = try FileLock(Directory.path(of: "nonces.lock", in: directory))
         defer { lock.release() }
         entries = try Self.read(path, in: session)
-        // The warnings for allowed conflicts were already printed.
-        try check(objections(to: agreed), name: agreed.name, in: nil)
-        let known = entries.first { $0.isFor(agreed) }
-        entries.removeAll { $0.isFor(agreed) }
-        entries.append(known.map { $0.nonce > agreed.nonce ? $0 : agreed } ?? agreed)
+        let entry = try next(self, entries.first { $0.isFor(key) })
+        entries = entries.filter { !$0.isFor(key) } + [entry]
         let json = JSONValue.fields(["namespaces": .array(entries.map(\.json))])
         try StagedFile((json.compact() + [UInt8(ascii: "\n")]).span, for: path, mode: 0o600).publish(replacing: true)
     }
@@ -194,14 +244,17 @@ extension NonceMemory.Entry {
             name: try json.required("name").text(),
             quorumKeyFingerprint: Hex.encode(try json.required("quorum_key_fingerprint").hexBytes(count: 32)),
             nonce: UInt32(clamping: try json.required("nonce").unsigned(max: UInt64(UInt32.max))),
-            manifestHash: Hex.encode(try json.required("manifest_hash").hexBytes(count: 32))
+            manifestHash: Hex.encode(try json.required("manifest_hash").hexBytes(count: 32)),
+            proposedAfter: try json.optional("proposed_after").map { (nonce) throws(QuorumError) in
+                UInt32(clamping: try nonce.unsigned(max: UInt64(UInt32.max)))
+            }
         )
     }
 
     fileprivate var json: JSONValue {
         .fields([
             "name": .string(name), "quorum_key_fingerprint": .string(quorumKeyFingerprint), "nonce": .number(nonce),
-            "manifest_hash": .string(manifestHash),
+            "manifest_hash": .string(manifestHash), "proposed_after": proposedAfter.map { .number($0) },
         ])
     }
 }

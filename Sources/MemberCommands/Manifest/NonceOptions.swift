@@ -4,8 +4,8 @@
 import ArgumentParser
 import Quorum
 
-/// The options for a member's record of nonces, the same on every command.
-struct NonceOptions: ParsableArguments {
+/// Where a member's record of nonces is.
+struct StateOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             """
@@ -18,11 +18,38 @@ struct NonceOptions: ParsableArguments {
     )
     var state: String?
 
+    /// Reads the record, and brings it up to date with a quorum file.
+    func memory(after quorum: QuorumFile, in session: CommandSession) throws(CommandFailure) -> NonceMemory {
+        var memory = try NonceMemory(
+            directory: directory(in: session), allowing: .init(rollback: false, newQuorumKey: false), in: session)
+        try memory.finishProposal(among: quorum.confirmed.map(\.checked), in: session)
+        return memory
+    }
+
+    fileprivate func directory(in session: CommandSession) throws(CommandFailure) -> String {
+        guard let directory = knownDirectory(in: session) else {
+            throw .misuse(
+                "There is no home directory for the record of nonces.", hint: "Name a directory with --state.")
+        }
+        return directory
+    }
+
+    fileprivate func knownDirectory(in session: CommandSession) -> String? {
+        state ?? NonceOptions.usualDirectory(in: session)
+    }
+}
+
+/// The options for a member's record of nonces, the same on every command.
+struct NonceOptions: ParsableArguments {
+    @OptionGroup var place: StateOptions
+
     @Flag(help: "Allow former members, a lower nonce, another manifest with the same nonce, and another quorum key.")
     var rollback = false
 
     @Flag(help: "Allow a different quorum key for a namespace that you know.")
     var newQuorumKey = false
+
+    var state: String? { place.state }
 
     /// Reads the record and compares a manifest with it.
     ///
@@ -32,7 +59,7 @@ struct NonceOptions: ParsableArguments {
         _ manifest: CheckedManifest, replacing before: CheckedManifest? = nil, in session: CommandSession
     ) throws(CommandFailure) -> NonceMemory {
         try requirePresentMembers(before ?? manifest, in: session)
-        let memory = try memory(in: directory(in: session), session)
+        let memory = try memory(in: place.directory(in: session), session)
         try memory.check(manifest, in: session)
         return memory
     }
@@ -53,7 +80,7 @@ struct NonceOptions: ParsableArguments {
     ///
     /// - Returns: nil if there is no directory for a record.
     func trialMemory(in session: CommandSession) throws(CommandFailure) -> NonceMemory? {
-        guard let directory = knownDirectory(in: session) else { return nil }
+        guard let directory = place.knownDirectory(in: session) else { return nil }
         return try memory(in: directory, session)
     }
 
@@ -69,19 +96,7 @@ struct NonceOptions: ParsableArguments {
     ///
     /// - Throws: a misuse.
     func demandDirectory(in session: CommandSession) throws(CommandFailure) {
-        _ = try directory(in: session)
-    }
-
-    private func directory(in session: CommandSession) throws(CommandFailure) -> String {
-        guard let directory = knownDirectory(in: session) else {
-            throw .misuse(
-                "There is no home directory for the record of nonces.", hint: "Name a directory with --state.")
-        }
-        return directory
-    }
-
-    private func knownDirectory(in session: CommandSession) -> String? {
-        state ?? Self.usualDirectory(in: session)
+        _ = try place.directory(in: session)
     }
 
     /// Where the tool remembers things.

@@ -15,6 +15,9 @@ struct OfferedManifest: Sendable {
     /// The genesis, if the answer contains one; it is consistent.
     let genesis: GenesisRecord?
 
+    /// For a proposal from a quorum file: the nonce of the present manifest.
+    private(set) var proposedAfter: UInt32?
+
     var manifest: Manifest { envelope.manifest }
 
     /// The disaster recovery key that the genesis names; nil if there is none, or if it is unknown.
@@ -32,7 +35,9 @@ struct OfferedManifest: Sendable {
         let bytes = try MemberFiles.read(name, "manifest", in: session)
         guard let json = try json(bytes), QuorumFile.isOne(json) else { return try OfferedManifest(bytes) }
         let file = try QuorumFile(bytes, in: session)
-        return OfferedManifest((toApprove ? file.newest : file.presentManifest(in: session)).envelope)
+        var offered = OfferedManifest((toApprove ? file.newest : file.presentManifest(in: session)).envelope)
+        if toApprove { offered.proposedAfter = file.nonceBeforeProposal }
+        return offered
     }
 
     /// - Parameter bytes: a manifest or an envelope in Borsh or in any version of its JSON, or an answer in JSON with

@@ -36,6 +36,12 @@ struct QuorumFile: Sendable {
     /// The newest manifest, which may be a proposal that anyone has added. It is only for approving.
     var newest: ApprovedManifest { manifests[manifests.count - 1] }
 
+    /// The nonce of the present manifest, if the newest one is only a proposal.
+    var nonceBeforeProposal: UInt32? {
+        let present = present.manifest.checked
+        return present.hash == newest.checked.hash ? nil : present.nonce
+    }
+
     /// The change of members that the newest manifest needs. A later manifest replaces a change that was not finished.
     var pendingChange: ApprovedChange? {
         change.flatMap { $0.change.after == newest.checked.hash ? $0 : nil }

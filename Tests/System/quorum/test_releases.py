@@ -32,3 +32,31 @@ def test_a_change_of_members_at_the_old_release_leads_to_another_update(company,
         restart(newer)
     company.approve(propose(alice, newer), alice, dave, at=newer)
     dave.run(newer, "unlock", FILE, "--from", first.url)
+
+
+def test_a_member_forgets_a_release_that_no_one_else_approved(company, newer):
+    alice, bob, _, first = *company.people, company.first
+    company.approve(propose(alice, newer), alice, at=newer)
+    restart(first)
+    said = alice.run(first, "unlock", FILE, code=1).stderr
+    assert "renclave ceremony forget" in said and "--rollback" not in said
+    alice.run(None, "ceremony", "forget", FILE, "--yes")
+    company.unlock(first, alice, bob)
+
+
+def test_a_release_that_a_member_has_seen_finished_is_not_forgotten(company, newer):
+    alice, bob, carol, first = *company.people, company.first
+    company.approve(propose(alice, newer), alice, bob, at=newer)
+    bob.send(FILE, alice)
+    restart(first)
+    assert "forget" not in alice.run(first, "unlock", FILE, code=1).stderr
+    for person in alice, bob:
+        assert "no manifest that still waits" in person.run(
+            None, "ceremony", "forget", carol.file, "--yes", code=1).stderr
+
+
+def test_forgetting_a_proposal_does_not_lead_behind_the_members_before_it(company, newer):
+    alice, bob, carol = company.people
+    company.replace(carol, "dave", alice, bob)
+    company.approve(propose(alice, newer), alice, at=newer)
+    assert "is older" in alice.run(None, "ceremony", "forget", carol.file, "--yes", code=1).stderr
