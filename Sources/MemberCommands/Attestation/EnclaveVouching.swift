@@ -72,13 +72,14 @@ struct EnclaveVouching: Sendable {
         return try await key(.live, in: document, under: manifest, nonce: nonce)
     }
 
-    /// Verifies a stored document of an enclave that holds the quorum key, at the document's own time.
+    /// Verifies a document of an enclave that holds the quorum key.
     ///
-    /// A nonce is not needed: only that enclave has the secret half of the key.
+    /// - Parameter nonce: nil for a stored document, which is verified at its own time. It needs no nonce: only that
+    ///   enclave has the secret half of the key.
     func liveKey(
-        in document: [UInt8], under manifest: CheckedManifest
+        in document: [UInt8], under manifest: CheckedManifest, nonce: [UInt8]? = nil
     ) async throws(CommandFailure) -> VouchedKey {
-        try await key(.live, in: document, under: manifest, nonce: nil, isKept: true)
+        try await key(.live, in: document, under: manifest, nonce: nonce, isKept: nonce == nil)
     }
 
     private func key(

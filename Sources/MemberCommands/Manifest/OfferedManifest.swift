@@ -17,6 +17,8 @@ struct OfferedManifest: Sendable {
 
     /// For a proposal from a quorum file: the nonce of the present manifest.
     private(set) var proposedAfter: UInt32?
+    /// From a quorum file: all manifests that the members have stood behind.
+    private(set) var confirmed: [CheckedManifest] = []
 
     var manifest: Manifest { envelope.manifest }
 
@@ -37,6 +39,7 @@ struct OfferedManifest: Sendable {
         let file = try QuorumFile(bytes, in: session)
         var offered = OfferedManifest((toApprove ? file.newest : file.presentManifest(in: session)).envelope)
         if toApprove { offered.proposedAfter = file.nonceBeforeProposal }
+        offered.confirmed = file.confirmed.map(\.checked)
         return offered
     }
 

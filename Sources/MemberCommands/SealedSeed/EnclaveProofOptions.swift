@@ -35,23 +35,24 @@ struct EnclaveProofOptions: ParsableArguments {
         }
     }
 
-    /// The verifier of attestation documents; nil if nothing is verified, after a warning.
-    func vouching(in session: CommandSession) throws(CommandFailure) -> EnclaveVouching? {
-        guard !insecureDevelopment else {
-            session.output.remark("Warning: Nothing is verified. Others may know this phrase.")
-            return nil
-        }
-        if !accepted.isGiven, manifest != "-", let own = try ownManifest(in: session),
-            let trust = try? ReleaseTrust(of: own, accepted, in: session)
-        {
+    /// The user's own manifest, and how to recognise its enclaves.
+    ///
+    /// - Returns: no trust if nothing is verified, after a warning; no manifest if none is named.
+    func read(in session: CommandSession) throws(CommandFailure) -> (manifest: CheckedManifest?, trust: EnclaveTrust?) {
+        if insecureDevelopment { session.output.remark("Warning: Nothing is verified. Others may know this phrase.") }
+        guard let manifest else { return (nil, nil) }
+        let offered = try OfferedManifest.read(manifest, in: session)
+        let own = try offered.checked()
+        guard !insecureDevelopment else { return (own, nil) }
+        return (own, EnclaveTrust(try vouching(for: own, in: session), manifest: own, confirmed: offered.confirmed))
+    }
+
+    private func vouching(
+        for own: CheckedManifest, in session: CommandSession
+    ) throws(CommandFailure) -> EnclaveVouching {
+        if !accepted.isGiven, manifest != "-", let trust = try? ReleaseTrust(of: own, accepted, in: session) {
             return trust.vouching
         }
         return EnclaveVouching(policy: try accepted.read(in: session), clock: session.clock)
-    }
-
-    /// The user's own copy of the manifest; nil if none is named.
-    func ownManifest(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
-        guard let manifest else { return nil }
-        return try OfferedManifest.read(manifest, in: session).checked()
     }
 }

@@ -24,18 +24,18 @@ struct SealedSeedExchange: Sendable {
     /// The enclave's manifest.
     let manifest: CheckedManifest?
     /// nil if nothing is verified.
-    let vouching: EnclaveVouching?
+    let trust: EnclaveTrust?
     var signer: CallerOptions.Signer?
 
     /// - Parameters:
     ///   - recipient: nil for a new key, which exists only in this process.
     ///   - manifest: the enclave's manifest.
     init(
-        _ seed: SeedRequest, to recipient: QuorumKeyPair? = nil, manifest: CheckedManifest?, vouching: EnclaveVouching?
+        _ seed: SeedRequest, to recipient: QuorumKeyPair? = nil, manifest: CheckedManifest?, trust: EnclaveTrust?
     ) throws(CommandFailure) {
         self.seed = seed
         self.manifest = manifest
-        self.vouching = vouching
+        self.trust = trust
         if let recipient {
             self.recipient = recipient
         } else {
@@ -66,10 +66,8 @@ struct SealedSeedExchange: Sendable {
         }
         guard answer.status == 200 else { throw answer.refusal(from: client.address) }
         let sealed = try SealedAnswer(answer.body)
-        if let vouching, let manifest {
-            let live = try await vouching.liveKey(from: client, under: manifest)
-            try sealed.check(request: body, liveKey: live.key)
-        }
+        if let trust { try sealed.check(request: body, liveKey: await trust.liveKey(from: client).key) }
+
         let opened = try OpenedSeed(sealed.open(with: recipient))
         guard opened.seed.answers(seed) else { throw answer.notUnderstood(from: client.address) }
         return .opened(opened)

@@ -116,9 +116,9 @@ struct SeedDeriveCommand: MemberCommand {
     private func exchange(
         with recipient: QuorumKeyPair?, from address: GatewayAddress, in session: CommandSession
     ) async throws -> SealedSeedExchange {
-        let vouching = try proof.vouching(in: session)
+        let (own, trust) = try proof.read(in: session)
         let manifest: CheckedManifest
-        if let own = try proof.ownManifest(in: session) {
+        if let own {
             manifest = own
         } else {
             manifest = try await GatewayClient.withClient(of: address, in: session) { client in
@@ -127,7 +127,7 @@ struct SeedDeriveCommand: MemberCommand {
         }
         let seed = SeedRequest(
             strength: wallet.strength, language: language, origin: .init(type: wallet.seedType, data: wallet.seedData))
-        var exchange = try SealedSeedExchange(seed, to: recipient, manifest: manifest, vouching: vouching)
+        var exchange = try SealedSeedExchange(seed, to: recipient, manifest: manifest, trust: trust)
         exchange.signer = try CommandFailure.explaining { try caller.signer(under: manifest, in: session) }
         return exchange
     }

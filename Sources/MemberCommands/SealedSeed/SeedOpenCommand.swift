@@ -65,11 +65,9 @@ struct SeedOpenCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([file, key, passphraseFile, request, document] + proof.files)
         let answer = try SealedAnswer(MemberFiles.read(file, "answer", in: session))
-        if let vouching = try proof.vouching(in: session), let request,
-            let manifest = try proof.ownManifest(in: session)
-        {
+        if let trust = try proof.read(in: session).trust, let request {
             let sent = try MemberFiles.read(request, "request", in: session)
-            let live = try await liveKey(by: vouching, under: manifest, in: session)
+            let live = try await liveKey(by: trust, in: session)
             try answer.check(request: sent, liveKey: live.key)
             session.output.remark("From an enclave with your manifest, according to \(live.attestation.authority)")
         }
@@ -78,17 +76,15 @@ struct SeedOpenCommand: MemberCommand {
         return .done
     }
 
-    private func liveKey(
-        by vouching: EnclaveVouching, under manifest: CheckedManifest, in session: CommandSession
-    ) async throws -> VouchedKey {
+    private func liveKey(by trust: EnclaveTrust, in session: CommandSession) async throws -> VouchedKey {
         if let document {
             let bytes = try AttestationForm.document(
                 in: MemberFiles.read(document, "attestation document", in: session))
-            return try await vouching.liveKey(in: bytes, under: manifest)
+            return try await trust.liveKey(in: bytes)
         }
         let address = try gateway.address(in: session)
         return try await GatewayClient.withClient(of: address, in: session) { client in
-            try await vouching.liveKey(from: client, under: manifest)
+            try await trust.liveKey(from: client)
         }
     }
 }

@@ -85,9 +85,9 @@ struct SeedGenerateCommand: MemberCommand {
             guard seed.answers(request), let line = answer.json else { throw answer.notUnderstood(from: address) }
             return OpenedSeed(seed: seed, json: line)
         }
-        let vouching = try proof.vouching(in: session)
-        let exchange = try SealedSeedExchange(
-            request, manifest: try proof.ownManifest(in: session), vouching: vouching)
+        let (manifest, trust) = try proof.read(in: session)
+        let exchange = try SealedSeedExchange(request, manifest: manifest, trust: trust)
+
         return try await GatewayClient.withClient(of: address, in: session) { client in
             guard case .opened(let seed) = try await exchange.ask(client) else {
                 throw CommandFailure.failed("The gateway asks for approvals, which a random phrase does not need.")

@@ -39,20 +39,20 @@ struct WalletClientOptions: ParsableArguments {
         }
     }
 
-    private func trust(in session: CommandSession) throws(CommandFailure) -> WalletClient.Trust? {
+    private func trust(in session: CommandSession) throws(CommandFailure) -> EnclaveTrust? {
         guard !insecureDevelopment else {
             session.output.remark("Warning: Nothing is verified. The gateway may have made up the answer.")
             return nil
         }
-        guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
-        return (try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output).vouching, manifest)
+        let manifests = try own.manifests(in: session)
+        guard let manifest = manifests.last else { throw QuorumOptions.missing }
+        let release = try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output)
+        return EnclaveTrust(release.vouching, manifest: manifest, confirmed: manifests)
     }
 }
 
 /// Makes wallet calls, and checks their proofs.
 struct WalletClient {
-    typealias Trust = (vouching: EnclaveVouching, manifest: CheckedManifest)
-
     /// A request as it was sent, and its answer.
     struct Exchange {
         let call: WalletRequest.Call
@@ -73,7 +73,7 @@ struct WalletClient {
 
     let gateway: GatewayClient
     /// nil if nothing is verified.
-    let trust: Trust?
+    let trust: EnclaveTrust?
     let signer: CallerOptions.Signer?
 
     func ask(
@@ -105,7 +105,7 @@ struct WalletClient {
         let message = AnswerProof.message(requestDigest: SHA256.digest(exchange.request), text: text)
         if let proof = try exchange[WalletCalls.answer.proof] {
             for _ in 0..<Self.attempts {
-                let live = try await trust.vouching.liveKey(from: gateway, under: trust.manifest)
+                let live = try await trust.liveKey(from: gateway)
                 if (try? live.key.verify(proof, of: message)) != nil { return }
             }
         }

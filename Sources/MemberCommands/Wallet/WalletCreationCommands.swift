@@ -79,7 +79,7 @@ struct WalletImportCommand: MemberCommand {
         _ phrase: ImportedPhrase, _ source: WalletSource, _ client: WalletClient
     ) async throws -> WalletClient.Exchange {
         guard let trust = client.trust else { throw CommandFailure.forged }
-        let live = try await trust.vouching.liveKey(from: client.gateway, under: trust.manifest)
+        let live = try await trust.liveKey(from: client.gateway)
         let envelope = try CommandFailure.explaining {
             try phrase.json.withBytes {
                 try Envelope.seal($0, to: live.key, entropy: EntropySource(), memory: .guarded)

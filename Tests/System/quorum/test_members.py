@@ -170,6 +170,8 @@ def test_a_proposed_build_is_not_believed_until_the_members_approve_its_words(co
     assert json.loads(alice.run(newer, "ceremony", "update", "before.quorum", "--json").stdout)["words"] == words
     company.approve(words, alice, bob, at=newer)
     bob.run(newer, "unlock", FILE, "--from", company.first.url)
+    address = "wallet", "address", "--type", "hot", "--data", 1, "--chain", "tron", "--quorum", FILE
+    assert "different manifest" in bob.run(company.first, *address, code=1).stderr
     log = newer.settings["AUDIT_FILE"]
     alice.run(newer, "audit", "verify", log, "--quorum", bob.file)
     ran = alice.run(newer, "audit", "verify", log, "--quorum", "proposed.quorum", code=1)
@@ -219,3 +221,12 @@ def test_unlock_from_another_enclave_tells_both_of_the_change(company, missed):
         ran = alice.run(second, "unlock", FILE, "--from", first.url, code=1)
     assert not company.pays(second, alice, carol)
     assert "before the last change" in ran.stderr
+
+
+def test_the_new_file_proves_answers_before_the_restart_and_a_second_change_must_wait(company):
+    alice, bob, carol, first = *company.people, company.first
+    dave = company.replace(carol, "dave", alice, bob)
+    wallet = "--type", "hot", "--data", 1
+    alice.run(first, "wallet", "address", *wallet, "--chain", "tron", "--quorum", FILE)
+    alice.run(first, "seed", "derive", *wallet, "--manifest", FILE, "--yes", "--member-key", alice.key, dave.key)
+    assert "Restart it" in alice.run(first, "ceremony", "members", FILE, "--remove", "bob", code=1).stderr
