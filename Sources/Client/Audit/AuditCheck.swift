@@ -14,9 +14,12 @@ package struct AuditCheck {
         case foreign = "is not from an enclave of this quorum"
         case doubled = "repeats an earlier entry, or was moved"
         case gap = "does not follow the entry before it: entries were removed or moved"
+        case noStart = "is of a run whose start is missing or damaged, so no entry of that run can be checked or shown"
     }
 
     private var runs: [[UInt8]: (key: QuorumPublicKey, last: Receipt)] = [:]
+    /// The hash of the last entry of each run without a start. Nothing proves these entries.
+    private var unstarted: [[UInt8]: [UInt8]] = [:]
     /// The hash of the line before, in this file.
     private var before: [UInt8]?
     /// After a crash, a new file can begin with the last entries of the old one.
@@ -55,10 +58,15 @@ package struct AuditCheck {
     /// Takes the next entry.
     ///
     /// - Parameter attested: for the start of a run, the live key in its document, if that is of this quorum.
-    /// - Returns: false if an earlier file had it.
+    /// - Returns: false if an earlier file had it, or if its run has no start, which was the flaw of an earlier line.
     package mutating func take(_ entry: AuditEntry, attested: QuorumPublicKey?) throws(Flaw) -> Bool {
         let (receipt, run) = (entry.receipt, runs[entry.receipt.run])
-        guard let key = run?.key ?? attested else { throw receipt.number == 0 ? .foreign : .gap }
+        guard let key = run?.key ?? attested else {
+            guard receipt.number > 0 else { throw .foreign }
+            guard unstarted.updateValue(receipt.hash, forKey: receipt.run) != nil else { throw .noStart }
+            before = nil
+            return false
+        }
         guard receipt.isSigned(by: key) else { throw run == nil ? .foreign : .changed }
         if let run {
             guard receipt.number > run.last.number else {
@@ -69,8 +77,8 @@ package struct AuditCheck {
             let follows = receipt.number - 1 == run.last.number && entry.previous == run.last.hash
             guard follows || isAfterFlaw && receipt.number - run.last.number == 2 else { throw .gap }
         } else {
-            let follows = entry.previous == Receipt.noEntry || runs.values.contains { $0.last.hash == entry.previous }
-            guard receipt.number == 0, follows else { throw .gap }
+            let ends = [Receipt.noEntry] + runs.values.map(\.last.hash) + unstarted.values
+            guard receipt.number == 0, ends.contains(entry.previous) else { throw .gap }
         }
         guard before ?? entry.previous == entry.previous else { throw .gap }
         (runs[receipt.run], before, count) = ((key, receipt), receipt.hash, count + 1)

@@ -108,6 +108,8 @@ struct AuditShowCommand: MemberCommand {
                 first = first ?? flaw
                 let mark = "FLAW: \(flaw.sentence)"
                 try json ? session.output.remark(mark) : session.output.lines([mark])
+                // The error at the end has the hint too, but follow never ends.
+                if let hint = line.hint { session.output.remark("  hint: \(hint)") }
             }
             guard let entry = line.entry, caller == nil || caller == entry.event.decision.caller else { return }
             try json

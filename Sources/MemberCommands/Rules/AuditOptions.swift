@@ -19,6 +19,10 @@ struct AuditOptions: ParsableArguments {
     @OptionGroup var own: QuorumOptions
     @OptionGroup var accepted: AttestationOptions
 
+    private static let nameEarlier =
+        "Name the earlier files of this instance first. If a line is damaged, use a copy that has it."
+    private static let compare = "Keep the file as it is, and compare it with your copies."
+
     /// Checks each line, and passes it on. The files can be larger than the memory.
     ///
     /// - Parameter follows: whether to wait for more at the end of the last file, and to follow its name.
@@ -47,7 +51,11 @@ struct AuditOptions: ParsableArguments {
                     guard try check.take(entry, attested: key) else { continue }
                 } catch {
                     let genuine = check.resume(at: entry, attested: key) && error != .doubled ? entry : nil
-                    try take(AuditLine(entry: genuine, flaw: .init(error, line: lines.number, of: path)))
+                    let lacksEarlier = error == .noStart || error == .gap && lines.number == 1
+                    let flaw = CommandFailure.failed(
+                        "Line \(lines.number) of \(path) \(error.rawValue).",
+                        hint: lacksEarlier ? Self.nameEarlier : Self.compare)
+                    try take(AuditLine(entry: genuine, flaw: flaw, hint: lacksEarlier ? Self.nameEarlier : nil))
                     continue
                 }
                 try take(AuditLine(entry: entry, flaw: nil))
@@ -62,14 +70,6 @@ struct AuditLine {
     /// nil unless an enclave of this quorum has signed it.
     let entry: AuditEntry?
     let flaw: CommandFailure?
-}
-
-extension CommandFailure {
-    fileprivate init(_ flaw: AuditCheck.Flaw, line: Int, of path: String) {
-        self = .failed(
-            "Line \(line) of \(path) \(flaw.rawValue).",
-            hint: flaw == .gap && line == 1
-                ? "If this instance has an earlier file, name that first."
-                : "Keep the file as it is, and compare it with your copies.")
-    }
+    /// The way out, if naming other files removes the flaw.
+    var hint: String?
 }

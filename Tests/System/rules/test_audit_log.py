@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 from instances import Instance, find_executables, wait_until
+from people import restart
 from rules_trial import LARGE, SMALL, entries, payment
 
 
@@ -78,3 +79,25 @@ def test_follow_goes_on_with_the_new_file_of_a_rotation(trial, instance, members
         finally:
             follower.terminate()
     assert "FLAW" not in shown.read_text()
+
+
+@pytest.mark.parametrize(("change", "flaws"), [("sed 1,2d", 1), ("sed '1s/time_ms.:1/time_ms\":2/'", 2)])
+def test_a_run_without_its_start_is_one_flaw_and_the_next_run_is_shown(trial, instance, members, change, flaws):
+    members.load(instance, SMALL)
+    for _ in range(3):
+        members.caller(instance).call("/sign", **payment())
+    restart(instance)
+    trial.unlock(instance)
+    identifier = members.caller(instance).call("/sign", **payment(nonce=9))["transaction_id"]
+    trial.run("", f"{change} first.jsonl >copy")
+    shown = trial.folder / "shown"
+    with shown.open("w") as output, subprocess.Popen(
+            [find_executables() / "renclave", "audit", "follow", "copy"], stdout=output, stderr=output,
+            cwd=trial.folder, env=trial.environment(instance.url)) as follower:
+        try:
+            wait_until("it shows the last payment", lambda: identifier in shown.read_text(), 0.05)
+        finally:
+            follower.terminate()
+    assert shown.read_text().count("Name the earlier files") == 1
+    for text in shown.read_text(), trial.run("", "renclave audit show copy", 1).stdout:
+        assert (text.count("FLAW"), text.count("whose start is missing"), text.count("moved")) == (flaws, 1, 0)
