@@ -36,6 +36,12 @@ struct QuorumFile: Sendable {
     /// The newest manifest, which may be a proposal that anyone has added. It is only for approving.
     var newest: ApprovedManifest { manifests[manifests.count - 1] }
 
+    /// The nonce of the present manifest, if the newest one is only a proposal.
+    var nonceBeforeProposal: UInt32? {
+        let present = present.manifest.checked
+        return present.hash == newest.checked.hash ? nil : present.nonce
+    }
+
     /// The change of members that the newest manifest needs. A later manifest replaces a change that was not finished.
     var pendingChange: ApprovedChange? {
         change.flatMap { $0.change.after == newest.checked.hash ? $0 : nil }
@@ -112,6 +118,11 @@ extension CheckedManifest {
     /// Whether both have the same people and thresholds, in both sets.
     func hasMembers(of other: CheckedManifest) -> Bool {
         manifestSet.set == other.manifestSet.set && shareSet.set == other.shareSet.set
+    }
+
+    /// Whether both are for the same program, with the same measurements.
+    func hasBuild(of other: CheckedManifest) -> Bool {
+        manifest.enclave == other.manifest.enclave && manifest.pivot == other.manifest.pivot
     }
 
     var nonce: UInt32 { manifest.namespace.nonce }
