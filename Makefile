@@ -13,8 +13,8 @@ DEBUG_DIR = $(shell swift build --show-bin-path)
 PYTEST := .build/python/bin/python -B -m pytest
 PREFIX ?= /usr/local
 
-.PHONY: help setup setup-to-build setup-to-test build build-pair dev-build run trial-key run-vm run-enclave run-host
-.PHONY: docker-build docker-test setup-machine image archive test-nitro
+.PHONY: help setup setup-to-build setup-to-test build build-pair build-trial dev-build run trial-key run-vm
+.PHONY: run-enclave run-host docker-build docker-test setup-machine image archive test-nitro
 .PHONY: install uninstall deb test-deb
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
 .PHONY: test-system test-documents test-openapi
@@ -46,11 +46,14 @@ dev-build: setup-to-build ## Build everything in debug mode
 build-pair: setup-to-build
 	@scripts/build.sh renclave-enclave-dev renclave-host
 
-run: build-pair ## Run the enclave and the gateway together; Ctrl-C stops both
+# The tool is built with the pair, because that keeps all cores busy.
+build-trial: setup-to-build
+	@scripts/build.sh renclave-enclave-dev renclave-host renclave
+
+run: build-trial ## Run the enclave and the gateway together; Ctrl-C stops both
 	@exec scripts/run.sh "$(RELEASE_DIR)"
 
-trial-key: setup-to-build ## Give the instance of "make run" a quorum key, to try wallets
-	@scripts/build.sh renclave
+trial-key: build-trial ## Give the instance of "make run" a quorum key, to try wallets
 	@scripts/trial-key.sh "$(RELEASE_DIR)/renclave" .build/trial
 
 run-vm: setup-machine build-pair ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both

@@ -412,10 +412,11 @@ if Context.environment["RENCLAVE_BENCH"] != nil {
     ]
 }
 
-// MARK: Some tests alone
+// MARK: Some targets alone
 
 /// `RENCLAVE_TESTS=QuorumTests,ProtocolTests swift test` builds these test targets and what they import, nothing else.
-if let names = Context.environment["RENCLAVE_TESTS"] {
+/// `scripts/build.sh` does the same for executables.
+if let names = Context.environment["RENCLAVE_PRODUCTS"] ?? Context.environment["RENCLAVE_TESTS"] {
     var needed: Set<String> = []
     var next = names.split(separator: ",").map(String.init)
     while let name = next.popLast() {

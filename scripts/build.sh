@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Builds products in release mode, one after the other, and shows only the important output.
+# Builds products in release mode, all in one go, and shows only the important output.
 #
 #   scripts/build.sh PRODUCT…
 #
@@ -18,7 +18,7 @@ cd "$(dirname "$0")/.." || exit 1
 # By default, Swift's static libraries export every symbol, which keeps unused code in the executable.
 flags=(-c release --static-swift-stdlib -Xlinker --no-export-dynamic)
 [[ -n ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xlinker -s)
-flags+=(--explicit-target-dependency-import-check error)
+flags+=(-debug-info-format none)
 # Without this, each module puts a hash into the executable that differs in every build of the same code.
 flags+=(-Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen)
 # With a section for each function, the linker drops the unused ones, public ones too.
@@ -44,6 +44,7 @@ terminal=0
 show() {
     awk -v terminal="$terminal" '
         /in statically linked applications requires|the use of .mktemp. is dangerous/ { next }
+        /dependency .* is not used by any target/ { next }
         /found [0-9]+ file\(s\) which are unhandled/ { skip = 1; next }
         skip && /^    \// { next }
         { skip = 0 }
@@ -58,6 +59,6 @@ show() {
     '
 }
 
-for product in "$@"; do
-    swift build "${flags[@]}" --product "$product" 2>&1 | show || exit 1
-done
+# "swift build --product" takes only one product, and a core would idle at the end of each. So Package.swift leaves out
+# all targets that the products do not need.
+RENCLAVE_PRODUCTS=$(IFS=, && echo "$*") swift build "${flags[@]}" 2>&1 | show
