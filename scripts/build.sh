@@ -61,4 +61,28 @@ show() {
 
 # "swift build --product" takes only one product, and a core would idle at the end of each. So Package.swift leaves out
 # all targets that the products do not need.
-RENCLAVE_PRODUCTS=$(IFS=, && echo "$*") swift build "${flags[@]}" 2>&1 | show
+products=$(IFS=, && echo "$*")
+log=$(mktemp) || exit 1
+trap 'rm -f "$log"' EXIT
+build() { RENCLAVE_PRODUCTS=$products swift build "${flags[@]}" "$@" 2>&1 | tee "$log" | show; }
+
+# swift-crypto and swift-nio-ssl each contain BoringSSL, whose 500 files spend almost half of their time in the same
+# headers of C++. Precompiling those changes no byte of the result.
+headers=$PWD/.build/precompiled/standard
+precompile() {
+    local resources
+    resources=$(swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')
+    mkdir -p "${headers%/*}"
+    printf '#include <%s>\n' algorithm array atomic memory optional string_view type_traits utility >"$headers.h"
+    "${CC:-$resources/../../bin/clang}" -x c++-header -std=c++17 -O2 -fblocks -fPIC -fpch-instantiate-templates \
+        "$headers.h" -o "$headers.pch"
+}
+
+if [[ -f $headers.pch ]] || precompile; then
+    build -Xcxx -include-pch -Xcxx "$headers.pch" && exit
+    # The compiler refuses them after an upgrade, or if a package asks for another version of C++.
+    grep -qE 'error: .*(precompiled|PCH|AST file)' "$log" || exit 1
+    rm -f "$headers.pch"
+    printf 'The precompiled headers do not fit. Building without them.\n'
+fi
+build
