@@ -59,10 +59,13 @@ def disk_of(executable, files=None):
     return ram_disk(files)
 
 
-def open_port(guest: pathlib.Path, port: int) -> socket.socket | None:
-    """Connect to a vsock port of a machine, through its Unix socket. None if nothing listens there."""
+def open_port(guest: pathlib.Path, port: int, seconds: float = 1) -> socket.socket | None:
+    """Connect to a vsock port of a machine, through its Unix socket. None if nothing listens there.
+
+    A machine that still boots never answers, so this waits only for some seconds.
+    """
     connection = socket.socket(socket.AF_UNIX)
-    connection.settimeout(1)  # a machine that still boots never answers
+    connection.settimeout(seconds)
     with contextlib.suppress(OSError):
         connection.connect(str(guest))
         connection.sendall(f"CONNECT {port}\n".encode())

@@ -62,12 +62,14 @@ private struct Client {
 }
 
 extension TestEnclave {
-    /// `POST /generate-seed` with a recipient.
+    /// `POST /generate-seed` with a recipient, through a gateway that keeps an audit log.
     func ask(_ body: [UInt8]) throws(EnclaveError) -> SealSeedResult {
         do {
             var scratch = try SecretBuffer(count: SeedStretching.scratchBytes)
             let call = try SealedSeedCall(body.span, arena: arena)
-            return SealSeedResult(try SigningPipeline(enclave, nil).generateSeed(call, &scratch))
+            let context = CallContext(
+                authorization: nil, target: "POST /generate-seed", needsCaller: false, lastEntry: Receipt.noEntry)
+            return SealSeedResult(try SigningPipeline(enclave, context).generateSeed(call, &scratch))
         } catch {
             guard let wanted = (error as? ApprovalsNeeded)?.ofManifestSet else { throw EnclaveError(any: error) }
             return SealSeedResult(wanted)

@@ -3,6 +3,7 @@
 """An enclave is the only program of a virtual machine, and a gateway reaches it over vsock."""
 
 import contextlib
+import itertools
 import json
 import re
 import socket
@@ -103,9 +104,12 @@ def test_a_gateway_learns_why_its_enclave_failed_before_it_and_the_machine_then_
 
 
 def test_a_late_gateway_gets_the_log_from_the_start_and_the_next_one_continues_it(folder, disk):
+    attempts = itertools.count(1)
+
     def listens():
         assert not machine.has_ended(), machine.cause()
-        if connection := open_port(machine.guest, PORT):
+        # On a busy host, an emulated machine may need many seconds for each answer.
+        if connection := open_port(machine.guest, PORT, seconds=next(attempts)):
             connection.close()
         return connection
 
