@@ -201,24 +201,29 @@ let package = Package(
         // MARK: The operator's tool
 
         .target(
-            name: "Client", dependencies: ["AuditLog", "Chains", "Intent", "Networks", "Protocol", "Quorum", "Rules"]),
+            name: "Client",
+            dependencies: [
+                "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol",
+                "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats", "Wallets",
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+            ]
+        ),
         .target(
             name: "MemberCommands",
             dependencies: [
                 "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
                 "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
                 .product(name: "X509", package: "swift-certificates"),
             ]
         ),
-        .executableTarget(name: "renclave", dependencies: ["MemberCommands"]),
-        .executableTarget(name: "genesis_key_generator", dependencies: ["MemberCommands"]),
+        .executableTarget(name: "renclave", dependencies: ["Client", "MemberCommands"]),
+        .executableTarget(name: "genesis_key_generator", dependencies: ["Client", "MemberCommands"]),
 
         // MARK: Benchmarks
 
@@ -320,7 +325,7 @@ let package = Package(
             name: "MemberCommandsTests",
             dependencies: [
                 "Attestation", "Contract", "EmulatedAttestation", "MemberCommands", "Primitives", "Protocol", "Quorum",
-                "Chains", "Intent", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
+                "Chains", "Client", "Intent", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -382,7 +387,7 @@ var fuzzTargets: [Target] = [
     .executableTarget(
         name: "FuzzMemberAnswers",
         dependencies: [
-            "Attestation", "Contract", "FuzzKit", "MemberCommands", "Protocol", "Quorum", "TextFormats",
+            "Attestation", "Client", "Contract", "FuzzKit", "Protocol", "Quorum", "TextFormats",
             .product(name: "NIOCore", package: "swift-nio"),
         ]
     ),

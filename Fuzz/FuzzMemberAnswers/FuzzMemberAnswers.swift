@@ -8,7 +8,7 @@ import Quorum
 import TextFormats
 
 @testable import Contract
-@testable import MemberCommands
+@testable import Client
 
 /// Reads what reaches a member: a quorum file, a line from a chat, a genesis, a request for one, a manifest, answers
 /// about shares, attestation documents, and what gateways say of their enclaves.

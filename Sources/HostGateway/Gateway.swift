@@ -45,7 +45,7 @@ package enum Gateway {
             settings, networkRoutes(settings, network, eventLoopGroup.next(), registry, logger), registry,
             enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports))
         registry.gauge(
-            "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without a lock: 1 or 0."
+            "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without authentication: 1 or 0."
         ) {
             settings.isUnprotected ? 1 : 0
         }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import ArgumentParser
+package import Client
 
 /// A command that does something, unlike a noun, which only groups commands.
 protocol MemberCommand: ParsableCommand {
@@ -10,16 +11,6 @@ protocol MemberCommand: ParsableCommand {
     /// - Returns: ``CommandStatus/failed`` also if the answer is "no", for example for an invalid phrase.
     /// - Throws: ``CommandFailure``, or ``OutputError`` if standard output cannot be written.
     func run(in session: CommandSession) async throws -> CommandStatus
-}
-
-/// How a command ended, as the shell sees it.
-package enum CommandStatus: Int32, Sendable {
-    /// Success; if the command answers a question, the answer is "yes".
-    case done = 0
-    /// Refused by the gateway, failed, or answered with "no".
-    case failed = 1
-    /// Wrong usage: nothing was sent to the gateway.
-    case misuse = 2
 }
 
 extension ParsableCommand {

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import ArgumentParser
+import Client
 import Protocol
 
 /// The operator's tool: `renclave <noun> <verb>`.

@@ -5,6 +5,7 @@ import ArgumentParser
 import Synchronization
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 private let phrase = "legal winner thank year wave sausage worth useful legal winner thank yellow"

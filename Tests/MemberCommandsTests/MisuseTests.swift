@@ -6,6 +6,7 @@ import Primitives
 import Quorum
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("misuse of the member commands")

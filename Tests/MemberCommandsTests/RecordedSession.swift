@@ -6,6 +6,7 @@ import Synchronization
 import TAPNetwork
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 /// A complete command line, run in a scripted environment with recorded output.

@@ -6,6 +6,7 @@ import Primitives
 import Quorum
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 /// The module that attests a trial's enclave, under the development root and at a time when the root is valid.

@@ -57,7 +57,7 @@ allowed_imports() {
     swift package --scratch-path "$work" dump-package |
         jq -r '.targets[] | .name as $name | .dependencies[] | "\($name) \((.byName // .product)[0])"'
     printf '%s\n' '.* (FoundationEssentials|Glibc|Swift|Synchronization)' \
-        '(HostGateway|renclave-host|MemberCommands) Dispatch'
+        '(HostGateway|renclave-host) Dispatch'
 }
 
 # foreign_imports <folder of the modules>: prints module and import for all that is not allowed.
@@ -78,7 +78,7 @@ foreign_headers() {
 # Prints the dependencies that would break the layers of docs/architecture.md.
 crossed_layers() {
     allowed_imports |
-        grep -xE '(Rules|Intent) (Chains|Wallets)|Chains Rules|Contract NIO.*|Enclave(Core|Command) Client'
+        grep -xE '(Rules|Intent) (Chains|Wallets)|Chains Rules|Contract NIO.*|Enclave(Core|Command) Client|Client ArgumentParser'
 }
 
 check_sources() {

@@ -56,7 +56,7 @@ final class AuditTrail: Sendable {
         mutating func catchUp(after hash: [UInt8], at now: Int64, _ begin: Beginning) throws -> QuorumKeyPair? {
             if key == nil, hash.count == Receipt.noEntry.count, let (live, document) = try begin() {
                 try append(
-                    [AuditEvent(.start, at: now, "an enclave began its account", document: document)], after: hash,
+                    [AuditEvent(.start, at: now, "an enclave began its audit log", document: document)], after: hash,
                     live)
             }
             guard let key, unwritten.count < AuditTrail.backlog else { return nil }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Attestation
+import Client
 import FoundationEssentials
 import Primitives
 import Quorum

@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import Attestation
+import Client
 import Quorum
 import TextFormats
 

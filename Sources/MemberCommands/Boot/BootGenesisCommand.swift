@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Contract
 import Protocol
 import Quorum
@@ -85,14 +86,13 @@ struct BootGenesisCommand: MemberCommand {
     private func hold(
         _ asked: GenesisBootRequest,
         _ body: [UInt8],
-        _ keys: [TrialKey]?,
+        _ keys: [OwnKey]?,
         _ vouching: EnclaveVouching?,
         _ client: GatewayClient,
         _ before: CeremonySteps
     ) async throws {
         var steps = before
-        let answer = try await client.call(GenesisBoot.call, body)
-        guard answer.status == 200 else { throw answer.refusal(from: client.address) }
+        let answer = try await client.createKey(body)
         // A genesis runs only once, so its answer is saved even if it is wrong.
         let path = try BootAnswerFile.keeping(answer, on: steps.output) { try save(answer.body, steps.output) }
         let (born, evidence) = try await BootAnswerFile.judging(answer, savedAs: path, on: steps.output) {

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Contract
 import Protocol
 import Quorum
@@ -108,18 +109,13 @@ struct BootStandardCommand: MemberCommand {
         _ before: CeremonySteps
     ) async throws {
         var steps = before
-        let answer = try await client.call(BootStandard.call, plan.request.json)
+        let answer = try await client.boot(plan.envelope, commitments: plan.commitments?.json.compact())
         guard answer.status == 200 else { throw answer.refusal(from: client.address) }
         let path = try BootAnswerFile.keeping(answer, on: steps.output) {
             try target.write(answer.body, telling: steps.output)
         }
         let booted = try await BootAnswerFile.judging(answer, savedAs: path, on: steps.output) {
-            let booted = try answer.read(BootStandard.call, from: client.address, BootAnswer.init)
-            guard booted.manifestHash == plan.manifest.hash else {
-                throw CommandFailure.failed(
-                    "The enclave accepted a different manifest: \(Hex.encode(booted.manifestHash)).")
-            }
-            return booted
+            try BootAnswer(answer, from: client.address, to: plan.manifest)
         }
         try steps.tell(booted.line, booted.facts)
         let needed = plan.manifest.manifest.manifestSet.threshold
@@ -165,18 +161,12 @@ extension BootStandardCommand {
         let commitments: ShareCommitments?
         /// Present with --directory.
         let record: GenesisRecord?
-
-        var request: BootStandardRequest {
-            BootStandardRequest(
-                manifestEnvelope: envelope.json.compact(),
-                commitments: commitments.map { CommitmentsText(json: $0.json.compact()) })
-        }
     }
 
     /// What the boot needs besides the request.
     private struct Holding {
         /// Present if this process acts for the members.
-        let keys: [TrialKey]?
+        let keys: [OwnKey]?
         /// The key check that was saved after the genesis.
         let saved: JSONValue?
         let vouching: EnclaveVouching?
@@ -228,29 +218,13 @@ extension BootStandardCommand {
     }
 }
 
-/// The answer to a boot.
-private struct BootAnswer {
-    let state: String
-    let ephemeralKey: QuorumPublicKey
-    let manifestHash: [UInt8]
-    let threshold: UInt32
-    let approvals: UInt32
-
-    init(_ body: JSONBody) throws(RequestError) {
-        let keys = BootStandard.answer
-        state = try body[keys.state.reading(Text())]
-        ephemeralKey = try body.key(keys.ephemeralKey)
-        manifestHash = try body[keys.manifestHash]
-        threshold = try body[keys.threshold]
-        approvals = try body[keys.approvals]
-    }
-
-    var line: String {
+extension BootAnswer {
+    fileprivate var line: String {
         "Booted: \(state), \(approvals) \(approvals == 1 ? "approval" : "approvals") counted, "
             + "\(threshold) shares needed, ephemeral key \(Hex.encode(ephemeralKey.fingerprint))"
     }
 
-    var facts: KeyValuePairs<String, JSONValue> {
+    fileprivate var facts: KeyValuePairs<String, JSONValue> {
         [
             "state_after_boot": .string(state),
             "manifest_hash": JSONValue.hex(manifestHash),

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Contract
 import Protocol
 import Quorum
@@ -50,7 +51,7 @@ struct ApproveCommand: MemberCommand {
         }
         var quorum = try QuorumFile.read(file, in: session)
         _ = try additions.apply(to: &quorum, in: session)
-        quorum = await Self.completed(quorum, from: address, in: session)
+        quorum = await ApprovalDelivery.completed(quorum, from: address, in: session)
         let manifest = quorum.newest
         let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
         let before = quorum.pendingChange.flatMap { quorum.manifest(withHash: $0.change.before) }?.checked
@@ -60,7 +61,7 @@ struct ApproveCommand: MemberCommand {
         try await quorum.verify(manifest, trust, isKeyKnown: memory.knowsKey(of: manifest.checked))
         try quorum.pendingChange?.demandTime(at: session.clock())
         let keys = try own.readAll(for: quorum.approvers, in: session)
-        guard let member = keys.first else { throw OwnKeyOptions.noKey }
+        guard let member = keys.first else { throw CommandFailure.noOwnKey }
         for key in keys { try quorum.checkShare(of: key) }
         let spoken = try SpokenWords(of: manifest.checked)
         let page = QuorumPage(
@@ -74,7 +75,7 @@ struct ApproveCommand: MemberCommand {
             try memory.remember(manifest.checked, proposedAfter: quorum.nonceBeforeProposal, in: session)
         }
         var path = try quorum.save(to: file, in: session)
-        let delivery = await Self.deliver(quorum, to: address, in: session)
+        let delivery = await ApprovalDelivery.deliver(quorum, to: address, in: session)
         if let split = delivery.split {
             try quorum.add(split)
             path = try quorum.save(to: path, in: session)
@@ -96,7 +97,7 @@ struct ApproveCommand: MemberCommand {
     }
 
     private func say(
-        _ quorum: QuorumFile, _ messages: [MemberMessage], _ delivery: Delivery, _ path: String,
+        _ quorum: QuorumFile, _ messages: [MemberMessage], _ delivery: ApprovalDelivery, _ path: String,
         to output: CommandOutput
     ) throws {
         let manifest = quorum.newest
@@ -119,94 +120,6 @@ struct ApproveCommand: MemberCommand {
                 "Now any \(manifest.checked.shareSet.threshold) members run: renclave unlock \(path.shellWord)")
         } else {
             output.remark("More members must approve: \(manifest.silent.map(\.quoted).joined(separator: ", ")).")
-        }
-    }
-}
-
-// MARK: - Signing
-
-extension QuorumFile {
-    /// Who may approve the newest manifest: its members, and for a change of members also the present ones.
-    fileprivate var approvers: [CheckedMembers] {
-        guard let before = pendingChange.flatMap({ manifest(withHash: $0.change.before) })?.checked else {
-            return [newest.checked.manifestSet]
-        }
-        return [newest.checked.manifestSet, before.manifestSet, before.shareSet]
-    }
-
-    /// Adds a member's approvals: of the manifest, and of the change of members that it needs.
-    ///
-    /// - Returns: the same for someone who reaches the gateway.
-    fileprivate mutating func approve(
-        _ manifest: CheckedManifest, with keys: [OwnKeyOptions.Member]
-    ) throws(CommandFailure) -> [MemberMessage] {
-        var messages: [MemberMessage] = []
-        for member in keys {
-            if manifest.manifestSet.keys.contains(member.pair.publicKey) {
-                let approval = try CommandFailure.making("approval") { () throws(QuorumError) in
-                    try Approval(of: manifest.hash, alias: member.alias, key: member.pair)
-                }
-                try add(approval)
-                messages.append(.approval(approval))
-            }
-            // Only what the member has seen: the change to this manifest.
-            guard let change = pendingChange, change.change.after == manifest.hash,
-                let before = self.manifest(withHash: change.change.before)?.checked
-            else { continue }
-            let approvals = try change.approve(as: member, before)
-            guard !approvals.isEmpty else { continue }
-            add(ApprovedChange(change.change), approvals)
-            messages.append(.change(approvals))
-        }
-        return messages
-    }
-}
-
-// MARK: - The enclave, if it can be reached
-
-extension ApproveCommand {
-    /// What became of the approvals.
-    private struct Delivery: Sendable {
-        /// Whether the enclave has them, or can get them from the file.
-        var isReached = false
-        /// The shares for other members, if the change of members is done.
-        var split: SplitShares?
-    }
-
-    /// The file with the approvals that the enclave has. Without a gateway, it stays as it is.
-    private static func completed(
-        _ quorum: QuorumFile, from address: GatewayAddress, in session: CommandSession
-    ) async -> QuorumFile {
-        let completed = try? await GatewayClient.withClient(of: address, in: session) { client in
-            var quorum = quorum
-            try await EnclaveMeeting.begin(with: client).complete(&quorum)
-            return quorum
-        }
-        return completed ?? quorum
-    }
-
-    private static func deliver(
-        _ quorum: QuorumFile, to address: GatewayAddress, in session: CommandSession
-    ) async -> Delivery {
-        do {
-            return try await GatewayClient.withClient(of: address, in: session) { client in
-                let meeting = try await EnclaveMeeting.begin(with: client)
-                if let split = try await meeting.changeMembers(quorum) {
-                    return Delivery(isReached: true, split: split)
-                }
-                let waits = meeting.standing.phase == .waitingForQuorumShards && meeting.standing.sharesReceived == 0
-                if waits, meeting.standing.manifestHash == quorum.newest.checked.hash,
-                    let shares = quorum.shares(for: quorum.newest.checked)
-                {
-                    try await meeting.load(quorum.newest, commitments: shares.commitmentsText)
-                }
-                return Delivery(isReached: true)
-            }
-        } catch let failure as CommandFailure where failure.details.contains(where: { $0.label == "reason" }) {
-            session.output.failure(failure, of: "The enclave refused the approvals")
-            return Delivery(isReached: true)
-        } catch {
-            return Delivery()
         }
     }
 }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Contract
 import Protocol
 import Quorum
@@ -160,8 +161,7 @@ extension CeremonyStartCommand {
     private func create(
         _ request: GenesisBootRequest, with client: GatewayClient, _ vouching: EnclaveVouching
     ) async throws -> QuorumFile {
-        let answer = try await client.call(GenesisBoot.call, request.json)
-        guard answer.status == 200 else { throw answer.refusal(from: client.address) }
+        let answer = try await client.createKey(request.json)
         let genesis = try StoredGenesis(answer.body)
         try genesis.record.compare(with: request)
         _ = try await vouching.verify(genesis.record, nonce: request.nonce, isKept: false)

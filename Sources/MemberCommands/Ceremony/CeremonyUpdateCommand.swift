@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import Attestation
+import Client
 import Protocol
 import Quorum
 import TextFormats
@@ -38,10 +39,8 @@ struct CeremonyUpdateCommand: MemberCommand {
         let old = quorum.present.manifest.checked
         let trust = try ReleaseTrust(of: old, accepted, in: session)
         let build = try await build(for: old, trust, in: session)
-        let known = quorum.manifests.last {
-            $0.checked.manifest.pivot.hash == build.application && $0.checked.hasMembers(of: old)
-        }
-        guard known == nil else {
+        let newest = quorum.manifests.last { $0.checked.hasMembers(of: old) }?.checked
+        guard !build.isNamed(by: old), newest.map(build.isNamed) != true else {
             throw CommandFailure.failed(
                 "The file already has a manifest for this build.",
                 hint: "If members have not approved it yet, they run renclave approve \(file.shellWord).")
@@ -95,6 +94,12 @@ private struct Build: Sendable {
     let registers: [[UInt8]]
     /// SHA-256 of the executable.
     let application: [UInt8]
+
+    func isNamed(by checked: CheckedManifest) -> Bool {
+        let enclave = checked.manifest.enclave
+        return checked.manifest.pivot.hash == application
+            && [enclave.pcr0, enclave.pcr1, enclave.pcr2, enclave.pcr3] == registers
+    }
 }
 
 extension CheckedManifest {

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Quorum
 import TextFormats
 
@@ -89,7 +90,7 @@ struct DrillCommand: MemberCommand {
 extension QuorumFile {
     /// A member's answer, after their key has opened their share.
     fileprivate func answerDrill(
-        as member: OwnKeyOptions.Member, at moment: Moment
+        as member: OwnKey, at moment: Moment
     ) throws(CommandFailure) -> DrillAnswer {
         guard let hash = present.shares.share(of: member.pair.publicKey)?.expectation?.hash else {
             throw .failed("\(member.alias.quoted) has no share of this key.")

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 
 /// Where a command writes a result that is not secret. Every command has the same options.
 struct OutputOptions: ParsableArguments {

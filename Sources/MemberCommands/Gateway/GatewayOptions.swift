@@ -2,16 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Primitives
 import TextFormats
 
 /// Which gateway a command calls. Every command has the same option.
 struct GatewayOptions: ParsableArguments {
-    static let variable = "RENCLAVE_URL"
-
     @Option(
         help: ArgumentHelp(
-            "The gateway's address. (default: \(variable), else \(GatewayAddress.standard.text))",
+            "The gateway's address. (default: \(GatewayAddress.variable), else \(GatewayAddress.standard.text))",
             valueName: "url"
         )
     )
@@ -28,9 +27,9 @@ struct GatewayOptions: ParsableArguments {
     ///
     /// - Throws: A misuse if `RENCLAVE_URL` is not a valid address.
     func address(in session: CommandSession) throws(CommandFailure) -> GatewayAddress {
-        guard let text = url ?? session.environment(Self.variable) else { return .standard }
+        guard let text = url ?? session.environment(GatewayAddress.variable) else { return .standard }
         guard let address = GatewayAddress(text) else {
-            throw .misuse("\(url == nil ? Self.variable : "--url") \(GatewayAddress.rule).")
+            throw .misuse("\(url == nil ? GatewayAddress.variable : "--url") \(GatewayAddress.rule).")
         }
         return address
     }

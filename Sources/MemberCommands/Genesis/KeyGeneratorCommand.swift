@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import ArgumentParser
+package import Client
 import Protocol
 import Quorum
 import SecretMemory
@@ -139,15 +140,5 @@ package struct KeyGeneratorCommand: MemberCommand {
             "renclave boot genesis --request \(output.shellWord) --keys \(directory.shellWord) --insecure-development "
             + "--output ceremony"
         try screen.lines(rows.lines + ["", "Next, for a trial:", "  \(next)"])
-    }
-}
-
-extension String {
-    /// The text as one word of a shell's command line.
-    var shellWord: String {
-        let isPlain = utf8.allSatisfy { byte in
-            (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte & 0xDF) || "@%+=:,./_-".utf8.contains(byte)
-        }
-        return isPlain ? self : "'" + replacing("'", with: #"'\''"#) + "'"
     }
 }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Glibc
 import Quorum
 
@@ -41,7 +42,7 @@ struct KeyRetireCommand: MemberCommand {
                     hint: "Run this where that key is, so that it can be tested first.")
             }
             let pair = try KeyFile.read(kept.path, passphraseFile: nil, in: session)
-            try quorum.checkShare(of: OwnKeyOptions.Member(alias: alias, pair: pair))
+            try quorum.checkShare(of: OwnKey(alias: alias, pair: pair))
             session.output.remark("The present key of \(alias.quoted) opens its share.")
         }
         for entry in old { session.output.remark("Old key: \(entry.path)") }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Quorum
 
 /// A member's secret key and name. Every command that signs has the same options.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import SecretMemory
 
 /// How a command writes the secrets that it creates. All such commands have the same options.

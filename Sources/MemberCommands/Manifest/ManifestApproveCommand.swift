@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Protocol
 import Quorum
 import TextFormats
@@ -65,7 +66,7 @@ struct ManifestApproveCommand: MemberCommand {
         try target.checkFree(name: fileName(for: checked))
         let pair = try member.read(for: checked.manifestSet, "manifest set", in: session)
         try Confirmation.ask("Approve this manifest?", isGiven: yes, in: session)
-        let approval = try Self.approve(checked, alias: member.alias, with: pair)
+        let approval = try OwnKey(alias: member.alias, pair: pair).approval(of: checked)
         // First the record, then the output: an approval that cannot be recorded is not given.
         try memory.remember(checked, proposedAfter: offered.proposedAfter, in: session)
         try write(approval, of: checked, to: session.output)
@@ -87,18 +88,6 @@ struct ManifestApproveCommand: MemberCommand {
             return .nothing
         }
         return try await GenesisEvidence.of(genesis, by: vouching, asked: asked)
-    }
-
-    private static func approve(
-        _ manifest: CheckedManifest,
-        alias: String,
-        with pair: QuorumKeyPair
-    ) throws(CommandFailure) -> Approval {
-        do {
-            return try Approval(of: manifest.hash, alias: alias, key: pair)
-        } catch {
-            throw error.failure(writing: "approval")
-        }
     }
 
     private func write(_ approval: Approval, of manifest: CheckedManifest, to output: CommandOutput) throws {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Client
 import Primitives
 import Quorum
 import TextFormats
@@ -109,22 +110,6 @@ struct ManifestPage {
         rows.add(label, values.first ?? "none")
         for value in values.dropFirst() { rows.addBelow(value) }
     }
-}
-
-extension ManifestVersion {
-    /// The number of the version.
-    var number: Int {
-        switch self {
-        case .v0: 0
-        case .v1: 1
-        case .v2: 2
-        }
-    }
-}
-
-extension [UInt8] {
-    /// Whether all bytes are zero; false for an empty array.
-    var isAllZero: Bool { !isEmpty && allSatisfy { $0 == 0 } }
 }
 
 extension BridgeConfig {

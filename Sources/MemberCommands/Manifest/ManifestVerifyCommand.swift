@@ -2,6 +2,9 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
+import Quorum
+import TextFormats
 
 /// `renclave manifest verify`
 struct ManifestVerifyCommand: MemberCommand {
@@ -36,5 +39,30 @@ struct ManifestVerifyCommand: MemberCommand {
             try session.output.lines(verdict.lines)
         }
         return verdict.isApproved ? .done : .failed
+    }
+}
+
+extension ManifestVerdict {
+    /// For a person.
+    var lines: [String] {
+        var rows = LabelledLines()
+        rows.add("Manifest", Hex.encode(manifest.hash()))
+        rows.add("Namespace", "\(manifest.namespace.name.quoted), nonce \(manifest.namespace.nonce)")
+        rows.add("Approvals", approvals.first?.line ?? "none")
+        for verdict in approvals.dropFirst() { rows.addBelow(verdict.line) }
+        rows.add("Valid", "\(validCount), needed \(manifest.manifestSet.threshold)")
+        rows.add("Sets", flaw.map { "INVALID: \($0.words(in: manifest))" } ?? "valid")
+        rows.add("QuorumOS", quorumOSRefusal.map { "refuses it: \($0.quorumOSName) (\($0.words))" } ?? "accepts it")
+        rows.add("Approved", isApproved ? "yes" : "NO")
+        return rows.lines
+    }
+}
+
+extension ApprovalVerdict {
+    /// For a person.
+    var line: String {
+        let fingerprint = ManifestPage.fingerprint(approval.member.publicKey)
+        let verdict = flaw.map { "INVALID: \($0.words)" } ?? "valid"
+        return "\(approval.member.alias.quoted) \(fingerprint)  \(verdict)"
     }
 }

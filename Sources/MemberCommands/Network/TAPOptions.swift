@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import TAPNetwork
 
 /// The TAP interface of a command: the same option on every command.

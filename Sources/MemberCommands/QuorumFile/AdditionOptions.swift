@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Quorum
 
 /// What other members sent, the same option on every command with a quorum file.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Quorum
 
 /// The user's own copy of the quorum file, with which a command compares what it is told.

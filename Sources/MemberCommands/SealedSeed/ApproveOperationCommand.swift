@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Rules
 import ArgumentParser
+import Chains
+import Client
+import Intent
 import Primitives
 import Quorum
+import Rules
 import TextFormats
 
 /// `renclave approve-operation`
@@ -97,5 +100,13 @@ struct ApproveOperationCommand: MemberCommand {
                 hint: "Someone may have replaced the recipient. Tell the person who needs the phrase.")
         }
         session.output.remark("The recipient matches --recipient.")
+    }
+}
+
+extension OfferedOperation {
+    /// For a person. It has only what a member signs, and so not the number of approvals.
+    func lines(isWhole: Bool = false) -> [String] {
+        let head = [("Quorum key", Hex.encode(quorumKey)), ("Valid to", end.text)]
+        return LabelledLines(screen: head + Screen.rows(of: operation.use, isWhole: isWhole)).lines
     }
 }

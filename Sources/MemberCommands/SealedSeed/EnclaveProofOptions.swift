@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Quorum
 
 /// How a command checks that an encrypted answer is from the right enclave, and not from the gateway.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Contract
 import Quorum
 import TextFormats
@@ -83,13 +84,11 @@ struct ShareInjectCommand: MemberCommand {
         let address =
             shares.arePlain
             ? try gateway.address(sending: "the shares", in: session) : try gateway.address(in: session)
-        let body = SharesBody(
-            namespaceName: checked?.manifest.namespace.name ?? namespaceName ?? "",
-            namespaceNonce: checked?.manifest.namespace.nonce ?? namespaceNonce ?? 0,
-            shares: shares.shares
-        )
+        let name = checked?.manifest.namespace.name ?? namespaceName ?? ""
+        let nonce = checked?.manifest.namespace.nonce ?? namespaceNonce ?? 0
+        let offered = shares.shares
         let answer = try await GatewayClient.withClient(of: address, in: session) { client in
-            try await client.call(InjectShares.call, body.json)
+            try await client.inject(offered, namespace: name, nonce: nonce)
         }
         try show(answer, from: address, in: session)
         return try judge(answer, from: address, expecting: checked?.quorumKey, in: session)
@@ -111,11 +110,7 @@ struct ShareInjectCommand: MemberCommand {
         expecting key: QuorumPublicKey?,
         in session: CommandSession
     ) throws -> CommandStatus {
-        let injection = try answer.read(InjectShares.call, from: address, ShareInjection.init)
-        if let key, let rebuilt = injection.quorumKey, rebuilt != key {
-            throw CommandFailure.failed(
-                "The enclave now has a different quorum key than the manifest: \(Hex.encode(rebuilt.fingerprint)).")
-        }
+        let injection = try ShareInjection(answer, from: address, expecting: key)
         if !json { try session.output.lines(Self.page(injection)) }
         return injection.isLate || injection.verdicts.contains { $0.reason == nil } ? .done : .failed
     }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Protocol
 import ArgumentParser
+import Client
 import Contract
+import Protocol
 import Quorum
 import SecretMemory
 import TextFormats

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Client
 import TextFormats
 
 /// The status of several gateways for a person: one line for each.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Client
 import Intent
 
 /// Lines with a label and a value. The values are aligned.
@@ -43,11 +44,6 @@ extension String {
     /// The text, padded with spaces to a number of columns.
     func padded(to columns: Int) -> String {
         self + String(repeating: " ", count: max(0, columns - displayWidth))
-    }
-
-    /// The beginning of the text. It counts scalars, because a grapheme cluster can have any length.
-    func cut(toScalars count: Int) -> String {
-        String(String.UnicodeScalarView(unicodeScalars.prefix(count)))
     }
 
     private static func width(of scalar: Unicode.Scalar) -> Int {

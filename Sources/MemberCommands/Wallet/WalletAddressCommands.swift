@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import Chains
+import Client
 import Contract
 import Networks
 import Protocol

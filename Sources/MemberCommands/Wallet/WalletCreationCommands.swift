@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Contract
 import Primitives
 import Protocol
@@ -123,16 +124,6 @@ private final class ImportedPhrase: Sendable {
             json.copy(tail.span, at: head.count + words.count)
         }
         self.json = json
-    }
-}
-
-extension WalletNames {
-    /// The names of the wallet of a phrase, whose words have spaces between them.
-    init(phrase: borrowing SecretBytes, passphrase: [UInt8], arena: SecretArena) throws {
-        var scratch = try SecretBuffer(count: SeedStretching.scratchBytes)
-        let seed = try SeedStretching.seed(
-            phrase: phrase, passphrase: SecretBytes(locking: passphrase.span), scratch: &scratch, arena: arena)
-        self = try seed.withBytes { try Wallet(seed: $0, memory: .arena(arena)).names }
     }
 }
 

@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import Chains
+import Client
 import Contract
 import Intent
 import Networks

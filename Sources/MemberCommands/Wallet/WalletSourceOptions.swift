@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Client
 import Contract
 package import Networks
 import Primitives
@@ -119,27 +120,6 @@ struct WalletPassphraseOptions: ParsableArguments {
     }
 }
 
-/// The fields of a request that name a wallet.
-struct WalletSource: Sendable {
-    var sealed: String?
-    var seedType: String?
-    var seedData: String?
-    var strength: SeedStrength?
-    var passphrase: RedactedText?
-    /// The `wallet_id` that all this must give.
-    var expected: [UInt8]?
-
-    func write(to object: inout JSONObject) {
-        let keys = WalletCalls.source
-        object.write(keys.wallet, sealed)
-        object.write(keys.seedType, seedType)
-        object.write(keys.seedData, seedData)
-        object.write(keys.strength, strength)
-        object.write(keys.passphrase, passphrase)
-        object.write(keys.expected, expected)
-    }
-}
-
 /// Which key of a wallet a command uses.
 struct ChainOptions: ParsableArguments {
     @Option(help: "The chain. Every EVM chain is ethereum.")
@@ -168,25 +148,4 @@ extension Network: ExpressibleByArgument {
 
     /// For help and completion.
     package static var allValueStrings: [String] { all.map(\.name) }
-}
-
-extension [UInt8] {
-    /// A saved text without its byte order mark and white space.
-    var withoutLayout: [UInt8] { dropFirst(SavedText.markLength(span)).filter { !SavedText.isWhiteSpace($0) } }
-}
-
-extension CommandFailure {
-    /// Runs code that the tool shares with the enclave, and puts its errors into words.
-    static func explaining<Value>(_ body: () throws -> Value) throws(CommandFailure) -> Value {
-        do {
-            return try body()
-        } catch let refusal as RequestError {
-            throw .failed(refusal.message, hint: refusal.hint)
-        } catch {
-            throw error as? CommandFailure
-                ?? .failed(
-                    "This machine cannot work with secrets.",
-                    hint: "To see how much memory may be locked, run: ulimit -l")
-        }
-    }
 }

@@ -8,6 +8,7 @@ import Quorum
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("renclave attestation")

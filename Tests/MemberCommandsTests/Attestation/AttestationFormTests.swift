@@ -6,6 +6,7 @@ import Quorum
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("file formats of an attestation document")

@@ -7,6 +7,7 @@ import Testing
 import TextFormats
 import VectorKit
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("renclave attestation verify with real Nitro documents", .enabled(if: Vectors.areAvailable, Vectors.need))

@@ -6,6 +6,7 @@ import Synchronization
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("renclave boot genesis")

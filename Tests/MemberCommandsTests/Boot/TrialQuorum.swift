@@ -8,6 +8,7 @@ import SecretMemory
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 /// Three members, of whom two are needed, and the result of their genesis in an enclave.

@@ -7,6 +7,7 @@ import Testing
 import TextFormats
 import VectorKit
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("files that --force keeps")

@@ -5,6 +5,7 @@ import Foundation
 import SecretMemory
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("files of the member commands")

@@ -8,6 +8,7 @@ import Primitives
 import Quorum
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("files that --force never replaces")

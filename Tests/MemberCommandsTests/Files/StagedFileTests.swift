@@ -4,6 +4,7 @@
 import Foundation
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("files written completely or not at all")

@@ -6,6 +6,7 @@ import Quorum
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("renclave forward to an enclave that claims to have the key")

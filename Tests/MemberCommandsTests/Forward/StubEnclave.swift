@@ -9,6 +9,7 @@ import SecretMemory
 import Synchronization
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 /// An enclave behind a stub gateway, with only the calls that forwarding a key needs.

@@ -8,6 +8,7 @@ import Synchronization
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("genesis_key_generator")

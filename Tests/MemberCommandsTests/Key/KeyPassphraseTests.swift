@@ -3,6 +3,7 @@
 
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 /// A key file of the first builds, which used the whole passphrase file except one line end.

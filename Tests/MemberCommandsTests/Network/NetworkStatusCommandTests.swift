@@ -4,6 +4,7 @@
 import TAPNetwork
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("renclave network status")

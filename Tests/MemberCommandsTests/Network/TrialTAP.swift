@@ -3,6 +3,7 @@
 
 import TAPNetwork
 
+@testable import Client
 @testable import MemberCommands
 
 /// A machine whose TAP interface is set by a test.

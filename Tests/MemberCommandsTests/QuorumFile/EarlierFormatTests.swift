@@ -5,6 +5,7 @@ import Foundation
 import Testing
 import VectorKit
 
+@testable import Client
 @testable import MemberCommands
 
 /// Opens files that earlier releases wrote.

@@ -5,6 +5,7 @@ import Quorum
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 /// Files that a dishonest member prepared, or that are older than the member thinks.

@@ -6,6 +6,7 @@ import Quorum
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("quorum files")
@@ -18,8 +19,8 @@ struct QuorumFileTests {
         file = try QuorumFile(Array(quorum.answer.line.utf8))
     }
 
-    private func member(_ alias: String) throws -> OwnKeyOptions.Member {
-        OwnKeyOptions.Member(alias: alias, pair: try TrialQuorum.pair(alias))
+    private func member(_ alias: String) throws -> OwnKey {
+        OwnKey(alias: alias, pair: try TrialQuorum.pair(alias))
     }
 
     @Test("a file is read as it was written, with approvals and answers to drills")

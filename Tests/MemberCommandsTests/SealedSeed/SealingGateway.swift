@@ -8,6 +8,7 @@ import Quorum
 import SecretMemory
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 /// A gateway whose enclave encrypts phrases. It can lie in the ways that the tool must notice.

@@ -4,6 +4,7 @@
 import Foundation
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 /// Answers to a request for 128 bits.

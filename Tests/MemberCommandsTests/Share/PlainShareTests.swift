@@ -6,6 +6,7 @@ import SecretMemory
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("files of decrypted shares")

@@ -5,6 +5,7 @@ import Quorum
 import Testing
 import TextFormats
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("renclave share inject")

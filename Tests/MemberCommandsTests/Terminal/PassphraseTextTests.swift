@@ -4,6 +4,7 @@
 import SecretMemory
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("saved passphrases")

@@ -3,6 +3,7 @@
 
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("Quoted text")

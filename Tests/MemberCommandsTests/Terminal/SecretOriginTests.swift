@@ -5,6 +5,7 @@ import Foundation
 import SecretMemory
 import Testing
 
+@testable import Client
 @testable import MemberCommands
 
 @Suite("sources of a secret")

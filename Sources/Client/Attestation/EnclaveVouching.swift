@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Attestation
+package import Quorum
+package import TextFormats
+
+/// Verifies the attestation documents of enclaves, and what they attest.
+package struct EnclaveVouching: Sendable {
+    package let policy: AttestationPolicy
+    package let clock: @Sendable () -> Moment
+
+    package init(policy: AttestationPolicy, clock: @escaping @Sendable () -> Moment) {
+        self.policy = policy
+        self.clock = clock
+    }
+
+    /// Verifies a document's format, signature and certificates, and compares it with the policy.
+    ///
+    /// - Parameters:
+    ///   - nonce: the nonce that it must contain; nil if that is not compared.
+    ///   - isKept: whether this is a stored document, which is verified at its own time because a Nitro document's
+    ///     certificate is valid for three hours. The policy's maximum age applies to fresh documents only.
+    package func verify(
+        _ document: [UInt8],
+        nonce: [UInt8]?,
+        isKept: Bool = false
+    ) async throws(CommandFailure) -> VerifiedAttestation {
+        var policy = policy
+        policy.nonce = nonce
+        let now = clock().milliseconds
+        do throws(AttestationError) {
+            let verifier = AttestationVerifier(policy: policy)
+            let verified = try await verifier.verify(
+                document, at: isKept ? .documentTime : .at(milliseconds: now))
+            guard verified.document.timestamp <= UInt64(clamping: now) + UInt64(AttestationPolicy.clockTolerance) else {
+                throw .future
+            }
+            return verified
+        } catch {
+            throw .failed(
+                "The attestation document is not accepted: \(error.words).",
+                hint: error == .untrusted(.otherRoot) ? "Name the roots that you trust with --root or --policy." : nil)
+        }
+    }
+
+    /// Verifies a fresh document of an enclave that waits for a quorum key.
+    ///
+    /// - Returns: the key that the document binds to the manifest. Shares and the quorum key may be sealed to it.
+    package func setupKey(
+        in document: [UInt8],
+        under manifest: CheckedManifest,
+        nonce: [UInt8]?
+    ) async throws(CommandFailure) -> VouchedKey {
+        try await key(.setup, in: document, under: manifest, nonce: nonce)
+    }
+
+    /// Requests a document with a fresh nonce from an enclave that waits for a quorum key, and verifies it.
+    package func setupKey(
+        from client: GatewayClient,
+        under manifest: CheckedManifest
+    ) async throws(CommandFailure) -> VouchedKey {
+        let nonce = try AttestationNonce.fresh()
+        let document = try await client.attestation(nonce: nonce)
+        return try await setupKey(in: document, under: manifest, nonce: nonce)
+    }
+
+    /// Requests a document with a fresh nonce from an enclave that holds the quorum key, and verifies it.
+    ///
+    /// - Returns: the key that the document binds to the manifest, which shows that the enclave has the quorum key.
+    package func liveKey(
+        from client: GatewayClient,
+        under manifest: CheckedManifest
+    ) async throws(CommandFailure) -> VouchedKey {
+        let nonce = try AttestationNonce.fresh()
+        let document = try await client.attestation(nonce: nonce)
+        return try await key(.live, in: document, under: manifest, nonce: nonce)
+    }
+
+    /// Verifies a document of an enclave that holds the quorum key.
+    ///
+    /// - Parameter nonce: nil for a stored document, which is verified at its own time. It needs no nonce: only that
+    ///   enclave has the secret half of the key.
+    package func liveKey(
+        in document: [UInt8], under manifest: CheckedManifest, nonce: [UInt8]? = nil
+    ) async throws(CommandFailure) -> VouchedKey {
+        try await key(.live, in: document, under: manifest, nonce: nonce, isKept: nonce == nil)
+    }
+
+    private func key(
+        _ commitment: ManifestCommitment,
+        in document: [UInt8],
+        under manifest: CheckedManifest,
+        nonce: [UInt8]?,
+        isKept: Bool = false
+    ) async throws(CommandFailure) -> VouchedKey {
+        let verified = try await verify(document, nonce: nonce, isKept: isKept)
+        let claim = KeyClaim(commitment: commitment, manifest: manifest, nonce: nonce)
+        let key = try claim.key(in: verified.document)
+        try checkPlace(verified, under: manifest.manifest.enclave)
+        return VouchedKey(key: key, attestation: verified)
+    }
+
+    /// Verifies that an enclave made exactly this genesis.
+    ///
+    /// - Parameters:
+    ///   - nonce: from the member's own copy of the request; nil if it has none.
+    ///   - isKept: as in ``verify(_:nonce:isKept:)``.
+    package func verify(
+        _ genesis: GenesisRecord,
+        nonce: [UInt8]?,
+        isKept: Bool
+    ) async throws(CommandFailure) -> VerifiedAttestation {
+        guard let document = genesis.attestationDocument, let manifest = genesis.manifest else {
+            throw .failed(
+                "The genesis has no attestation document to verify.",
+                hint: "Use the gateway's complete answer to the genesis, which has the document in attestation_doc.")
+        }
+        let verified = try await verify(document, nonce: nonce, isKept: isKept)
+        guard verified.document.userData == genesis.outputHash else {
+            throw .failed(
+                "The attestation document belongs to a different genesis: its user data is not the hash of this "
+                    + "one.")
+        }
+        try KeyClaim.checkMeasurements(of: verified.document, manifest.manifest.enclave)
+        try checkPlace(verified, under: manifest.manifest.enclave)
+        return verified
+    }
+
+    /// Checks that the enclave is not in debug mode, and that the document's root is the manifest's.
+    private func checkPlace(_ verified: VerifiedAttestation, under enclave: NitroConfig) throws(CommandFailure) {
+        let registers = verified.document.registers
+        guard !(0...2).contains(where: { registers[$0]?.isAllZero ?? true }) else {
+            throw .failed(
+                "The attested enclave is in debug mode, where others can inspect it: PCR0, PCR1 or PCR2 is zero.")
+        }
+        guard verified.root == RootFingerprint(ofCertificate: enclave.awsRootCertificate) else {
+            throw .failed(
+                "The attestation document has a different root than the manifest: \(verified.root).")
+        }
+    }
+}
+
+/// The key that a verified document attests, of an enclave that waits for a quorum key or holds it.
+package struct VouchedKey: Sendable {
+    package let key: QuorumPublicKey
+    package let attestation: VerifiedAttestation
+}
+
+extension VerifiedAttestation {
+    /// The root as a part of a sentence: its name if this tool knows it, else its fingerprint.
+    package var authority: String {
+        KnownRoot(root)?.meaning ?? "the root \(root)"
+    }
+
+    /// The time that the document states.
+    package var moment: Moment { Moment(milliseconds: Int64(clamping: document.timestamp)) }
+}

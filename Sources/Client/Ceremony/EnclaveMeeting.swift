@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+import Quorum
+import TextFormats
+
+/// An enclave, as commands with a quorum file find it.
+package struct EnclaveMeeting: Sendable {
+    let standing: EnclaveStanding
+    private let client: GatewayClient
+
+    /// Asks the enclave for its state.
+    package static func begin(with client: GatewayClient) async throws(CommandFailure) -> EnclaveMeeting {
+        EnclaveMeeting(standing: try await EnclaveStanding.ask(client), client: client)
+    }
+
+    /// Adds the approvals that the enclave has, and the file lacks.
+    func complete(_ file: inout QuorumFile) async throws(CommandFailure) {
+        guard let hash = standing.manifestHash, file.manifest(withHash: hash) != nil else { return }
+        let held = try await OfferedManifest.held(by: client)
+        guard held.hash == hash else { return }
+        try file.add(held.envelope)
+    }
+
+    /// Lets an enclave with the key split it among other members, once all approvals are there.
+    ///
+    /// - Returns: nil if approvals are missing, or the enclave cannot do it.
+    func changeMembers(_ file: QuorumFile) async throws(CommandFailure) -> SplitShares? {
+        guard let change = file.pendingChange, standing.key != nil, standing.manifestHash == change.change.before,
+            let before = file.manifest(withHash: change.change.before)?.checked,
+            let after = file.manifest(withHash: change.change.after), change.isComplete(before), after.missing == 0,
+            let shares = file.shares(for: before)
+        else { return nil }
+        let request = ChangeMembersRequest(
+            manifestEnvelope: after.envelope.json.compact(), approvals: change.approvals,
+            validUntil: Int64(clamping: change.change.validUntil),
+            commitments: CommitmentsText(json: shares.commitmentsText))
+        let answer = try await client.call(ChangeMembers.call, request.json)
+        guard answer.status != 200 else { return try SplitShares(answer.body) }
+        guard standing.memberChanges > shares.commitments.epoch else { throw answer.refusal(from: client.address) }
+        throw .refused(
+            "The members have already been changed, and this copy of the file lacks the new shares.",
+            details: [
+                .init(label: "reason", text: GatewayRefusal(answer)?.reason ?? "unknown"),
+                .init(label: "hint", text: "Get the copy of the member who approved last."),
+            ])
+    }
+
+    /// Checks that an enclave with the key has the members of a file. One that is behind is told of the change.
+    package func requireMembers(of file: QuorumFile) async throws(CommandFailure) {
+        if let difference = try await tellMembers(of: file)?.difference(from: file.present.manifest.checked) {
+            throw difference
+        }
+    }
+
+    /// Tells the enclave of the file's last change of members, unless it knows.
+    ///
+    /// - Returns: its members before that; nil if it does not hold the file's key.
+    package func tellMembers(of file: QuorumFile) async throws(CommandFailure) -> EnclaveMembers? {
+        let present = file.present.manifest.checked
+        guard standing.key?.fingerprint == Hex.encode(present.quorumKey.fingerprint) else { return nil }
+        let members = try await EnclaveMembers.ask(
+            client, manifestHash: standing.manifestHash, haveChanged: standing.memberChanges > 0, knowing: present)
+        if let (manifest, shares) = file.lastChange, members.counted.nonce < manifest.checked.nonce {
+            let news = BootStandardRequest(
+                manifestEnvelope: manifest.envelope.json.compact(),
+                commitments: CommitmentsText(json: shares.commitmentsText))
+            // Each caller asks for a restart, which has the same effect.
+            _ = try? await client.call(PresentMembers.tell, news.json)
+        }
+        return members
+    }
+
+    /// Gives the enclave a manifest, or the approvals that it lacks.
+    package func load(_ manifest: ApprovedManifest, commitments: [UInt8]) async throws(CommandFailure) {
+        let answer = try await client.boot(manifest.envelope, commitments: commitments)
+        guard answer.status != 200 else {
+            _ = try BootAnswer(answer, from: client.address, to: manifest.checked)
+            return
+        }
+        guard manifest.missing > 0 else { throw answer.refusal(from: client.address) }
+        throw .failed(
+            "\(manifest.approvals.count) of \(manifest.checked.manifestSet.threshold) members have approved.",
+            hint: "Still to approve: \(manifest.silent.map(\.quoted).joined(separator: ", ")). "
+                + "They run renclave approve, and you add what they send with --add.")
+    }
+}

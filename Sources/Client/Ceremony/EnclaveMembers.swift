@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Quorum
+
+/// The members of an enclave. It keeps its manifest until it restarts, but counts the new members as soon as it knows
+/// of a change.
+package struct EnclaveMembers: Sendable {
+    /// The manifest that it attests.
+    let booted: CheckedManifest
+    /// The manifest of the members whose approvals count.
+    let counted: CheckedManifest
+
+    /// The hint for an enclave whose build has no manifest with the present members.
+    static let wayToBuild =
+        "Start an enclave of the present members' release. Or let them approve this one: renclave ceremony update, "
+        + "and then renclave approve"
+
+    /// Asks an enclave that has a manifest.
+    ///
+    /// - Parameter own: the user's manifest, which saves a call if it has the enclave's hash.
+    package static func ask(
+        _ client: GatewayClient, manifestHash: [UInt8]?, haveChanged: Bool, knowing own: CheckedManifest
+    ) async throws(CommandFailure) -> EnclaveMembers {
+        let booted = manifestHash == own.hash ? own : try await OfferedManifest.held(by: client).checked()
+        guard haveChanged else { return EnclaveMembers(booted: booted, counted: booted) }
+        let counted = try await OfferedManifest.held(by: client, PresentMembers.call).checked()
+        return EnclaveMembers(booted: booted, counted: counted)
+    }
+
+    /// Whether it counts members who came after those of the user's manifest.
+    package func areAhead(of own: CheckedManifest) -> Bool {
+        !counted.hasMembers(of: own) && counted.nonce >= own.nonce
+    }
+
+    /// What is wrong with the enclave; nil if it has the members of the user's manifest.
+    package func difference(from own: CheckedManifest) -> CommandFailure? {
+        guard !areAhead(of: own) else {
+            return .failed(
+                "The enclave has other members than your quorum file, in manifest \(counted.nonce).",
+                hint: "Ask another member for the newest file. If it has no such change, stop this enclave.")
+        }
+        guard let old = [booted, counted].first(where: { !$0.hasMembers(of: own) }) else { return nil }
+        return .failed(
+            "The enclave has manifest \(old.nonce), with the members from before the last change.",
+            hint: booted.hasBuild(of: own)
+                ? "Restart the enclave, and load the key again with the new file: renclave unlock FILE.quorum"
+                : Self.wayToBuild)
+    }
+}

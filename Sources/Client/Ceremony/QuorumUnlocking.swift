@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+import Contract
+import Protocol
+package import Quorum
+import TextFormats
+
+/// The steps that bring an enclave from any state to the quorum key of a file.
+package struct QuorumUnlocking: Sendable {
+    package let address: GatewayAddress
+    let nonces: any NonceChoices
+    package let accepted: any AttestationChoices
+    package let session: CommandSession
+
+    package init(
+        address: GatewayAddress, nonces: any NonceChoices, accepted: any AttestationChoices, session: CommandSession
+    ) {
+        self.address = address
+        self.nonces = nonces
+        self.accepted = accepted
+        self.session = session
+    }
+
+    /// What an enclave needs next.
+    package enum Need: Sendable {
+        /// Nothing: it has the key.
+        case loaded(EnclaveKeyReport)
+        /// Shares.
+        case waiting(Place)
+        /// Shares, from a member who does not reach the gateway.
+        case remote(Place)
+    }
+
+    /// An enclave that waits for shares.
+    package struct Place: Sendable {
+        /// With the approvals that the enclave had, and its document.
+        package var quorum: QuorumFile
+        package let manifest: ApprovedManifest
+        /// Verified: shares may be encrypted to it.
+        package let key: QuorumPublicKey
+        package let received: Int
+    }
+
+    /// The answer to shares.
+    package struct Result: Sendable {
+        package let received: Int
+        /// Why shares were not accepted, a sentence for each.
+        package let refusals: [String]
+        /// nil while shares are missing.
+        package let report: EnclaveKeyReport?
+    }
+
+    /// Boots the enclave if it is empty, adds approvals that it lacks, and verifies it.
+    package func prepare(_ quorum: QuorumFile) async throws -> Need {
+        try await withClient { client in
+            let meeting: EnclaveMeeting
+            do throws(CommandFailure) {
+                meeting = try await EnclaveMeeting.begin(with: client)
+            } catch {
+                // A gateway that answers without its enclave cannot help another member either.
+                guard quorum.document != nil, !error.details.contains(where: { $0.label == "reason" }) else {
+                    throw error
+                }
+                return .remote(try await remotePlace(quorum))
+            }
+            guard let report = meeting.standing.key else {
+                return .waiting(try await place(in: meeting, client, quorum))
+            }
+            guard report.fingerprint == Hex.encode(quorum.genesis.manifest.quorumKey.fingerprint) else {
+                throw CommandFailure.failed(
+                    "This enclave has the quorum key of another file, \(report.fingerprint.quoted).",
+                    hint: "Is --url the right gateway?")
+            }
+            if !nonces.rollback {
+                try await meeting.requireMembers(of: quorum)
+                try nonces.requirePresentMembers(quorum.present.manifest.checked, in: session)
+            }
+            return .loaded(report)
+        }
+    }
+
+    private func place(
+        in meeting: EnclaveMeeting, _ client: GatewayClient, _ quorum: QuorumFile
+    ) async throws -> Place {
+        var quorum = quorum
+        let hash = try quorum.manifest(for: meeting.standing, allowingFormerMembers: nonces.rollback).checked.hash
+        try await meeting.complete(&quorum)
+        guard let manifest = quorum.manifest(withHash: hash) else { throw CommandFailure.noQuorumFile }
+        let trust = try trust(manifest, in: quorum)
+        if meeting.standing.sharesReceived == 0 {
+            guard let shares = quorum.shares(for: manifest.checked) else { throw CommandFailure.noShares }
+            try await meeting.load(manifest, commitments: shares.commitmentsText)
+        }
+        let nonce = try AttestationNonce.fresh()
+        let document = try await client.attestation(nonce: nonce)
+        let vouched = try await trust.setupKey(in: document, under: manifest.checked, nonce: nonce)
+        quorum.document = document
+        return Place(
+            quorum: quorum, manifest: manifest, key: vouched.key, received: Int(meeting.standing.sharesReceived))
+    }
+
+    /// Verifies the document that another member saved in the file.
+    private func remotePlace(_ quorum: QuorumFile) async throws -> Place {
+        guard let document = quorum.document, let parsed = try? AttestationDocument(parsing: document),
+            let manifest = parsed.userData.flatMap({ quorum.manifest(withHash: $0) })
+        else { throw CommandFailure.noQuorumFile }
+        let key = try await trust(manifest, in: quorum).setupKey(in: document, under: manifest.checked, nonce: nil).key
+        return Place(quorum: quorum, manifest: manifest, key: key, received: 0)
+    }
+
+    /// A program that this member approved or used before is trusted as it is. Any other must be a trusted release: the
+    /// file could be an attacker's.
+    private func trust(_ manifest: ApprovedManifest, in quorum: QuorumFile) throws(CommandFailure) -> EnclaveVouching {
+        try quorum.demandConfirmed(manifest)
+        let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
+        _ = try nonces.memory(after: quorum, in: session)
+        let memory = try nonces.check(manifest.checked, in: session)
+        let isKnown = quorum.confirmed.contains {
+            memory.knows($0.checked) && $0.checked.hasBuild(of: manifest.checked)
+        }
+
+        return isKnown ? trust.anyBuild() : trust.vouching
+    }
+
+    /// Sends shares to the enclave.
+    package func give(_ shares: [ShareSealing], at place: Place) async throws -> Result {
+        let namespace = place.manifest.checked.manifest.namespace
+        return try await withClient { client in
+            let answer = try await client.inject(
+                shares.map(\.element), namespace: namespace.name, nonce: namespace.nonce)
+            let refusals = ShareInjection.verdicts(in: answer).compactMap { verdict in
+                verdict.reason.map { reason in
+                    "The share of \(verdict.alias.quoted) was not accepted: \(reason.quoted)"
+                        + (reason == "bad_approval"
+                            ? ". If the enclave restarted, this member must run unlock again" : "")
+                }
+            }
+            if answer.status == 422, !refusals.isEmpty {
+                return Result(received: place.received, refusals: refusals, report: nil)
+            }
+            let injection = try ShareInjection(
+                answer, from: client.address, expecting: place.manifest.checked.quorumKey)
+            let report = injection.quorumKey == nil ? nil : try await EnclaveKeyReport.ask(client)
+            return Result(received: Int(injection.received), refusals: refusals, report: report)
+        }
+    }
+
+    private func withClient<Value: Sendable>(
+        _ body: @escaping @Sendable (GatewayClient) async throws -> Value
+    ) async throws -> Value {
+        try await GatewayClient.withClient(of: address, in: session, body)
+    }
+}
+
+extension QuorumUnlocking.Place {
+    /// The shares to send: the member's own, sealed for this enclave, and those that other members sent for it.
+    ///
+    /// - Parameter member: nil if only the shares of others are sent.
+    package func shares(
+        of member: OwnKey?, beside others: [RemoteShare],
+        _ nonces: some NonceChoices, in session: CommandSession
+    ) throws(CommandFailure) -> [ShareSealing] {
+        let fitting = others.filter { $0.manifestHash == manifest.checked.hash }.map(\.sealing)
+        guard fitting.count == others.count else {
+            throw .failed(
+                "A share in --add is for another enclave.",
+                hint: "Send this member your present copy of the quorum file.")
+        }
+        guard let member else { return fitting }
+        guard let share = quorum.shares(for: manifest.checked)?.share(of: member.pair.publicKey) else {
+            throw .noShares
+        }
+        let plain = try share.open(with: member.pair)
+        var memory = try nonces.check(manifest.checked, in: session)
+        let own = try ShareSealing(
+            plain, alias: member.alias, pair: member.pair, ephemeralKey: key, manifest: manifest.checked, in: session)
+        try memory.remember(manifest.checked, in: session)
+        return [own] + fitting
+    }
+}
+
+extension CommandFailure {
+    /// A manifest without shares, because its members have not approved it yet.
+    fileprivate static var noShares: Self {
+        .failed(
+            "The file has no shares for this manifest.",
+            hint: "All members must approve the change of members first, with renclave approve.")
+    }
+}
+
+extension QuorumFile {
+    /// The manifest for an enclave: the one that it has, or the newest for its build.
+    package func manifest(
+        for standing: EnclaveStanding, allowingFormerMembers: Bool
+    ) throws(CommandFailure) -> ApprovedManifest {
+        if let hash = standing.manifestHash {
+            if let held = manifest(withHash: hash) { return held }
+            throw .failed(
+                "This enclave has a manifest that is not in the file.",
+                hint: "Add another member's copy with --add, or restart the enclave.")
+        }
+        guard let hash = standing.applicationHash, let manifest = manifest(forApplication: hash) else {
+            throw .failed(
+                "The members have not approved the build that this enclave runs.",
+                hint: "For a new release: renclave ceremony update, and then renclave approve by enough members")
+        }
+        guard allowingFormerMembers || manifest.checked.hasMembers(of: present.manifest.checked) else {
+            throw .failed(
+                "Only the members from before the last change have approved the build that this enclave runs.",
+                hint: EnclaveMembers.wayToBuild)
+        }
+        return manifest
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AsyncHTTPClient
+import Glibc
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+
+extension CommandFailure {
+    /// The gateway did not answer.
+    static func unreachable(_ address: GatewayAddress, because cause: String) -> Self {
+        .failed(
+            "The gateway at \(address.text) cannot be reached: \(cause).",
+            hint: "Is renclave-host running there? To use another address, set --url or \(GatewayAddress.variable)."
+        )
+    }
+}
+
+extension GatewayAddress {
+    /// Why an exchange with this address failed, in a few words.
+    func cause(of error: any Error) -> String {
+        switch error {
+        case let error as NIOConnectionError:
+            return error.connectionErrors.first.map { cause(of: $0.error) } ?? "no such host"
+        case let error as IOError:
+            // The string belongs to the C library and is copied at once.
+            return unsafe String(cString: strerror(error.errnoCode)).lowercased()
+        case let error as HTTPClientError:
+            return Self.cause(of: error)
+        case HTTPParserError.invalidEOFState:
+            return Self.cause(of: .remoteConnectionClosed)
+        case is HTTPParserError:
+            return "the server there does not speak HTTP"
+        case is ChannelError:
+            return "the connection attempt took too long"
+        default:
+            return isEncrypted
+                ? "the encrypted connection failed (does the server use https, and is its certificate trusted here?)"
+                : "the connection failed"
+        }
+    }
+
+    private static func cause(of error: HTTPClientError) -> String {
+        switch error {
+        case .connectTimeout, .tlsHandshakeTimeout, .getConnectionFromPoolTimeout:
+            "the connection attempt took too long"
+        case .remoteConnectionClosed:
+            "the connection was closed before the answer was complete"
+        default:
+            error.shortDescription.lowercased()
+        }
+    }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// The gateway's address: `http` or `https`, a host, and optionally a port and a path prefix.
+///
+/// Addresses with a user name or password are refused, because other users can read arguments and the environment.
+package struct GatewayAddress: Sendable, Equatable {
+    /// The environment variable with the address.
+    package static let variable = "RENCLAVE_URL"
+    /// The address without a slash at its end. It is ASCII without double quotes, backslashes or white space.
+    package let text: String
+    /// The host in lower case; an IPv6 address has no brackets.
+    let host: String
+    package let isEncrypted: Bool
+
+    /// The address where `renclave-host` listens by default.
+    package static let standard = GatewayAddress(text: "http://127.0.0.1:3000", host: "127.0.0.1", isEncrypted: false)
+
+    /// The rule for addresses, for error messages.
+    package static let rule =
+        "must be http:// or https:// and a host, with an optional port and path, but no user name, query or fragment"
+
+    /// - Returns: `nil` if the text breaks ``rule``.
+    package init?(_ text: String) {
+        guard let schemeEnd = text.firstRange(of: "://") else { return nil }
+        let scheme = text[..<schemeEnd.lowerBound].lowercased()
+        guard scheme == "http" || scheme == "https" else { return nil }
+        let rest = text[schemeEnd.upperBound...]
+        let authority = rest.prefix { $0 != "/" }
+        guard let host = Self.host(of: authority), let path = Self.path(rest[authority.endIndex...]) else {
+            return nil
+        }
+        self.text = "\(scheme)://\(authority.lowercased())\(path)"
+        self.host = host
+        isEncrypted = scheme == "https"
+    }
+
+    private init(text: String, host: String, isEncrypted: Bool) {
+        self.text = text
+        self.host = host
+        self.isEncrypted = isEncrypted
+    }
+
+    /// Whether data sent to this address stays on this machine.
+    package var isLoopback: Bool {
+        if host == "localhost" || host.hasSuffix(".localhost") || host == "::1" { return true }
+        let octets = host.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
+        return octets.count == 4 && octets.allSatisfy { $0 != nil } && octets.first == 127
+    }
+
+    private static func host(of authority: Substring) -> String? {
+        let host: Substring
+        let rest: Substring
+        if authority.hasPrefix("[") {
+            guard let end = authority.firstIndex(of: "]") else { return nil }
+            host = authority[..<end].dropFirst()
+            rest = authority[end...].dropFirst()
+            guard host.contains(":"), host.utf8.allSatisfy({ $0.isHexDigit || ":.".utf8.contains($0) }) else {
+                return nil
+            }
+        } else {
+            host = authority.prefix { $0 != ":" }
+            rest = authority[host.endIndex...]
+            guard !host.isEmpty, host.utf8.allSatisfy({ $0.isAlphanumeric || "-._".utf8.contains($0) }) else {
+                return nil
+            }
+        }
+        return isPort(rest) ? host.lowercased() : nil
+    }
+
+    /// Whether the text is empty, or a colon and a port.
+    private static func isPort(_ text: Substring) -> Bool {
+        guard !text.isEmpty else { return true }
+        let digits = text.dropFirst()
+        guard text.hasPrefix(":"), digits.utf8.allSatisfy(\.isDigit) else { return false }
+        return UInt16(digits).map { $0 > 0 } ?? false
+    }
+
+    /// The path without slashes at its end, or nil if it has characters that RFC 3986 §3.3 does not allow.
+    private static func path(_ text: Substring) -> Substring? {
+        var bytes = text.utf8[...]
+        while let byte = bytes.popFirst() {
+            if byte == UInt8(ascii: "%") {
+                guard bytes.prefix(2).count == 2, bytes.prefix(2).allSatisfy({ $0.isHexDigit }) else { return nil }
+                bytes = bytes.dropFirst(2)
+            } else if !byte.isAlphanumeric, !"-._~!$&'()*+,;=:@/".utf8.contains(byte) {
+                return nil
+            }
+        }
+        var path = text
+        while path.hasSuffix("/") { path.removeLast() }
+        return path
+    }
+}
+
+extension UInt8 {
+    fileprivate var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
+
+    fileprivate var isHexDigit: Bool {
+        isDigit || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(self | 0x20)
+    }
+
+    fileprivate var isAlphanumeric: Bool {
+        isDigit || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(self | 0x20)
+    }
+}

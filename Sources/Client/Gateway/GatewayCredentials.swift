@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import NIOSSL
+import TextFormats
+
+/// What the tool shows to a gateway, and how it knows one. It comes from the environment.
+package struct GatewayCredentials: Sendable {
+    /// Where a package puts the token of its first installation.
+    private static let installedFile = "/etc/renclave/token"
+
+    private var token: String?
+    private var installedToken: String?
+    /// nil for the system's authorities, and no certificate of its own.
+    private(set) var tls: TLSConfiguration?
+
+    init() {}
+
+    init(in session: CommandSession) throws(CommandFailure) {
+        func file(_ variable: String) throws(CommandFailure) -> [UInt8]? {
+            guard let path = session.environment(variable) else { return nil }
+            return try MemberFiles.read(path, "file in \(variable)", isNamed: false, in: session)
+        }
+        if let text = try file("RENCLAVE_TOKEN_FILE") ?? session.environment("RENCLAVE_TOKEN").map({ Array($0.utf8) }) {
+            token = SavedText.word(in: text)
+            guard token != nil else {
+                throw .misuse("RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN must hold one token, and nothing else.")
+            }
+        }
+        installedToken = (try? MemberFiles.read(Self.installedFile, "token", in: session)).flatMap(SavedText.word)
+        let (authorities, chain, key) = try (
+            file("RENCLAVE_CA_FILE"), file("RENCLAVE_CERT_FILE"), file("RENCLAVE_KEY_FILE")
+        )
+        guard authorities ?? chain ?? key != nil else { return }
+        let misuse = CommandFailure.misuse(
+            "RENCLAVE_CA_FILE and RENCLAVE_CERT_FILE must hold certificates in PEM, and RENCLAVE_KEY_FILE the "
+                + "key of the latter."
+        )
+        guard (chain == nil) == (key == nil), ![authorities, chain, key].contains([]) else { throw misuse }
+        var tls = TLSConfiguration.makeClientConfiguration()
+        do {
+            if let authorities { tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(authorities)) }
+            if let chain { tls.certificateChain = try NIOSSLCertificate.fromPEMBytes(chain).map { .certificate($0) } }
+            if let key { tls.privateKey = .privateKey(try NIOSSLPrivateKey(bytes: key, format: .pem)) }
+        } catch {
+            throw misuse
+        }
+        self.tls = tls
+    }
+
+    /// The installed token goes only to this machine.
+    package func authorization(for address: GatewayAddress) -> String? {
+        (token ?? (address.isLoopback ? installedToken : nil)).map { "Bearer \($0)" }
+    }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+
+/// The gateway's error body.
+package struct GatewayRefusal: Equatable, Sendable {
+    /// One sentence for a person.
+    package let error: String
+    package let reason: String
+    let requestIdentifier: String?
+    let field: String?
+    package let state: String?
+    let allowedStates: [String]
+    package let hint: String?
+
+    /// - Returns: nil if the body is not an error body.
+    package init?(_ answer: GatewayAnswer) {
+        let keys = ErrorAnswer.keys
+        do throws(RequestError) {
+            let body = try JSONBody(refusal: answer.body)
+            error = try body[keys.sentence]
+            reason = try body[keys.reason]
+            requestIdentifier = try body[keys.request.optional]
+            field = try body[keys.field]
+            state = try body[keys.state.reading(Text().optional)]
+            allowedStates = try body[keys.allowedStates.reading(List(Text()).optional)] ?? []
+            hint = try body[keys.hint]
+        } catch {
+            return nil
+        }
+    }
+
+    /// The lines below the error message.
+    var details: [CommandFailure.Detail] {
+        var details = [CommandFailure.Detail(label: "reason", text: reason)]
+        if let field { details.append(.init(label: "field", text: field)) }
+        if let state { details.append(.init(label: "state", text: state + allowed)) }
+        if let hint { details.append(.init(label: "hint", text: hint)) }
+        if let requestIdentifier { details.append(.init(label: "request id", text: requestIdentifier)) }
+        return details
+    }
+
+    private var allowed: String {
+        allowedStates.isEmpty ? "" : " (needed: \(allowedStates.joined(separator: ", ")))"
+    }
+}
+
+extension CommandFailure {
+    /// Whether the refusal can mean that another forwarding gave the enclave its key at the same time. The enclave is
+    /// then in another state, or uses another key for the exchange.
+    var mayBeOfAnotherForwarding: Bool {
+        ["wrong_state", "bad_ciphertext"].contains { details.first == Detail(label: "reason", text: $0) }
+    }
+}
+
+extension GatewayAnswer {
+    /// The failure for an answer with an unexpected status.
+    package func refusal(from address: GatewayAddress) -> CommandFailure {
+        if (300..<400).contains(status) {
+            return .failed(
+                "\(address.text) answered with a redirect (HTTP \(status)), which is never followed.",
+                hint: "Give the final address with --url or \(GatewayAddress.variable)."
+            )
+        }
+        guard let refusal = GatewayRefusal(self) else { return notUnderstood(from: address) }
+        return .refused(refusal.error, details: refusal.details)
+    }
+
+    /// The failure for an answer that does not follow the API. No part of the answer is shown.
+    package func notUnderstood(from address: GatewayAddress) -> CommandFailure {
+        var details: [CommandFailure.Detail] = [
+            .init(label: "hint", text: "Is this the address of a renclave gateway, including any path prefix?")
+        ]
+        if let requestIdentifier { details.append(.init(label: "request id", text: requestIdentifier)) }
+        return .refused(
+            "\(address.text) sent an unexpected answer (HTTP \(status)), which is not shown.",
+            details: details
+        )
+    }
+}

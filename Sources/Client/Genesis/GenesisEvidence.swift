@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Attestation
+package import Protocol
+import Quorum
+import TextFormats
+
+/// The evidence that an enclave made a genesis. The genesis alone is no evidence: no signature in it covers the
+/// recovery key, and the maker of the quorum key can sign everything else.
+package enum GenesisEvidence: Sendable {
+    case nothing
+    /// A verified document, and which measurements of its enclave were compared with a policy.
+    case document(VerifiedAttestation, comparing: Set<Register>)
+
+    /// Measurements of the program, and of the role of the machine that runs it.
+    package enum Register: Sendable {
+        /// PCR0, PCR1 and PCR2.
+        case build
+        /// PCR3.
+        case role
+    }
+
+    /// Verifies the document of a genesis.
+    ///
+    /// - Parameters:
+    ///   - vouching: nil if no verification was requested.
+    ///   - request: the member's own copy; nil if there is none.
+    ///   - isKept: whether this is a stored genesis.
+    package static func of(
+        _ genesis: GenesisRecord,
+        by vouching: EnclaveVouching?,
+        asked request: GenesisBootRequest?,
+        isKept: Bool = true
+    ) async throws(CommandFailure) -> GenesisEvidence {
+        guard let vouching else { return .nothing }
+        let attestation = try await vouching.verify(genesis, nonce: request?.nonce, isKept: isKept)
+        let accepted = vouching.policy.measurements
+        var compared: Set<Register> = []
+        if !accepted.isEmpty { compared.insert(.build) }
+        if !accepted.isEmpty, accepted.allSatisfy({ $0.pcr3 != nil }) { compared.insert(.role) }
+        return .document(attestation, comparing: compared)
+    }
+
+    /// Whether these measurements were compared with a policy.
+    func compares(_ register: Register) -> Bool {
+        guard case .document(_, let compared) = self else { return false }
+        return compared.contains(register)
+    }
+
+    /// Whether the root was compared.
+    var comparesRoot: Bool {
+        guard case .document = self else { return false }
+        return true
+    }
+
+    /// The text for a genesis that names no recovery key.
+    package var noRecoveryKey: String {
+        switch self {
+        case .nothing: "none named (not attested)"
+        case .document: compares(.build) ? "none" : "none named (attested by an unchecked program)"
+        }
+    }
+}
+
+extension CommandOutput {
+    /// Says whether a genesis is attested, and what was not checked.
+    ///
+    /// - Parameter comparingPCRs: whether PCR0 to PCR2 were compared separately.
+    package func remark(_ evidence: GenesisEvidence, comparingPCRs: Bool = false) {
+        guard case .document(let attestation, _) = evidence else {
+            return remark(
+                "Warning: No verified attestation document shows that an enclave made this genesis. The "
+                    + "gateway could have made the key itself, or could hide a recovery key. Add --root or "
+                    + "--policy to verify the document.")
+        }
+        remark(
+            "Attested: an enclave made exactly this genesis on \(attestation.moment.text), according to "
+                + "\(attestation.authority).")
+        if !evidence.compares(.build), !comparingPCRs {
+            remark(
+                "Warning: The program of that enclave was not checked, and any program can attest any "
+                    + "genesis. Add --policy with the measurements of the agreed build.")
+        }
+    }
+
+    /// Says what was not compared, because the request does not contain it.
+    ///
+    /// - Parameters:
+    ///   - comparingPivot: whether the pivot's hash was compared separately.
+    ///   - comparingPCRs: the same for PCR0 to PCR2.
+    package func remarkGaps(
+        after request: GenesisBootRequest,
+        _ evidence: GenesisEvidence,
+        comparingPivot: Bool = false,
+        comparingPCRs: Bool = false
+    ) {
+        let isPivotOpen = !request.namesPivot && !comparingPivot
+        let pivot = isPivotOpen ? "the pivot's hash, which is not in the request" : nil
+        let measured = Self.measuredGaps(evidence, comparingPCRs: comparingPCRs).joined(separator: " and ")
+        let gaps = [pivot, measured.isEmpty ? nil : measured].compactMap { $0 }
+        if !gaps.isEmpty { remark("Not compared: \(gaps.joined(separator: "; ")).") }
+    }
+
+    /// Which measurements were not compared with a member's choice, in words.
+    package static func measuredGaps(_ evidence: GenesisEvidence, comparingPCRs: Bool) -> [String] {
+        var gaps: [String] = []
+        if !evidence.compares(.build), !comparingPCRs {
+            gaps.append("PCR0 to PCR3")
+        } else if !evidence.compares(.role) {
+            gaps.append("PCR3")
+        }
+        if !evidence.comparesRoot { gaps.append("the root") }
+        return gaps
+    }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Primitives
+package import Quorum
+package import SecretMemory
+
+/// A member's secret key in a file: 64 hexadecimal characters as QuorumOS writes them, or the same seed encrypted with
+/// a passphrase.
+package enum KeyFile {
+    /// Reads the key.
+    ///
+    /// - Parameters:
+    ///   - name: a path, or `-` for standard input.
+    ///   - passphraseFile: the file with the passphrase. If nil, an encrypted key file asks for it at the terminal.
+    package static func read(
+        _ name: String,
+        passphraseFile: String?,
+        in session: CommandSession
+    ) throws(CommandFailure) -> QuorumKeyPair {
+        let text = try MemberFiles.readSecret(name, "secret key", in: session)
+        return try read(text, passphraseFile: passphraseFile, in: session)
+    }
+
+    /// Reads the key from the text of a file.
+    package static func read(
+        _ text: borrowing SecretBytes,
+        passphraseFile: String?,
+        in session: CommandSession
+    ) throws(CommandFailure) -> QuorumKeyPair {
+        guard !text.withBytes({ PublicKeyFile.isOne($0) }) else {
+            throw .failed("This is a public key. A secret key is needed here.", hint: secretName)
+        }
+        guard text.withBytes({ EncryptedKeyFile.isEncrypted($0) }) else {
+            if passphraseFile != nil {
+                session.output.remark("Note: The secret key has no passphrase. The passphrase file was not used.")
+            }
+            return try quorum(reading: text) { (text) throws(QuorumError) in try SeedFile.read(text) }
+        }
+        return try open(text, with: passphrase(from: passphraseFile, in: session), in: session)
+    }
+
+    /// Tries each form of the passphrase that the file may be encrypted with.
+    private static func open(
+        _ text: borrowing SecretBytes,
+        with given: borrowing SecretBytes,
+        in session: CommandSession
+    ) throws(CommandFailure) -> QuorumKeyPair {
+        var flaw: SecretInputError?
+        for way in KeyPassphrase.allCases {
+            let passphrase: SecretBytes
+            do throws(SecretInputError) {
+                guard let bytes = try given.withBytes(way.bytes) else { continue }
+                passphrase = bytes
+            } catch {
+                flaw = flaw ?? error
+                continue
+            }
+            if let pair = try open(text, passphrase) {
+                if flaw != nil { session.output.remark(needsFile) }
+                return pair
+            }
+        }
+        if let flaw { throw flaw.failure(of: "The passphrase") }
+        for remark in given.withBytes(PassphraseText.remarks(onGiven:)) { session.output.remark("Note: \(remark)") }
+        throw QuorumError.cannotDecrypt.failure(readingKey: ())
+    }
+
+    fileprivate static let secretName = "The file name of a secret key usually ends in .secret."
+
+    private static let needsFile =
+        "Note: All lines of the passphrase file are part of this key's passphrase. Keep the file as it is."
+
+    /// - Returns: nil if the passphrase is wrong.
+    private static func open(
+        _ text: borrowing SecretBytes,
+        _ passphrase: borrowing SecretBytes
+    ) throws(CommandFailure) -> QuorumKeyPair? {
+        do {
+            return try text.withBytes { text throws(QuorumError) in
+                try passphrase.withBytes { passphrase throws(QuorumError) in
+                    try EncryptedKeyFile.open(text, passphrase: passphrase)
+                }
+            }
+        } catch .cannotDecrypt {
+            return nil
+        } catch {
+            throw error.failure(readingKey: ())
+        }
+    }
+
+    /// The text of a new file: one line.
+    ///
+    /// - Parameter passphrase: nil for an unencrypted file.
+    package static func text(
+        of pair: QuorumKeyPair, passphrase: borrowing SecretBytes?
+    ) throws(CommandFailure) -> SecretBytes {
+        do {
+            switch passphrase {
+            case .none: return try line(SeedFile.text(of: pair, memory: .guarded))
+            case .some(let passphrase):
+                let text = try passphrase.withBytes { passphrase throws(QuorumError) in
+                    try EncryptedKeyFile.seal(pair, passphrase: passphrase, entropy: EntropySource())
+                }
+                return try line(text.span)
+            }
+        } catch {
+            throw error.failure(writing: "secret key")
+        }
+    }
+
+    private static func line(_ text: borrowing SecretBytes) throws(QuorumError) -> SecretBytes {
+        try text.withBytes { (text) throws(QuorumError) in try line(text) }
+    }
+
+    private static func line(_ text: borrowing Span<UInt8>) throws(QuorumError) -> SecretBytes {
+        var line: SecretBytes
+        do {
+            line = try SecretBytes(guardedCount: text.count + 1)
+        } catch {
+            throw .memory(error)
+        }
+        line.withMutableBytes { span in
+            span.copy(text, at: 0)
+            span[span.count - 1] = UInt8(ascii: "\n")
+        }
+        return line
+    }
+
+    private static func passphrase(
+        from file: String?,
+        in session: CommandSession
+    ) throws(CommandFailure) -> SecretBytes {
+        guard file != nil || session.input.isTerminal else {
+            throw .failed(
+                "The secret key needs a passphrase, but there is no terminal to type it.",
+                hint: "Put the passphrase in a file and add --passphrase-file FILE."
+            )
+        }
+        do {
+            let origin = file.map { SecretOrigin($0) } ?? .terminal
+            return try origin.read(prompt: "Passphrase of the secret key (not shown): ", in: session)
+        } catch {
+            throw error.failure(of: "The passphrase")
+        }
+    }
+
+    private static func quorum(
+        reading text: borrowing SecretBytes,
+        _ body: (borrowing Span<UInt8>) throws(QuorumError) -> QuorumKeyPair
+    ) throws(CommandFailure) -> QuorumKeyPair {
+        do {
+            return try text.withBytes(body)
+        } catch {
+            throw error.failure(readingKey: ())
+        }
+    }
+}
+
+extension QuorumError {
+    /// The failure to read a secret key.
+    fileprivate func failure(readingKey: Void) -> CommandFailure {
+        switch self {
+        case .malformedHex:
+            .failed(
+                "This is not a key file. A secret key has 64 hexadecimal characters, and a public key has 260.",
+                hint: KeyFile.secretName
+            )
+        case .badSecret: .failed("This secret key is invalid: no key pair can be derived from it.")
+        case .malformedEnvelope: .failed("This is not a passphrase-protected secret key, or the file is damaged.")
+        case .cannotDecrypt: .failed("The passphrase is wrong, or the file of the secret key was changed.")
+        default: failure(writing: "secret key")
+        }
+    }
+
+    /// The failure to create something, caused by the machine and not by the user.
+    ///
+    /// - Parameter content: what could not be created, such as "secret key".
+    package func failure(writing content: String) -> CommandFailure {
+        switch self {
+        case .memory:
+            .failed(
+                "There is not enough locked memory for the \(content).",
+                hint: "To see how much memory may be locked, run: ulimit -l"
+            )
+        case .primitive(.entropyFailed): .failed("The system's random number generator failed its test.")
+        default: .failed("The \(content) cannot be created on this machine.")
+        }
+    }
+}
+
+extension CommandFailure {
+    /// Runs an operation that fails only because of the machine.
+    ///
+    /// - Parameter content: what is created, such as "secret key", for the error.
+    package static func making<Result: ~Copyable>(
+        _ content: String,
+        _ body: () throws(QuorumError) -> Result
+    ) throws(CommandFailure) -> Result {
+        do {
+            return try body()
+        } catch {
+            throw error.failure(writing: content)
+        }
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Quorum
+
+/// Where a member keeps their record of nonces.
+package protocol StateChoice: Sendable {
+    /// A directory; nil for the usual one.
+    var state: String? { get }
+}
+
+/// What a member allows against their record of nonces.
+package protocol NonceChoices: StateChoice {
+    /// Whether former members, lower nonces and another quorum key are allowed.
+    var rollback: Bool { get }
+    /// Whether a known namespace may have another quorum key.
+    var newQuorumKey: Bool { get }
+}
+
+extension StateChoice {
+    /// Reads the record, and brings it up to date with a quorum file.
+    package func memory(after quorum: QuorumFile, in session: CommandSession) throws(CommandFailure) -> NonceMemory {
+        var memory = try NonceMemory(
+            directory: directory(in: session), allowing: .init(rollback: false, newQuorumKey: false), in: session)
+        try memory.finishProposal(among: quorum.confirmed.map(\.checked), in: session)
+        return memory
+    }
+
+    fileprivate func directory(in session: CommandSession) throws(CommandFailure) -> String {
+        guard let directory = knownDirectory(in: session) else {
+            throw .misuse(
+                "There is no home directory for the record of nonces.", hint: "Name a directory with --state.")
+        }
+        return directory
+    }
+
+    fileprivate func knownDirectory(in session: CommandSession) -> String? {
+        state ?? session.stateDirectory
+    }
+}
+
+extension NonceChoices {
+    /// Reads the record and compares a manifest with it.
+    ///
+    /// - Parameter before: for a change of members, the manifest that it starts from.
+    /// - Returns: the record, to remember the manifest in.
+    package func check(
+        _ manifest: CheckedManifest, replacing before: CheckedManifest? = nil, in session: CommandSession
+    ) throws(CommandFailure) -> NonceMemory {
+        try requirePresentMembers(before ?? manifest, in: session)
+        let memory = try memory(in: directory(in: session), session)
+        try memory.check(manifest, in: session)
+        return memory
+    }
+
+    /// Refuses members from before a change that this user has seen.
+    package func requirePresentMembers(_ manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+        guard MemberMemory(of: manifest.quorumKey, state: state, in: session).isOutdated(manifest) else { return }
+        let finding = "Manifest \(manifest.nonce) has the members from before a change that you have seen."
+        guard !rollback else { return session.output.remark("Warning: \(finding) Those who left count again.") }
+        throw .failed(
+            "\(finding) It would let those who left back in.",
+            hint: "Use the newest quorum file, and restart an enclave that has the old manifest. If all members agreed "
+                + "to go back, add --rollback.")
+    }
+
+    /// The record for a trial, which is compared but not changed: a trial's keys are worthless, and must not cause
+    /// objections to other keys.
+    ///
+    /// - Returns: nil if there is no directory for a record.
+    package func trialMemory(in session: CommandSession) throws(CommandFailure) -> NonceMemory? {
+        guard let directory = knownDirectory(in: session) else { return nil }
+        return try memory(in: directory, session)
+    }
+
+    private func memory(in directory: String, _ session: CommandSession) throws(CommandFailure) -> NonceMemory {
+        try NonceMemory(
+            directory: directory,
+            allowing: NonceMemory.Allowance(rollback: rollback, newQuorumKey: newQuorumKey),
+            in: session
+        )
+    }
+
+    /// Checks that there is a directory for the record, before anything is read.
+    ///
+    /// - Throws: a misuse.
+    package func demandDirectory(in session: CommandSession) throws(CommandFailure) {
+        _ = try directory(in: session)
+    }
+}
+
+extension CommandSession {
+    /// Where the tool remembers things.
+    var stateDirectory: String? {
+        // The XDG Base Directory Specification: relative paths are ignored.
+        if let base = environment("XDG_STATE_HOME"), base.hasPrefix("/") {
+            return Directory.path(of: "renclave", in: base)
+        }
+        guard let home = environment("HOME"), home.hasPrefix("/") else { return nil }
+        return Directory.path(of: ".local/state/renclave", in: home)
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Primitives
+import Quorum
+import TextFormats
+
+/// The last finished change of members that this user has seen for a quorum key. It keeps a member who stayed from
+/// helping one who left back in.
+///
+/// The quorum key has signed each change, so every command may record one from any file. A record is an empty file
+/// with the name `NONCE-DIGEST`, so two commands at once lose nothing.
+struct MemberMemory {
+    private struct Record: Equatable {
+        let nonce: UInt32
+        /// Of the people and thresholds, in hexadecimal digits.
+        let digest: String
+    }
+
+    /// New records go to the first.
+    private let directories: [String]
+
+    /// - Parameter state: the directory of `--state`, which counts beside the usual one.
+    init(of quorumKey: QuorumPublicKey, state: String? = nil, in session: CommandSession) {
+        directories = [state, session.stateDirectory].compactMap(\.self).map {
+            Directory.path(of: "members-\(Hex.encode(quorumKey.fingerprint))", in: $0)
+        }
+    }
+
+    private var records: [Record] {
+        directories.flatMap(Directory.files).compactMap { name in
+            let parts = name.split(separator: "-")
+            guard parts.count == 2, let nonce = UInt32(parts[0]) else { return nil }
+            return Record(nonce: nonce, digest: String(parts[1]))
+        }
+    }
+
+    /// Whether a manifest is from before the last change, or has other members than that change gave.
+    func isOutdated(_ manifest: CheckedManifest) -> Bool {
+        let records = records
+        guard let last = records.map(\.nonce).max() else { return false }
+        return manifest.nonce < last || !records.contains(Record(nonce: last, digest: Self.digest(of: manifest)))
+    }
+
+    /// Records the last change of a file. A command that only reads must work without a place to write, so it warns.
+    func remember(_ file: QuorumFile, in session: CommandSession) {
+        guard let manifest = file.lastChange?.manifest.checked, let directory = directories.first else { return }
+        let path = Directory.path(of: "\(manifest.nonce)-\(Self.digest(of: manifest))", in: directory)
+        guard !MemberFiles.exists(path) else { return }
+        do {
+            try Directory.make(directory)
+            try StagedFile(Span(), for: path, mode: 0o600).publish(replacing: false)
+        } catch {
+            guard !MemberFiles.exists(path) else { return }
+            session.output.remark("Warning: The change of members cannot be remembered. \(error.sentence)")
+        }
+    }
+
+    private static func digest(of manifest: CheckedManifest) -> String {
+        let sets = [manifest.manifestSet, manifest.shareSet].flatMap { members in
+            SHA256.digest([UInt8(clamping: members.threshold)] + members.keys.flatMap(\.bytes))
+        }
+        return Hex.encode(SHA256.digest(sets))
+    }
+}
+
+extension QuorumFile {
+    /// Reads the bytes of a file, and remembers its last change of members.
+    package init(_ bytes: [UInt8], in session: CommandSession) throws(CommandFailure) {
+        try self.init(bytes)
+        rememberMembers(in: session)
+    }
+
+    /// - Parameter state: the directory of `--state`.
+    package func rememberMembers(state: String? = nil, in session: CommandSession) {
+        MemberMemory(of: genesis.manifest.quorumKey, state: state, in: session).remember(self, in: session)
+    }
+
+    /// The present manifest, after a warning if the user has seen later members.
+    package func presentManifest(in session: CommandSession) -> ApprovedManifest {
+        let manifest = present.manifest
+        if MemberMemory(of: manifest.checked.quorumKey, in: session).isOutdated(manifest.checked) {
+            session.output.remark(
+                "Warning: This quorum file is from before a change of members that you have seen. Use the new one.")
+        }
+        return manifest
+    }
+}

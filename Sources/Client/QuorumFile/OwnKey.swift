@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+package import Quorum
+
+/// A member and their secret key.
+package struct OwnKey: Sendable {
+    package let alias: String
+    package let pair: QuorumKeyPair
+
+    package init(alias: String, pair: QuorumKeyPair) {
+        self.alias = alias
+        self.pair = pair
+    }
+
+    /// Approves a manifest.
+    package func approval(of manifest: CheckedManifest) throws(CommandFailure) -> Approval {
+        try CommandFailure.making("approval") { () throws(QuorumError) in
+            try Approval(of: manifest.hash, alias: alias, key: pair)
+        }
+    }
+
+    /// Approves rules or an operation, by the message that stands for them.
+    package func approval(of message: [UInt8]) throws(CommandFailure) -> OperationApproval {
+        OperationApproval(
+            memberAlias: alias,
+            signature: try CommandFailure.making("approval") { () throws(QuorumError) in try pair.sign(message) })
+    }
+}
+
+/// What a member says about where their key is.
+package protocol OwnKeyChoices {
+    /// The member's name; nil if this machine has the key of only one.
+    var alias: String? { get }
+    /// The key's file; nil for the one in the keyring.
+    var key: String? { get }
+    /// A file with the key's passphrase.
+    var passphraseFile: String? { get }
+}
+
+extension OwnKeyChoices {
+    /// Reads the key, which must belong to a member.
+    package func read(for members: CheckedMembers, in session: CommandSession) throws(CommandFailure) -> OwnKey {
+        let keys = try readAll(for: [members], in: session)
+        guard let member = keys.first else { throw .noOwnKey }
+        return member
+    }
+
+    /// Reads the key.
+    ///
+    /// - Returns: nil if no option names a member, and this machine has no member's key.
+    package func find(for members: CheckedMembers, in session: CommandSession) throws(CommandFailure) -> OwnKey? {
+        try readAll(for: [members], in: session).first
+    }
+
+    /// Reads all keys of one member in several sets. A member who renewed their key has two.
+    ///
+    /// - Returns: nothing if no option names a member, and this machine has no member's key.
+    package func readAll(for sets: [CheckedMembers], in session: CommandSession) throws(CommandFailure) -> [OwnKey] {
+        let people = sets.flatMap(\.people)
+        if let key { return [try read(key, of: people, in: session)] }
+        var entries = try MemberKeyring(in: session).entries(of: people, in: session)
+        if let alias {
+            guard people.contains(where: { $0.0 == alias }) else {
+                throw .failed("There is no \(alias.quoted) in this quorum.", hint: Self.names(people))
+            }
+            entries.removeAll { $0.alias != alias }
+            guard !entries.isEmpty else {
+                throw .failed("The key of \(alias.quoted) is not on this machine.", hint: "Name it with --key.")
+            }
+        }
+        guard Set(entries.map(\.alias)).count <= 1 else {
+            throw .failed(
+                "This machine has the keys of several members.",
+                hint: "Add --as with your name: \(entries.map(\.alias.quoted).joined(separator: ", ")).")
+        }
+        return try entries.map { (entry) throws(CommandFailure) in
+            guard MemberFiles.exists(entry.path) else {
+                throw .failed("Your secret key \(entry.path) is missing.", hint: "Put your copy there.")
+            }
+            return try read(entry.path, of: people, in: session)
+        }
+    }
+
+    private func read(
+        _ path: String, of people: [(String, QuorumPublicKey)], in session: CommandSession
+    ) throws(CommandFailure) -> OwnKey {
+        let pair = try KeyFile.read(path, passphraseFile: passphraseFile, in: session)
+        guard let owner = people.first(where: { $0.1 == pair.publicKey })?.0 else {
+            throw .failed("This key belongs to none of the members.", hint: Self.names(people))
+        }
+        guard alias.map({ $0 == owner }) ?? true else {
+            throw .failed("This is the key of \(owner.quoted), not of \((alias ?? "").quoted).")
+        }
+        return OwnKey(alias: owner, pair: pair)
+    }
+
+    private static func names(_ people: [(String, QuorumPublicKey)]) -> String {
+        "The members are \(people.map(\.0.quoted).joined(separator: ", "))."
+    }
+
+    /// A member of the manifest set. Without a manifest, the options must say who it is.
+    package func approver(under manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) -> OwnKey
+    {
+        if let manifest { return try read(for: manifest.manifestSet, in: session) }
+        guard let key, let alias else {
+            throw .misuse("Name your quorum file with --quorum, or use --key and --alias.")
+        }
+        session.output.remark("Not compared: the quorum key. Use --manifest.")
+        return OwnKey(alias: alias, pair: try KeyFile.read(key, passphraseFile: passphraseFile, in: session))
+    }
+}
+
+extension CommandFailure {
+    /// No option names a key, and the keyring has none of a member.
+    package static var noOwnKey: Self {
+        .failed(
+            "The key of no member is on this machine.",
+            hint: "Run this on the machine where you ran renclave join, or name your key with --key.")
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+import Quorum
+
+extension QuorumFile {
+    /// Checks that an enclave made the quorum key, and that a manifest is for a trusted release.
+    ///
+    /// - Parameter isKeyKnown: whether this member accepted the quorum key before. They then checked the release that
+    ///   made it, which the policy of a later one does not know.
+    package func verify(
+        _ manifest: ApprovedManifest, _ trust: ReleaseTrust, isKeyKnown: Bool
+    ) async throws(CommandFailure) {
+        let isFirst = manifest.checked.hash == genesis.manifest.hash
+        _ = try await (isFirst ? trust.vouching : trust.anyBuild()).verify(genesis.record, nonce: nil, isKept: true)
+        guard !isFirst else { return }
+        if !isKeyKnown, (try? await trust.vouching.verify(genesis.record, nonce: nil, isKept: true)) == nil {
+            throw .failed(
+                "The quorum key was created by another release than your tool's, "
+                    + "\(genesis.manifest.manifest.enclave.qosCommit.quoted), which you never checked.",
+                hint: "Name the measurements of both releases in a file for --policy.")
+        }
+        let enclave = manifest.checked.manifest.enclave
+        let accepted = trust.vouching.policy.measurements
+        guard accepted.isEmpty || accepted.contains(where: { $0.fit(enclave) }) else {
+            throw .failed(
+                "The new manifest is for another release than your tool, \(enclave.qosCommit.quoted).",
+                hint: "Install the same release of renclave, or name its measurements with --policy.")
+        }
+    }
+
+    /// Refuses a proposal. An enclave can be booted with one, and its maker could then take the key.
+    package func demandConfirmed(_ manifest: ApprovedManifest) throws(CommandFailure) {
+        guard confirmed.contains(where: { $0.checked.hash == manifest.checked.hash }) else {
+            throw .failed(
+                "The members have not approved the manifest of this enclave.",
+                hint: "They run renclave approve. If they did, add their copies of the file with --add.")
+        }
+    }
+
+    /// Refuses a proposal whose number leaves no room for later manifests, or that passes over a finished change.
+    package func requireSoundProposal() throws(CommandFailure) {
+        let (proposal, present) = (newest.checked, present.manifest.checked)
+        guard proposal.nonce - min(present.nonce, proposal.nonce) <= 1_000_000 else {
+            throw .failed(
+                "The new manifest has the number \(proposal.nonce), far above the present \(present.nonce).",
+                hint: "Do not approve it. Prepare it again from a copy of the file that does not have it.")
+        }
+        guard let before = pendingChange.flatMap({ manifest(withHash: $0.change.before) }) else { return }
+        try demandConfirmed(before)
+        guard before.checked.hasMembers(of: present) else {
+            throw .failed(
+                "This change starts from members who have been replaced.",
+                hint: "Do not approve it. Prepare it again with renclave ceremony members.")
+        }
+    }
+
+    /// The nonce for another manifest.
+    package func nextNonce() throws(CommandFailure) -> UInt32 {
+        let (nonce, isOver) = newest.checked.manifest.namespace.nonce.addingReportingOverflow(1)
+        guard !isOver else {
+            throw .failed(
+                "The file has a manifest with the highest possible number.", hint: "Use another member's copy.")
+        }
+        return nonce
+    }
+
+    /// Checks that a member's key opens their share. The share stays in locked memory.
+    package func checkShare(of member: OwnKey) throws(CommandFailure) {
+        _ = try present.shares.share(of: member.pair.publicKey)?.open(with: member.pair)
+    }
+}
+
+extension AttestationPolicy.Measurements {
+    fileprivate func fit(_ enclave: NitroConfig) -> Bool {
+        pcr0 == enclave.pcr0 && pcr1 == enclave.pcr1 && pcr2 == enclave.pcr2
+            && (pcr3.map { $0 == enclave.pcr3 } ?? true)
+    }
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Quorum
+package import TextFormats
+
+// MARK: - Reading
+
+extension QuorumFile {
+    /// The version of the format. Later versions may add members, which this one refuses.
+    private static let version = 1
+    private static let mark = "renclave_quorum"
+    private static let members = [mark, "genesis", "manifests", "splits", "change", "drills", "document"]
+
+    /// Whether a JSON document claims to be a quorum file.
+    package static func isOne(_ json: JSONValue) -> Bool { json.member(mark) != nil }
+
+    /// Reads a quorum file, or a ceremony of an earlier release: its folder, or the answer to the genesis.
+    package static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> QuorumFile {
+        if MemberFiles.isDirectory(path) { return try read(CeremonyDirectory(path: path), in: session) }
+        return try QuorumFile(MemberFiles.read(path, "quorum file", in: session), in: session)
+    }
+
+    package init(_ bytes: [UInt8]) throws(CommandFailure) {
+        guard let json = try? JSONValue(parsing: bytes) else { throw .noQuorumFile }
+        guard let version = json.member(Self.mark) else {
+            try self.init(StoredGenesis(bytes), [])
+            isEarlier = true
+            return
+        }
+        guard version == .number(Self.version), case .object(let members) = json,
+            members.allSatisfy({ Self.members.contains($0.name) })
+        else {
+            throw .failed(
+                "This quorum file was written by a later version of renclave.", hint: "Install that version.")
+        }
+        do {
+            try self.init(
+                StoredGenesis(json.required("genesis").compact()),
+                json.required("manifests").elements().map { (envelope) throws(QuorumError) in
+                    try ManifestEnvelope.decode(envelope.compact())
+                })
+            if let change = try json.optional("change") {
+                let (change, approvals) = try ApprovedChange.read(change)
+                add(change, approvals)
+            }
+            for split in try json.optional("splits")?.elements() ?? [] { try add(SplitShares(split.compact())) }
+            for answer in try json.optional("drills")?.elements() ?? [] { try add(DrillAnswer(answer)) }
+            document = try json.optional("document").map { (text) throws(QuorumError) in try text.byteArray() }
+        } catch let failure as CommandFailure {
+            throw failure
+        } catch {
+            throw .noQuorumFile
+        }
+    }
+
+    private static func read(
+        _ directory: CeremonyDirectory, in session: CommandSession
+    ) throws(CommandFailure) -> QuorumFile {
+        let answer = try MemberFiles.read(directory.genesisPath, "genesis", in: session)
+        var file = try QuorumFile(StoredGenesis(answer), [directory.read(in: session).manifest.envelope])
+        file.isEarlier = true
+        return file
+    }
+}
+
+// MARK: - Writing
+
+extension QuorumFile {
+    /// One line of JSON.
+    package var text: [UInt8] {
+        JSONValue.fields([
+            Self.mark: .number(Self.version),
+            "genesis": genesis.json,
+            "manifests": .array(manifests.map(\.envelope.json)),
+            "splits": splits.count == 1 ? nil : .array(splits.compactMap(\.json)),
+            "change": change?.json,
+            "drills": drills.isEmpty ? nil : .array(drills.map(\.json)),
+            "document": document.map { .string(ByteText.mark + Base64.encode($0)) },
+        ]).compact() + [UInt8(ascii: "\n")]
+    }
+
+    /// Saves what was added since the file was read, and keeps what others added meanwhile. A ceremony of an earlier
+    /// release stays as it is; the result is a quorum file beside it.
+    ///
+    /// - Returns: the path of the quorum file.
+    package mutating func save(to source: String, in session: CommandSession) throws(CommandFailure) -> String {
+        guard !MemberFiles.isStandardInput(source) else {
+            throw .failed("The quorum file cannot be saved to standard input. Nothing was saved.", hint: "Name a file.")
+        }
+        let path = isEarlier ? Self.path(beside: source) : source
+        let lock = try FileLock(directoryOf: path)
+        defer { lock.release() }
+        var merged = self
+        if MemberFiles.exists(path) { try merged.add(QuorumFile.read(path, in: session)) }
+        merged.document = document
+        try StagedFile(merged.text.span, for: path, mode: 0o644).publish(replacing: MemberFiles.exists(path))
+        if isEarlier { session.output.remark("Use \(path) from now on. It has everything from \(source).") }
+        merged.isEarlier = false
+        self = merged
+        return path
+    }
+
+    /// `treasury.quorum` for the folder `treasury` or the file `treasury.json`.
+    private static func path(beside source: String) -> String {
+        var name = source
+        while name.hasSuffix("/") { name.removeLast() }
+        return (name.hasSuffix(".json") ? String(name.dropLast(5)) : name) + ".quorum"
+    }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+import Primitives
+package import Quorum
+package import Rules
+import TextFormats
+import Wallets
+
+/// A file of rules. `FILE.approvals` beside it has one line for each approval, so the files of several members can be
+/// joined.
+package struct RulesFile: Sendable {
+    package let rules: SigningRules
+    package let approvalsPath: String
+
+    package init(_ path: String, in session: CommandSession) throws(CommandFailure) {
+        guard !MemberFiles.isStandardInput(path) else { throw .misuse("Name the file of the rules.") }
+        let bytes = try MemberFiles.read(path, "file of rules", in: session)
+        rules = try CommandFailure.explaining { try SigningRules(bytes) }
+        approvalsPath = "\(path).approvals"
+    }
+
+    /// Refuses rules that no enclave of this quorum would accept, or that could not be met.
+    package func check(against manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) {
+        try CommandFailure.explaining {
+            try rules.requireValid(at: session.clock().milliseconds)
+            if let manifest {
+                try rules.require(
+                    quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+            }
+        }
+        if let count = manifest?.manifestSet.keys.count, let rule = rules.rules.first(where: { $0.approvals > count }) {
+            throw .failed(
+                "The rule \(rule.name.quoted) demands \(rule.approvals) approvals, but there are \(count) members.")
+        }
+    }
+
+    /// Says which rules permit more or less than they seem to, which share operations, and which can never decide.
+    ///
+    /// - Returns: whether all can.
+    package func remarkOnOrder(to output: CommandOutput) -> Bool {
+        var isSound = true
+        let all = rules.rules
+        for rule in all {
+            for warning in rule.warnings { output.remark("Warning: The rule \(rule.name.quoted) \(warning).") }
+        }
+        for (index, rule) in all.enumerated() {
+            let cover = all.prefix(index).first { $0.covers(rule) }.map {
+                "\($0.name.quoted) comes first and matches all that it does"
+            }
+            if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
+                output.remark("Warning: The rule \(rule.name.quoted) is unreachable: \(cause).")
+                isSound = false
+            } else if let other = all.prefix(index).first(where: rule.overlaps) {
+                output.remark(
+                    "Note: The rule \(rule.name.quoted) overlaps \(other.name.quoted), which decides where both match.")
+            }
+        }
+        return isSound
+    }
+
+    /// All approvals in the file, also those of earlier versions.
+    package func approvals(in session: CommandSession) throws(CommandFailure) -> [OperationApproval] {
+        MemberFiles.exists(approvalsPath) ? try OperationApproval.all(in: [approvalsPath], in: session) : []
+    }
+
+    /// Says so if members approved this text with other line ends, as git or an editor leaves them.
+    package func changedLineEnds(
+        under manifest: CheckedManifest, in session: CommandSession
+    ) throws(CommandFailure) -> String? {
+        let approvals = try approvals(in: session)
+        let wasApproved = rules.bytes.withOtherLineEnds.contains { text in
+            let message = SigningRules.approvalMessage(forHash: SHA256.digest(text))
+            return !manifest.valid(approvals, of: message).isEmpty
+        }
+        guard wasApproved else { return nil }
+        return "The file's line ends (CRLF or LF), or its byte order mark, have changed since it was approved. "
+            + "Use the original, and keep git from changing it: echo '*.json -text' >>.gitattributes"
+    }
+
+    /// Adds an approval, in place of the member's earlier ones.
+    package func add(_ approval: OperationApproval, in session: CommandSession) throws(CommandFailure) {
+        let lock = try FileLock(directoryOf: approvalsPath)
+        defer { lock.release() }
+        let others = try approvals(in: session).filter { $0.memberAlias != approval.memberAlias }
+        let text: [UInt8] = (others + [approval]).flatMap {
+            $0.file + [0x0A]
+        }
+        try StagedFile(text.span, for: approvalsPath, mode: 0o644).publish(replacing: MemberFiles.exists(approvalsPath))
+    }
+}
+
+extension OperationApproval {
+    /// Reads files with one approval on each line.
+    package static func all(
+        in files: [String], in session: CommandSession
+    ) throws(CommandFailure) -> [OperationApproval] {
+        var approvals: [OperationApproval] = []
+        for file in files {
+            for line in try MemberFiles.read(file, "approval", in: session).split(separator: 0x0A).map(Array.init)
+            where !line.withoutLayout.isEmpty {
+                guard let approval = try? OperationApproval(file: line) else {
+                    throw .failed("\(file) has a line that is not an approval.")
+                }
+                approvals.append(approval)
+            }
+        }
+        return approvals
+    }
+}
+
+extension SigningRules {
+    /// One approval of these very rules for each member who has given one.
+    package func valid(_ approvals: [OperationApproval], under manifest: CheckedManifest) -> [OperationApproval] {
+        manifest.valid(approvals, of: approvalMessage)
+    }
+}
+
+extension CheckedManifest {
+    fileprivate func valid(_ approvals: [OperationApproval], of message: [UInt8]) -> [OperationApproval] {
+        manifestSet.people.compactMap { alias, key in
+            approvals.first { $0.memberAlias == alias && (try? key.verify($0.signature, of: message)) != nil }
+        }
+    }
+}
+
+extension [UInt8] {
+    /// The same text with LF or CRLF, with or without a last line end, and with or without a byte order mark.
+    fileprivate var withOtherLineEnds: [[UInt8]] {
+        let (carriage, feed, mark): (UInt8, UInt8, [UInt8]) = (0x0D, 0x0A, [0xEF, 0xBB, 0xBF])
+        var plain = dropFirst(SavedText.markLength(span)).filter { $0 != carriage }
+        if plain.last == feed { plain.removeLast() }
+        let unix = [plain, plain + [feed]]
+        let both = unix + unix.map { $0.flatMap { $0 == feed ? [carriage, feed] : [$0] } }
+        return (both + both.map { mark + $0 }).filter { $0 != self }
+    }
+}

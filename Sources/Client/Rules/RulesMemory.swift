@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Glibc
+package import Rules
+import TextFormats
+
+/// The rules that this user has approved, or has seen approved. The highest version goes with each share, so that a
+/// restarted enclave takes no older rules, and `renclave unlock` loads its text.
+///
+/// Each version has files of its own, so two commands at once lose nothing: `7` has the hash, and `7.json` the body of
+/// `POST /rules` with the approvals that are known. `7.in-force` is there if an enclave has held that version.
+package struct RulesMemory: Sendable {
+    /// More than a date or the seconds since 1970 need as a version, and a millionth of all versions.
+    private static let largestStep: UInt64 = 10_000_000_000
+
+    private let directory: String?
+
+    package init(quorumKey: [UInt8], in session: CommandSession) {
+        directory = session.stateDirectory.map {
+            Directory.path(of: "rules-\(Hex.encode(quorumKey))", in: $0)
+        }
+    }
+
+    private var versions: [UInt64] { directory.map { Directory.files(in: $0).compactMap { UInt64($0) } } ?? [] }
+
+    package var highest: UInt64 { versions.max() ?? 0 }
+
+    /// Whether this version is in the record.
+    package func knows(_ version: UInt64) -> Bool { versions.contains(version) }
+
+    /// Whether this user has seen an enclave hold a version. One that they only approved may have been in force too.
+    package func wasInForce(_ version: UInt64) -> Bool { markOfForce(version).map(MemberFiles.exists) ?? false }
+
+    private func markOfForce(_ version: UInt64) -> String? {
+        directory.map { Directory.path(of: "\(version).in-force", in: $0) }
+    }
+
+    /// Refuses rules that would undo newer ones, or stand beside others with the same version.
+    package func demandNewest(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
+        guard rules.version > highest || read("\(highest)", in: session) == Array(Hex.encode(rules.hash).utf8) else {
+            throw .failed(
+                "These rules have version \(rules.version), but you have seen other rules with version \(highest).",
+                hint: "Use those, or give these a higher version."
+                    + (wasInForce(highest)
+                        ? "" : " If version \(highest) was only a draft: renclave rules forget \(highest)"))
+        }
+    }
+
+    /// Refuses a version that leaves too few for later rules.
+    package func requireSmallStep(to rules: SigningRules) throws(CommandFailure) {
+        guard rules.version > highest + Self.largestStep else { return }
+        throw .failed(
+            "These rules have version \(rules.version), far above the \(highest) that you have seen. "
+                + "Versions cannot go back.",
+            hint: "Give them version \(highest + 1). If the jump is intended, add --allow-jump.")
+    }
+
+    /// The rules of a version, with the approvals that this user has seen.
+    package func approved(version: UInt64, in session: CommandSession) -> ApprovedRules? {
+        guard let bytes = read("\(version).json", in: session) else { return nil }
+        return try? ApprovedRules(JSONBody(bytes, RulesCalls.load.request))
+    }
+
+    /// The rules of the highest version.
+    package func newest(in session: CommandSession) -> ApprovedRules? { approved(version: highest, in: session) }
+
+    /// Records a version with its approvals.
+    package func remember(_ approved: ApprovedRules, in session: CommandSession) throws(CommandFailure) {
+        guard let directory else {
+            throw .misuse("There is no home directory to remember the rules in.", hint: "Set XDG_STATE_HOME.")
+        }
+        var approved = approved
+        if let known = self.approved(version: approved.rules.version, in: session) { approved.add(known) }
+        try Directory.make(directory)
+        let path = Directory.path(of: "\(approved.rules.version)", in: directory)
+        for (path, text) in [
+            ("\(path).json", approved.json), (path, Array(Hex.encode(approved.rules.hash).utf8)),
+        ] {
+            try StagedFile(text.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+        }
+    }
+
+    /// Records rules that an enclave holds.
+    package func rememberInForce(_ approved: ApprovedRules, in session: CommandSession) throws(CommandFailure) {
+        try remember(approved, in: session)
+        guard let path = markOfForce(approved.rules.version) else { return }
+        try StagedFile(Span(), for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+    }
+
+    /// Removes a version from the record.
+    package func forget(_ version: UInt64) throws(CommandFailure) {
+        guard let path = directory.map({ Directory.path(of: "\(version)", in: $0) }) else { return }
+        // The paths are copied for the calls.
+        guard unsafe unlink(path) == 0 else { throw .system("\(path) cannot be removed", errno) }
+        unsafe unlink("\(path).json")
+        if let mark = markOfForce(version) { unsafe unlink(mark) }
+    }
+
+    private func read(_ name: String, in session: CommandSession) -> [UInt8]? {
+        directory.flatMap { try? MemberFiles.read(Directory.path(of: name, in: $0), "record of rules", in: session) }
+    }
+}

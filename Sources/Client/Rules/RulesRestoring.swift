@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Quorum
+import Rules
+import TextFormats
+
+/// Brings the rules back into an enclave that members unlock. The key is loaded in any case, so what goes wrong here is
+/// a remark, not a failure.
+package struct RulesRestoring: Sendable {
+    package let address: GatewayAddress
+    package let session: CommandSession
+
+    package init(address: GatewayAddress, session: CommandSession) {
+        self.address = address
+        self.session = session
+    }
+
+    /// The rules that this member has approved or seen last.
+    package func own(under manifest: CheckedManifest) -> ApprovedRules? { memory(of: manifest).newest(in: session) }
+
+    /// Leaves rules with the gateway, for the member who completes the key and may know fewer approvals.
+    ///
+    /// - Parameter others: those of members who do not reach the gateway.
+    package func offer(under manifest: CheckedManifest, with others: [ApprovedRules] = []) async {
+        for rules in others + [own(under: manifest)].compactMap(\.self) {
+            _ = try? await GatewayClient.withClient(of: address, in: session) {
+                try await $0.call(RulesCalls.offer, rules.json)
+            }
+        }
+    }
+
+    /// Loads the newest rules that this member, or one who gave a share to this enclave, has approved or seen.
+    package func load(under manifest: CheckedManifest) async {
+        do {
+            try await GatewayClient.withClient(of: address, in: session) { try await load(under: manifest, with: $0) }
+        } catch {
+            session.output.remark("Warning: The rules are not loaded. \((error as? CommandFailure)?.sentence ?? "")")
+            session.output.remark(
+                "Let the other members run renclave unlock too, or approve a higher version and run: renclave rules load FILE"
+            )
+            await offer(under: manifest)
+        }
+    }
+
+    private func load(under manifest: CheckedManifest, with client: GatewayClient) async throws(CommandFailure) {
+        let (memory, standing) = (memory(of: manifest), try await EnclaveStanding.ask(client))
+        // Offers outlive the enclave, and anyone may have left one. So they never decide the version.
+        let version = max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))
+        guard version > UInt64(clamping: standing.rulesVersion ?? 0) else {
+            guard standing.rulesVersion == nil, !standing.signsEverything else { return }
+            return session.output.remark("Note: The enclave signs nothing until it has rules: renclave rules load FILE")
+        }
+        let offered = await offers(of: client).filter {
+            $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.rules.version == version
+        }
+        // An earlier offer may be a forgotten text with the same version.
+        guard var wanted = memory.approved(version: version, in: session) ?? offered.last else {
+            throw .failed("A member has approved or seen version \(version), but its text is not at hand.")
+        }
+        for offer in offered { wanted.add(offer) }
+        wanted = wanted.checked(under: manifest)
+        guard wanted.isComplete(under: manifest) else {
+            throw .failed(
+                "Version \(version) is the newest that a member has approved or seen. Of today's members, "
+                    + "\(manifest.manifestSet.threshold) must approve it; approvals at hand: \(wanted.approvals.count)."
+            )
+        }
+        let answer = try await client.call(RulesCalls.load, wanted.json)
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        session.output.remark("Version \(version) of the rules is in force.")
+        try memory.rememberInForce(wanted, in: session)
+    }
+
+    private func memory(of manifest: CheckedManifest) -> RulesMemory {
+        RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
+    }
+
+    /// The oldest first. An earlier gateway keeps no offers.
+    private func offers(of client: GatewayClient) async -> [ApprovedRules] {
+        let offers = try? await client.call(RulesCalls.offered).read(RulesCalls.offered, from: address) {
+            body throws(RequestError) in try body[RulesCalls.offers].compactMap { try? ApprovedRules($0) }
+        }
+        return offers ?? []
+    }
+}

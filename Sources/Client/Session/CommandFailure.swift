@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+
+/// Why a command failed, in words for a person.
+///
+/// It never repeats a phrase, a passphrase, or the name of a file that should contain one: a secret typed in the wrong
+/// place must not appear in an error.
+package struct CommandFailure: Error, Equatable {
+    /// A line below the sentence, such as `hint`.
+    struct Detail: Equatable {
+        let label: String
+        let text: String
+    }
+
+    package let status: CommandStatus
+    /// One sentence.
+    package let sentence: String
+    let details: [Detail]
+
+    private init(_ status: CommandStatus, _ sentence: String, _ details: [Detail]) {
+        self.status = status
+        self.sentence = sentence
+        self.details = details
+    }
+
+    /// Wrong usage.
+    package static func misuse(_ sentence: String, hint: String? = nil) -> Self {
+        Self(.misuse, sentence, hint.map { [Detail(label: "hint", text: $0)] } ?? [])
+    }
+
+    /// The command failed.
+    package static func failed(_ sentence: String, hint: String? = nil) -> Self {
+        Self(.failed, sentence, hint.map { [Detail(label: "hint", text: $0)] } ?? [])
+    }
+
+    /// The gateway refused; the details come from it.
+    static func refused(_ sentence: String, details: [Detail]) -> Self {
+        Self(.failed, sentence, details)
+    }
+}
+
+/// How a command ended, as the shell sees it.
+package enum CommandStatus: Int32, Sendable {
+    /// Success; if the command answers a question, the answer is "yes".
+    case done = 0
+    /// Refused by the gateway, failed, or answered with "no".
+    case failed = 1
+    /// Wrong usage: nothing was sent to the gateway.
+    case misuse = 2
+}
+
+extension CommandFailure {
+    /// Runs code that the tool shares with the enclave, and puts its errors into words.
+    package static func explaining<Value>(_ body: () throws -> Value) throws(CommandFailure) -> Value {
+        do {
+            return try body()
+        } catch let refusal as RequestError {
+            throw .failed(refusal.message, hint: refusal.hint)
+        } catch {
+            throw error as? CommandFailure
+                ?? .failed(
+                    "This machine cannot work with secrets.",
+                    hint: "To see how much memory may be locked, run: ulimit -l")
+        }
+    }
+}

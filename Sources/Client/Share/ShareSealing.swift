@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+import Primitives
+import Protocol
+package import Quorum
+package import SecretMemory
+import TextFormats
+
+/// A share that its member sealed for one enclave, with the member's approval: an element of `shares` in a request to
+/// inject shares. It contains no secret.
+package struct ShareSealing: Sendable {
+    package let alias: String
+    /// 130 bytes.
+    package let envelope: [UInt8]
+    /// The bytes of an ``ApprovalOfShare``.
+    package let signature: [UInt8]
+
+    /// A share that was sealed before.
+    package init(alias: String, envelope: [UInt8], signature: [UInt8]) {
+        self.alias = alias
+        self.envelope = envelope
+        self.signature = signature
+    }
+
+    /// Seals a decrypted share, and signs for which enclave and manifest it is.
+    ///
+    /// - Parameters:
+    ///   - share: 33 bytes.
+    ///   - ephemeralKey: the enclave's key. It must be verified: its owner can decrypt the share.
+    package init(
+        _ share: borrowing SecretBytes,
+        alias: String,
+        pair: QuorumKeyPair,
+        ephemeralKey: QuorumPublicKey,
+        manifest: CheckedManifest,
+        in session: CommandSession
+    ) throws(CommandFailure) {
+        let version = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest
+        let envelope: [UInt8]
+        let signature: [UInt8]
+        do {
+            envelope = try share.withBytes { (share) throws(QuorumError) in
+                try Envelope.seal(share, to: ephemeralKey, entropy: EntropySource(), memory: .guarded)
+            }
+            signature = try pair.sign(
+                ShareApproval.message(
+                    manifestHash: manifest.hash, ephemeralKey: ephemeralKey, sealedShare: envelope,
+                    rulesVersion: version))
+        } catch {
+            throw error.failure(writing: "sealed share")
+        }
+        self.init(
+            alias: alias, envelope: envelope,
+            signature: ApprovalOfShare(signature: signature, rulesVersion: version).bytes)
+    }
+
+    /// The element of `shares`.
+    package var element: OfferedShare { OfferedShare(memberAlias: alias, .sealed(envelope, approval: signature)) }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Quorum
+
+/// The status of a gateway and its enclave.
+package struct GatewayStatus: Sendable {
+    package let address: GatewayAddress
+    package let readiness: ReadinessReport
+    package let health: HealthReport
+    /// nil if the gateway cannot reach its enclave.
+    package let enclave: EnclaveReport?
+    /// Set if the enclave has the user's quorum key with other members.
+    package let memberDifference: CommandFailure?
+    /// The unchanged answers to `/health` and `/enclave/info`, each on one line.
+    private let healthJSON: String
+    private let enclaveJSON: String?
+
+    package var isReady: Bool { readiness.isReady }
+
+    /// Requests the readiness, the health and the enclave's information.
+    ///
+    /// - Throws: ``CommandFailure``; a gateway that is not ready or has no enclave is not a failure.
+    package static func ask(_ client: GatewayClient, under own: CheckedManifest? = nil) async throws -> Self {
+        let readiness = try await answer(to: Service.Readiness.call, client)
+        let health = try await answer(to: Service.Health.call, client)
+        guard let healthReport = HealthReport(health), let healthJSON = health.json else {
+            throw health.notUnderstood(from: client.address)
+        }
+        // An enclave that hangs would delay this answer for seconds, and the health says so at once.
+        let isReached = healthReport.enclave == "connected"
+        let enclave = isReached ? try await answer(to: EnclaveInformation.call, client) : nil
+        let enclaveReport =
+            enclave?.status == 200
+            ? try enclave?.read(EnclaveInformation.call, from: client.address, EnclaveReport.init) : nil
+        return Self(
+            address: client.address,
+            readiness: ReadinessReport(readiness),
+            health: healthReport,
+            enclave: enclaveReport,
+            memberDifference: try await difference(of: enclaveReport, from: own, client),
+            healthJSON: healthJSON,
+            enclaveJSON: enclaveReport == nil ? nil : enclave?.json
+        )
+    }
+
+    private static func difference(
+        of enclave: EnclaveReport?, from own: CheckedManifest?, _ client: GatewayClient
+    ) async throws -> CommandFailure? {
+        guard let own, let enclave, let hash = enclave.manifestHash else { return nil }
+        let members = try await EnclaveMembers.ask(
+            client, manifestHash: hash, haveChanged: enclave.memberChanges > 0, knowing: own)
+        return members.booted.quorumKey == own.quorumKey ? members.difference(from: own) : nil
+    }
+
+    /// Accepts 200 and 503.
+    private static func answer(to call: Call, _ client: GatewayClient) async throws -> GatewayAnswer {
+        let answer = try await client.call(call, option: true)
+        guard answer.status == 200 || answer.status == 503 else { throw answer.refusal(from: client.address) }
+        return answer
+    }
+
+    /// One JSON object; the two answers in it are unchanged.
+    package var json: String {
+        Self.json(of: address, ready: isReady, health: healthJSON, enclave: enclaveJSON)
+    }
+
+    /// The same object for a gateway that gave no answer.
+    static func unknownJSON(of address: GatewayAddress) -> String {
+        json(of: address, ready: false, health: nil, enclave: nil)
+    }
+
+    private static func json(of address: GatewayAddress, ready: Bool, health: String?, enclave: String?) -> String {
+        // An address contains no characters that JSON escapes.
+        #"{"url":"\#(address.text)","ready":\#(ready),"health":\#(health ?? "null"),"enclave":\#(enclave ?? "null")}"#
+    }
+}
+
+/// The answer to `GET /health`.
+package struct HealthReport: Sendable {
+    /// `connected` or `unreachable`.
+    package let enclave: String
+    /// The gateway's version.
+    package let version: String
+    package let uptimeSeconds: Int64?
+    package let isUnprotected: Bool
+
+    /// - Returns: nil if the answer has a different format.
+    init?(_ answer: GatewayAnswer) {
+        let keys = Service.Health.keys
+        do throws(RequestError) {
+            let body = try JSONBody(answer: answer.body, Service.Health.call)
+            enclave = try body[keys.enclave]
+            version = try body[keys.version]
+            uptimeSeconds = try body[keys.uptime.optional]
+            isUnprotected = try body[keys.isUnprotected] ?? false
+        } catch {
+            return nil
+        }
+    }
+}
+
+/// The answer to `GET /readyz?verbose`: the status decides, the body says why.
+package struct ReadinessReport: Sendable, Equatable {
+    package let isReady: Bool
+    /// The reasons why the gateway is not ready, one line each.
+    package let shortcomings: [String]
+
+    init(_ answer: GatewayAnswer) {
+        isReady = answer.status == 200
+        shortcomings =
+            isReady ? [] : Self.failedChecks(answer) ?? Self.refusal(answer) ?? ["the gateway does not say why"]
+    }
+
+    private static func failedChecks(_ answer: GatewayAnswer) -> [String]? {
+        let keys = Service.Readiness.Check.keys
+        do throws(RequestError) {
+            let body = try JSONBody(answer: answer.body, Service.Readiness.call)
+            var failed: [String] = []
+            for check in try body[Service.Readiness.keys.checks] ?? [] where try !check[keys.isPassed] {
+                let finding = try check[keys.finding.optional]
+                failed.append(try check[keys.name] + (finding.map { ": \($0)" } ?? ""))
+            }
+            return failed.isEmpty ? nil : failed
+        } catch {
+            return nil
+        }
+    }
+
+    private static func refusal(_ answer: GatewayAnswer) -> [String]? {
+        GatewayRefusal(answer).map { [$0.error] + ($0.hint.map { ["hint: \($0)"] } ?? []) }
+    }
+}

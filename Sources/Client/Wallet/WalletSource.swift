@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+import Primitives
+package import Protocol
+import Quorum
+package import SecretMemory
+import SeedWords
+import TextFormats
+package import Wallets
+
+/// The fields of a request that name a wallet.
+package struct WalletSource: Sendable {
+    package var sealed: String?
+    package var seedType: String?
+    package var seedData: String?
+    package var strength: SeedStrength?
+    package var passphrase: RedactedText?
+    /// The `wallet_id` that all this must give.
+    package var expected: [UInt8]?
+
+    package init(
+        sealed: String? = nil, seedType: String? = nil, seedData: String? = nil, strength: SeedStrength? = nil,
+        passphrase: RedactedText? = nil, expected: [UInt8]? = nil
+    ) {
+        self.sealed = sealed
+        self.seedType = seedType
+        self.seedData = seedData
+        self.strength = strength
+        self.passphrase = passphrase
+        self.expected = expected
+    }
+
+    package func write(to object: inout JSONObject) {
+        let keys = WalletCalls.source
+        object.write(keys.wallet, sealed)
+        object.write(keys.seedType, seedType)
+        object.write(keys.seedData, seedData)
+        object.write(keys.strength, strength)
+        object.write(keys.passphrase, passphrase)
+        object.write(keys.expected, expected)
+    }
+}
+
+extension WalletNames {
+    /// The names of the wallet of a phrase, whose words have spaces between them.
+    package init(phrase: borrowing SecretBytes, passphrase: [UInt8], arena: SecretArena) throws {
+        var scratch = try SecretBuffer(count: SeedStretching.scratchBytes)
+        let seed = try SeedStretching.seed(
+            phrase: phrase, passphrase: SecretBytes(locking: passphrase.span), scratch: &scratch, arena: arena)
+        self = try seed.withBytes { try Wallet(seed: $0, memory: .arena(arena)).names }
+    }
+}

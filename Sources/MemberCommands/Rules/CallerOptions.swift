@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Contract
+import Primitives
+import Quorum
+import Rules
+import SecretMemory
+import TextFormats
+
+/// As which caller a command signs its calls.
+struct CallerOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Sign as the caller with this key, NAME.pem. (default: RENCLAVE_CALLER)", valueName: "file"),
+        completion: .file())
+    var caller: String?
+
+    /// nil if no caller is named.
+    func signer(
+        under manifest: @autoclosure () throws -> CheckedManifest?, in session: CommandSession
+    ) throws -> CallerKey.Signer? {
+        guard let file = caller ?? session.environment("RENCLAVE_CALLER") else { return nil }
+        guard let quorumKey = try manifest()?.quorumKey.fingerprint else {
+            throw CommandFailure.misuse("A caller signs for one quorum key. Name your quorum file with --manifest.")
+        }
+        let key = try CommandFailure.explaining { try CallerKey(file: file, in: session) }
+        return { [clock = session.clock] in try key.authorization(of: $0, $1, quorumKey: quorumKey, at: clock()) }
+    }
+}

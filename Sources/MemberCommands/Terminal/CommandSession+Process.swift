@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CLinux
+package import Client
+import Glibc
+
+extension CommandSession {
+    /// The session of this process: its environment and standard streams, and a time limit of 15 seconds.
+    package static func process() -> Self {
+        // A phrase or passphrase in this process's memory must not end up in a core file.
+        _ = renclave_forbid_core_files()
+        return CommandSession(
+            environment: { name in
+                // The value is copied immediately, and nothing in this process changes the environment.
+                unsafe getenv(name).map { unsafe String(cString: $0) }
+            },
+            input: StandardInput(),
+            output: CommandOutput(
+                isTerminal: isatty(STDOUT_FILENO) == 1,
+                width: terminalWidth,
+                standardOutput: { text throws(OutputError) in
+                    try FileDescriptor(number: STDOUT_FILENO).write(text)
+                },
+                standardError: { text throws(OutputError) in
+                    try FileDescriptor(number: STDERR_FILENO).write(text)
+                }
+            ),
+            timeLimit: .seconds(15)
+        )
+    }
+
+    /// The width of the terminal in columns; nil if standard output is not a terminal, or its width is unknown.
+    private static var terminalWidth: Int? {
+        var size = winsize()
+        // The structure is ours and lives through the call.
+        guard unsafe ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return nil }
+        return Int(size.ws_col)
+    }
+}

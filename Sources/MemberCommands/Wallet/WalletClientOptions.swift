@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Chains
+import Client
+import Contract
+import Networks
+import Primitives
+import Protocol
+import Quorum
+import TextFormats
+import Wallets
+
+/// How a wallet command reaches the enclave, and checks its answers.
+struct WalletClientOptions: ParsableArguments {
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var caller: CallerOptions
+    @OptionGroup var accepted: AttestationOptions
+
+    @Flag(help: "Believe the gateway: nothing is verified. For experiments only.")
+    var insecureDevelopment = false
+
+    @Flag(help: "Print the answer as one line of JSON.")
+    var json = false
+
+    @OptionGroup var gateway: GatewayOptions
+
+    /// Provides a client.
+    ///
+    /// - Parameter needsProof: false for signatures, which a gateway cannot forge.
+    func withClient<Result>(
+        needsProof: Bool = true, in session: CommandSession, _ body: (WalletClient) async throws -> Result
+    ) async throws -> Result {
+        let trust = needsProof ? try trust(in: session) : nil
+        let signer = try caller.signer(under: trust?.manifest ?? own.manifest(in: session), in: session)
+        let address = try gateway.address(sending: "wallets and passphrases", in: session)
+        return try await GatewayClient.withClients(of: [address], in: session) { clients in
+            try await body(WalletClient(gateway: clients[0], trust: trust, signer: signer))
+        }
+    }
+
+    private func trust(in session: CommandSession) throws(CommandFailure) -> EnclaveTrust? {
+        guard !insecureDevelopment else {
+            session.output.remark("Warning: Nothing is verified. The gateway may have made up the answer.")
+            return nil
+        }
+        let manifests = try own.manifests(in: session)
+        guard let manifest = manifests.last else { throw QuorumOptions.missing }
+        let release = try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output)
+        return EnclaveTrust(release.vouching, manifest: manifest, confirmed: manifests)
+    }
+}
