@@ -297,5 +297,5 @@ networks:
 # contains a socket and empty files.
 volumes:
   enclave-socket:
-  # Tokens and the account.
+  # Tokens and the audit log.
   gateway-files:

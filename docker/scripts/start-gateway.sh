@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Runs the gateway of docker-compose.yml, with tokens and an account if FOLDER has a file of tokens.
+# Runs the gateway of docker-compose.yml, with tokens and an audit log if FOLDER has a file of tokens.
 #
 #   start-gateway.sh FOLDER
 #

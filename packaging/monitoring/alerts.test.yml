@@ -53,7 +53,7 @@ tests:
           - {labels: '{alertname="RenclaveAccountStuck", instance="a"}', value: 1}
           - {labels: '{alertname="RenclaveAccountStuck", instance="b"}', value: 1}
 
-  - name: a gateway without a lock
+  - name: a gateway without authentication
     interval: 1m
     input_series:
       - *up

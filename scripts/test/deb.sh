@@ -142,7 +142,7 @@ test_start() {
     equal "a call needs a token" token_required "$(inside curl -s http://localhost:3000/info | jq -r .reason)"
     clean "… which the tool finds" "$(inside renclave status 2>&1 >/dev/null)"
     inside sh -c 'rm /etc/renclave/lock.conf; systemctl restart renclave-host'
-    healthy "the gateway also starts without a lock, as after an upgrade"
+    healthy "the gateway also starts without authentication, as after an upgrade"
     equal "each runs as its own user" "renclave-enclave renclave-host" "$(both User)"
     equal "only the owner and the group may use the socket and its directory" \
         "drwxr-x--- renclave-enclave renclave srw-rw---- renclave-enclave renclave" \
