@@ -98,9 +98,8 @@ test-openapi: setup-to-test dev-build ## Check a running instance against its Op
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/openapi.sh
 
 test-documents: setup-to-test dev-build ## Run the commands in the documentation
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/tee-instance-management.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/api-walkthrough.md
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/ceremony-steps.md
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/tee-to-tee-sharing.md
 
 docker-build: ## Build the container image (ARGS='--prebuilt .build/release' uses existing executables)
 	@docker/scripts/build-image.sh $(ARGS)

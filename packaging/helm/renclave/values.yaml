@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# The values of a fleet. docs/kubernetes.md explains how to set it up.
+# The values of a fleet. docs/containers.md explains how to set it up.
 
 # Instances, each a pod with an enclave and a gateway. With a single instance, each restart of its pod loses the key.
 # New instances join without a restart of the others.
@@ -14,7 +14,7 @@ mode: dev
 expectedQuorumKey: ""
 
 # Whether the gateways demand tokens. auto: if the release had them from its installation. create: yes. existing: yes,
-# from a secret of your own. none: no. See docs/kubernetes.md.
+# from a secret of your own. none: no. See docs/containers.md.
 tokens: auto
 
 image:
@@ -31,7 +31,7 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
-# Before you change memory or add a CPU limit, read "Sizes" in docs/kubernetes.md.
+# Before you change memory or add a CPU limit, read "Sizes" in docs/containers.md.
 gateway:
   # 1024 or higher.
   port: 3000
@@ -59,7 +59,7 @@ logFormat: json
 # Write numbers as strings. Settings that the chart sets itself are refused.
 settings: {}
 
-# A private root for development attestation (docs/kubernetes.md): the name of a secret, and the key in it that holds
+# A private root for development attestation (docs/containers.md): the name of a secret, and the key in it that holds
 # the file.
 developmentRoot:
   existingSecret: ""
