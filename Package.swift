@@ -203,7 +203,8 @@ let package = Package(
         .target(
             name: "Client",
             dependencies: [
-                "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol",
+                "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
+                "Protocol",
                 "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats", "Wallets",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOCore", package: "swift-nio"),
