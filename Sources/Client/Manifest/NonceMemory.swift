@@ -162,7 +162,8 @@ extension NonceMemory.Objection {
         case .otherKey: "If all members agreed on a new key, add --new-quorum-key."
         case .lowerNonce, .otherManifest: "If all members agreed to this, add --rollback."
         case .proposal:
-            "If they did, use their quorum file and that release. If they dropped it: renclave ceremony forget FILE.quorum"
+            "If they did, use their quorum file and that release. "
+                + "If they dropped it: renclave ceremony forget FILE.quorum"
         }
     }
 }

@@ -38,7 +38,8 @@ package struct RulesRestoring: Sendable {
         } catch {
             session.output.remark("Warning: The rules are not loaded. \((error as? CommandFailure)?.sentence ?? "")")
             session.output.remark(
-                "Let the other members run renclave unlock too, or approve a higher version and run: renclave rules load FILE"
+                "Let the other members run renclave unlock too, or approve a higher version and run: "
+                    + "renclave rules load FILE"
             )
             await offer(under: manifest)
         }

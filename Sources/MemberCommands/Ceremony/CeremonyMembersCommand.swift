@@ -76,7 +76,8 @@ struct CeremonyMembersCommand: MemberCommand {
         let newest = quorum.present.manifest.checked
         if !next.hasBuild(of: newest) {
             session.output.remark(
-                "Warning: This enclave does not run the release of manifest \(newest.nonce), so the new members get only "
+                "Warning: This enclave does not run the release of manifest \(newest.nonce), "
+                    + "so the new members get only "
                     + "the older one. Run this command at an enclave of the newer release instead, or run renclave "
                     + "ceremony update again when the change is finished.")
         }
