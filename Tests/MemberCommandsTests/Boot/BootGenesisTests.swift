@@ -260,7 +260,7 @@ struct BootGenesisTests {
             ),
             (
                 "/enclave/inject-shares", StubGateway.json(200, other.provisioned(["alice", "bob"]).line),
-                "without the manifest's quorum key"
+                "has a different quorum key than the manifest"
             ),
             ("/enclave/inject-shares", StubGateway.json(422, ShareInjectTests.refusal), "The share is not the one."),
             ("/enclave/info", StubGateway.json(200, other.information().line), "reports a different quorum key"),
