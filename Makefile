@@ -53,10 +53,12 @@ build-trial: setup-to-build
 run: build-trial ## Run the enclave and the gateway together; Ctrl-C stops both
 	@exec scripts/run.sh "$(RELEASE_DIR)"
 
-trial-key: build-trial ## Give the instance of "make run" a quorum key, to try wallets
-	@scripts/trial-key.sh "$(RELEASE_DIR)/renclave" .build/trial
+# "make run" has built the tool, and even a build with nothing to do takes ten seconds.
+trial-key: ## Give the instance of "make run" a quorum key, to try wallets
+	@[ -x .build/release/renclave ] || $(MAKE) --no-print-directory build-trial
+	@scripts/trial-key.sh "$(CURDIR)/.build/release/renclave" .build/trial
 
-run-vm: setup-machine build-pair ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both
+run-vm: setup-machine build-trial ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both
 	@exec scripts/run.sh --machine "$(RELEASE_DIR)"
 
 run-enclave: build-pair ## Run the development enclave alone

@@ -452,6 +452,12 @@ for target in package.targets where target.type != .system {
     target.swiftSettings = settings
 }
 
+// The tool waits for people and gateways, and its cryptography is in other modules. Optimising these two would keep a
+// first build on one core for another minute.
+for target in package.targets where ["Client", "MemberCommands"].contains(target.name) {
+    target.swiftSettings = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+}
+
 for target in fuzzTargets {
     target.swiftSettings = settings + [.unsafeFlags(["-parse-as-library"])]
 }
