@@ -29,7 +29,8 @@ let standalone: [LinkerSetting] = [
 
 /// The modules from a request to a signature, for their tests and fuzz targets.
 let signing: [Target.Dependency] = [
-    "AuditLog", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "Rules",
+    "ABI", "AuditLog", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum",
+    "Rules",
     "SecretMemory", "TextFormats", "Wallets",
 ]
 
@@ -95,14 +96,15 @@ let package = Package(
             name: "Wallets",
             dependencies: ["Contract", "Networks", "Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"]),
         .target(name: "Intent", dependencies: ["Contract", "Networks", "TextFormats"]),
+        .target(name: "ABI", dependencies: ["Intent", "Primitives"]),
         .target(
             name: "Chains",
             dependencies: [
-                "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats", "Wallets",
+                "ABI", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats", "Wallets",
             ]),
         .target(
             name: "Rules",
-            dependencies: ["Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats"]),
+            dependencies: ["ABI", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats"]),
         .target(name: "AuditLog", dependencies: ["Primitives", "Protocol", "Quorum", "TextFormats"]),
 
         // MARK: Attestation, for enclaves, members and other people's clients
@@ -203,7 +205,7 @@ let package = Package(
         .target(
             name: "Client",
             dependencies: [
-                "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
+                "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
                 "Protocol",
                 "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats", "Wallets",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
@@ -242,6 +244,8 @@ let package = Package(
         .target(name: "CReference", dependencies: ["CPrimitives"], path: "Tests/Kits/CReference"),
         .target(name: "VectorKit", path: "Tests/Kits/VectorKit"),
         .target(name: "ProcessKit", dependencies: ["CLinux", "Protocol"], path: "Tests/Kits/ProcessKit"),
+        .executableTarget(
+            name: "abi-probe", dependencies: ["ABI", "Intent", "TextFormats"], path: "Tests/Executables/abi-probe"),
         .executableTarget(name: "sandbox-probe", dependencies: ["CLinux"], path: "Tests/Executables/sandbox-probe"),
         .executableTarget(
             name: "renclave-enclave-rehearsal",
@@ -394,7 +398,7 @@ var fuzzTargets: [Target] = [
     ),
 ]
 
-for name in ["Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path", "Rules"] {
+for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path", "Rules"] {
     fuzzTargets.append(
         .executableTarget(
             name: "Fuzz\(name)",

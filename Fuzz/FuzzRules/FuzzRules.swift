@@ -17,6 +17,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
     if let rules = try? SigningRules(bytes) {
         precondition(!rules.words.isEmpty && rules.rules.allSatisfy { $0.covers($0) })
+        for caller in rules.callers { _ = rules.exposures(of: caller.name) }
     }
     if let operation = try? WalletOperation(JSONNode(parsing: bytes)) {
         let key = [UInt8](repeating: 1, count: 32)

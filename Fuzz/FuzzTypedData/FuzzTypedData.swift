@@ -3,15 +3,17 @@
 
 import Contract
 import FuzzKit
+import Intent
 
 @testable import Chains
 
-/// Typed data gives two hashes, and a bounded number of details.
+/// Typed data gives two hashes, and a bounded number of details. A known type has all its fields.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
     if let data = try? TypedData(JSONNode(parsing: bytes)) {
-        precondition(data.encoded.count == 66 && data.details.count <= 4097)
+        precondition(data.encoded.count == 66 && data.message.fields.flatMap(\.details).count <= 4097)
+        precondition((try? TypedMeaning(data)) != nil)
     }
     return 0
 }

@@ -4,15 +4,40 @@
 import Primitives
 package import Protocol
 package import Quorum
-import TextFormats
+package import TextFormats
 
-/// Something that the audit log tells. It contains no secret, and no text that a caller chose.
+/// What an entry tells of a signature, an export or a refusal, for programs.
+package struct AuditFacts: Equatable, Sendable {
+    /// A signature with more actions has further entries before its own.
+    package static let mostActions = 16
+    /// For an entry about anything else.
+    package static let none = AuditFacts(wallet: nil, intent: nil, note: nil)
+
+    /// The wallet's id.
+    package let wallet: [UInt8]?
+    package let intent: JSONValue?
+    /// The caller's own text.
+    package let note: String?
+    /// The id on the chain.
+    package var transaction: String?
+
+    package init(wallet: [UInt8]?, intent: JSONValue?, note: String?, transaction: String? = nil) {
+        self.wallet = wallet
+        self.intent = intent
+        self.note = note
+        self.transaction = transaction
+    }
+}
+
+/// Something that the audit log tells. It contains no secret, and its `text` has nothing that a caller chose.
 package struct AuditEvent: Equatable, Sendable {
     /// What happened.
     package enum Kind: String, Sendable {
         /// Begins a run, with the attestation document of its live key.
         case start
         case state, rules, approval, signature, export, refusal
+        /// The first actions of the signature that follows.
+        case actions
         /// The number of calls that have no entries of their own.
         case count
     }
@@ -23,15 +48,18 @@ package struct AuditEvent: Equatable, Sendable {
     package let text: String
     /// Its caller, rule and operation are in the entry.
     package let decision: Decision
+    package let facts: AuditFacts
     package let document: [UInt8]?
 
     package init(
-        _ kind: Kind, at time: Int64, _ text: String, _ decision: Decision = Decision(), document: [UInt8]? = nil
+        _ kind: Kind, at time: Int64, _ text: String, _ decision: Decision = Decision(), facts: AuditFacts = .none,
+        document: [UInt8]? = nil
     ) {
         self.kind = kind
         self.time = time
         self.text = text
         self.decision = decision
+        self.facts = facts
         self.document = document
     }
 
@@ -41,6 +69,8 @@ package struct AuditEvent: Equatable, Sendable {
             "run": .hex(run), "number": .number(number), "time_ms": .number(time), "kind": .string(kind.rawValue),
             "caller": decision.caller.map(JSONValue.string), "rule": decision.rule.map(JSONValue.string),
             "operation": decision.operation.map(JSONValue.hex), "text": .string(text),
+            "wallet_id": facts.wallet.map(JSONValue.hex), "transaction_id": facts.transaction.map(JSONValue.string),
+            "intent": facts.intent, "note": facts.note.map(JSONValue.string),
             "document": document.map { .string(Base64.encode($0)) }, "previous": .hex(previous),
         ]).compact()
     }
@@ -83,8 +113,11 @@ package struct AuditEntry: Sendable {
             text("caller"), text("rule"), text("operation").flatMap(Hex.decode)
         )
         let digits = Array((text("document") ?? "").utf8)
+        let facts = AuditFacts(
+            wallet: text("wallet_id").flatMap(Hex.decode), intent: value.member("intent"), note: text("note"),
+            transaction: text("transaction_id"))
         let event = AuditEvent(
-            kind, at: Int64(clamping: time.magnitude), text("text") ?? "", decision,
+            kind, at: Int64(clamping: time.magnitude), text("text") ?? "", decision, facts: facts,
             document: digits.isEmpty ? nil : Base64.decode(digits.span))
         let json = event.json(run: receipt.run, number: receipt.number, previous: previous)
         self.init(event, previous, json, receipt)

@@ -10,7 +10,7 @@ package import Wallets
 /// The code of a family of networks.
 protocol ChainFamily: Sendable {
     /// The address of a key on the family's curve.
-    func address(of key: ExtendedKey) throws -> String
+    func address(of key: ExtendedKey) throws -> Address
     /// Reads an address that a rule names.
     func address(in node: JSONNode) throws(RequestError) -> Address
     /// Reads what is to be signed. The network's row permits its kind, and its path has the network's coin type.
@@ -18,9 +18,17 @@ protocol ChainFamily: Sendable {
 }
 
 /// A family whose transactions the enclave cannot read. Its keys sign digests, if a network's row says so.
-protocol UnreadFamily: ChainFamily {}
+protocol UnreadFamily: ChainFamily {
+    /// The address of a key, as the family's wallet apps write it.
+    func text(of key: ExtendedKey) throws -> String
+}
 
 extension UnreadFamily {
+    func address(of key: ExtendedKey) throws -> Address {
+        let text = try text(of: key)
+        return Address(bytes: Array(text.utf8), text: text)
+    }
+
     func address(in node: JSONNode) throws(RequestError) -> Address {
         throw node.refusal(.notSupported, "cannot be judged, because the enclave reads no transactions of this chain")
     }
@@ -57,13 +65,23 @@ package protocol Signable: Sendable {
     var payload: [UInt8] { get }
     /// A warning if the client may mean something else.
     var hint: String? { get }
+    /// What members get instead of the client's text, if they could not make the same intent of that.
+    var contentForMembers: String? { get }
     /// About how many keys are derived or used.
     var keyCount: Int { get }
 
-    /// Signs.
+    /// The intent, with all that only the address of the signing key tells.
+    func intent(signedBy address: Address) -> Intent
+
+    /// Refuses what is not for this wallet, and signs nothing.
+    ///
+    /// - Returns: the key that would sign; for a PSBT, that of its first input.
+    func key(in keys: Keychain) throws -> ExtendedKey
+
+    /// Signs, with the checks of ``key(in:)``.
     ///
     /// - Throws: ``RequestError`` if it is not for this wallet, or a failure of the machine.
-    func sign(with keys: Keychain, entropy: EntropySource) throws -> Signed
+    func sign(with keys: Keychain, entropy: EntropySource) throws -> SignedTexts
 
     /// Whether an answer has this very transaction and its id. A gateway could answer with another that it has seen.
     func isAnswered(by answer: SignedTexts) -> Bool
@@ -74,18 +92,10 @@ extension Signable {
     package var hint: String? { nil }
     /// By default, one key signs.
     package var keyCount: Int { 1 }
-}
-
-/// A signature, and the key that made it.
-package struct Signed {
-    /// For a PSBT, the key of its first input.
-    package let key: ExtendedKey
-    package let texts: SignedTexts
-
-    init(by key: ExtendedKey, _ texts: SignedTexts) {
-        self.key = key
-        self.texts = texts
-    }
+    /// By default, members read the client's text.
+    package var contentForMembers: String? { nil }
+    /// By default, the address only tells who pays.
+    package func intent(signedBy address: Address) -> Intent { intent.signed(by: address) }
 }
 
 /// A signature, in the texts that its chain uses.

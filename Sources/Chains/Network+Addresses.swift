@@ -24,12 +24,7 @@ extension Network {
     }
 
     /// The address of a key on the network's curve.
-    package func address(of key: ExtendedKey) throws -> String { try code.address(of: key) }
-
-    /// Reads an address that a rule names.
-    package static func address(in node: JSONNode, on network: Network) throws(RequestError) -> Address {
-        try network.code.address(in: node)
-    }
+    package func address(of key: ExtendedKey) throws -> Address { try code.address(of: key) }
 
     // MARK: Addresses whose money could not be spent
 
@@ -55,4 +50,11 @@ extension Network {
     private func warning(for path: DerivationPath) -> String {
         "the enclave cannot sign for the path \(path) on \(name): to spend its money, you must export the phrase"
     }
+}
+
+extension AddressFormats {
+    /// Those of all networks.
+    package static let all = AddressFormats(
+        read: { node, network in try network.code.address(in: node) },
+        ofArgument: { bytes in (try? EthereumAddress(bytes))?.neutral ?? Address(bytes: [], text: "?") })
 }

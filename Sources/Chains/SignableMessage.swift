@@ -12,14 +12,18 @@ struct SignableMessage: Signable {
     /// Gives the signature's text.
     typealias Signer = @Sendable (_ message: [UInt8], ExtendedKey) throws -> String
 
+    /// Refuses a message that this key must not sign.
+    typealias Check = @Sendable (_ message: [UInt8], ExtendedKey) throws -> Void
+
     let intent: Intent
     let payload: [UInt8]
     let hint: String?
     private let path: DerivationPath
+    private let guardian: Check
     private let signer: Signer
 
     /// Reads a text, or bytes as `{"hex":…}`.
-    init(_ request: SigningRequest, signer: @escaping Signer) throws {
+    init(_ request: SigningRequest, check: @escaping Check = { _, _ in }, signer: @escaping Signer) throws {
         let node = request.content
         let isText = node.kind != .object
         payload = isText ? try node.utf8() : try node.object(["hex"]).required("hex").hex()
@@ -27,10 +31,16 @@ struct SignableMessage: Signable {
             isText && Self.looksLikeBytes(payload)
             ? "the message was signed as text; to sign the bytes that its digits stand for, send {\"hex\":…}" : nil
         path = request.path
+        guardian = check
         self.signer = signer
         intent = Intent(
-            network: request.network, chainID: nil, path: "\(path)", subject: .message,
-            actions: [.unread(Detail("Message", text: payload), why: "a message can authorize anything that it says")],
+            network: request.network, chainID: nil, path: "\(path)", payer: nil, subject: .message,
+            actions: [
+                .unread(
+                    Unread(
+                        Detail("Message", text: payload), reach: .everything,
+                        why: "a message can authorize anything that it says"))
+            ], features: [],
             order: [], details: [])
     }
 
@@ -40,9 +50,15 @@ struct SignableMessage: Signable {
         return bytes.count >= (text.starts(with: "0x".utf8) ? 1 : 16)
     }
 
-    func sign(with keys: Keychain, entropy: EntropySource) throws -> Signed {
+    func key(in keys: Keychain) throws -> ExtendedKey {
         let key = try keys.key(at: path)
-        return Signed(by: key, SignedTexts(signature: try signer(payload, key)))
+        try guardian(payload, key)
+        return key
+    }
+
+    func sign(with keys: Keychain, entropy: EntropySource) throws -> SignedTexts {
+        let key = try key(in: keys)
+        return SignedTexts(signature: try signer(payload, key))
     }
 
     func isAnswered(by answer: SignedTexts) -> Bool { answer.isOnlySignature }
@@ -58,14 +74,21 @@ struct SignableDigest: Signable {
         payload = try request.content.hex(count: 32)
         path = request.path
         intent = Intent(
-            network: request.network, chainID: nil, path: "\(path)", subject: .digest,
-            actions: [.unread(Detail("Digest", "\(Hex.encode(payload))"), why: "a digest can stand for any payment")],
+            network: request.network, chainID: nil, path: "\(path)", payer: nil, subject: .digest,
+            actions: [
+                .unread(
+                    Unread(
+                        Detail("Digest", "\(Hex.encode(payload))"), reach: .everything,
+                        why: "a digest can stand for any payment"))
+            ], features: [],
             order: [], details: [])
     }
 
-    func sign(with keys: Keychain, entropy: EntropySource) throws -> Signed {
-        let key = try keys.key(at: path)
-        return Signed(by: key, SignedTexts(signature: Hex.encode(try key.sign(payload))))
+    func key(in keys: Keychain) throws -> ExtendedKey { try keys.key(at: path) }
+
+    func sign(with keys: Keychain, entropy: EntropySource) throws -> SignedTexts {
+        let key = try key(in: keys)
+        return SignedTexts(signature: Hex.encode(try key.sign(payload)))
     }
 
     func isAnswered(by answer: SignedTexts) -> Bool { answer.isOnlySignature }

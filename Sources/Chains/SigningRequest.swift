@@ -8,11 +8,25 @@ package import Wallets
 
 /// Something to sign, as the client wrote it. The enclave and the tool read it with this same code.
 package struct SigningRequest: Sendable {
+    /// Which inputs of a PSBT are left for other wallets to sign.
+    package enum ForeignInputs: Equatable, Sendable {
+        case refused
+        /// Those without a derivation.
+        case unmarked
+        /// Also those whose derivations name other master keys than this one.
+        case allBut(fingerprint: [UInt8])
+
+        var fingerprint: [UInt8]? {
+            if case .allBut(let fingerprint) = self { fingerprint } else { nil }
+        }
+    }
+
     package let kind: SigningKind
     package let content: JSONNode
     package let network: Network
     /// nil if the client names none.
     let namedPath: DerivationPath?
+    package var foreignInputs = ForeignInputs.refused
 
     package init(_ kind: SigningKind, _ content: JSONNode, on network: Network, path: DerivationPath?) {
         self.kind = kind
@@ -46,7 +60,7 @@ package struct SigningRequest: Sendable {
     }
 
     var unsupported: RequestError {
-        let kinds = network.signs.map { "\"\($0.rawValue)\"" }.joined(separator: " or ")
+        let kinds = network.signs.filter { $0 != .authorization }.map { "\"\($0.rawValue)\"" }.joined(separator: " or ")
         return content.refusal(
             .notSupported, "cannot be signed for \(network.name)",
             hint: kinds.isEmpty ? "this chain has addresses only" : "send \(kinds)")

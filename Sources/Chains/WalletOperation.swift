@@ -12,16 +12,16 @@ import Wallets
 /// A signature or an export, with the bytes that members approve and that name it in the audit log.
 package struct WalletOperation: Sendable {
     /// What rules judge, and members see.
-    package let use: WalletUse
+    package var use: WalletUse
     private let payload: [UInt8]
     /// What is signed, as the client wrote it.
-    private let content: JSONNode?
+    private let content: [UInt8]?
 
     /// A signature.
     package init(_ signable: any Signable, from content: JSONNode, origin: WalletOrigin?, walletID: [UInt8]?) {
         use = WalletUse(origin: origin, walletID: walletID, .sign(signable.intent))
         payload = signable.payload
-        self.content = content
+        self.content = signable.contentForMembers.map { JSONValue.string($0).compact() } ?? content.written
     }
 
     /// An export. That of a derived phrase is named by its origin alone.
@@ -48,18 +48,18 @@ package struct WalletOperation: Sendable {
     package func hash(quorumKey: [UInt8]) -> [UInt8] { SHA256.digest(message(quorumKey: quorumKey, validUntil: 0)) }
 
     /// The `operation` of an answer. A member's tool ignores `words`, and reads the content itself.
-    package func json(quorumKey: [UInt8]) -> [UInt8] {
-        let words = Screen.rows(of: use).suffix(256).map { $0.label.isEmpty ? $0.text : "\($0.label): \($0.text)" }
+    package func json(quorumKey: [UInt8], names: Names = .none) -> [UInt8] {
+        let words = Screen.words(of: use, names: names)
         let facts = JSONValue.fields([
             "kind": .string(kind), "quorum_key_fingerprint": .hex(quorumKey),
             "seed_type": use.origin.map { .string($0.type) }, "seed_data": use.origin.map { .string($0.data) },
             "strength": use.origin.map { .number($0.strength) }, "wallet_id": use.walletID.map(JSONValue.hex),
             "chain": use.intent.map { .string($0.network.name) }, "path": use.intent?.path.map(JSONValue.string),
-            "recipient": use.intent == nil ? .hex(payload) : nil,
-            "words": .array(words.map { .string(String($0.unicodeScalars.prefix(512))) }),
+            "recipient": use.intent == nil ? .hex(payload) : nil, "note": use.note.map(JSONValue.string),
+            "words": .array(words.map(JSONValue.string)),
         ]).compact()
         guard let content else { return facts }
-        return Array(facts.dropLast()) + Array(",\"\(kind)\":".utf8) + content.written + [UInt8(ascii: "}")]
+        return Array(facts.dropLast()) + Array(",\"\(kind)\":".utf8) + content + [UInt8(ascii: "}")]
     }
 }
 
@@ -81,7 +81,8 @@ extension WalletOperation {
         let contents = SigningKind.allCases.map(\.rawValue) + ["recipient"]
         guard contents.count(where: { object[$0] != nil }) == 1 else {
             throw node.refusal(
-                .missingField, "must have exactly one of transaction, message, typed_data, digest and recipient")
+                .missingField,
+                "must have exactly one of transaction, message, typed_data, digest, authorization and recipient")
         }
         if let recipient = object["recipient"] {
             guard let key = try? QuorumPublicKey(recipient.hex(count: QuorumPublicKey.byteCount)) else {
@@ -89,8 +90,10 @@ extension WalletOperation {
             }
             self.init(exportTo: key, origin: origin, walletID: walletID)
         } else {
-            let request = try SigningRequest(object)
+            var request = try SigningRequest(object)
+            request.foreignInputs = .unmarked
             self.init(try request.read(), from: request.content, origin: origin, walletID: walletID)
+            use.note = try object[WalletCalls.request.note]
         }
     }
 }

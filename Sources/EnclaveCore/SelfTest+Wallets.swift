@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Chains
+import Intent
 import Networks
 import Primitives
 import Protocol
@@ -24,6 +25,7 @@ extension SelfTest {
                 let wallet = try Wallet(seed: seed.span, memory: .arena(means.arena))
                 guard let network = Network(named: chain) else { return "" }
                 return try network.address(of: wallet.key(at: network.defaultPath, on: network.family.curve))
+                    .description
             }
         } + [
             KnownAnswer("signatures on secp256k1", knownSignature) { _ in

@@ -11,24 +11,25 @@ package enum Action: Sendable {
     /// What a known method pays or allows follows as an action of its own.
     case call(ContractCall)
     case deploy(code: [UInt8], value: Amount)
-    /// Data that moves nothing.
-    case memo([UInt8])
-    /// Something whose effect the enclave cannot tell.
-    ///
-    /// - Parameter why: a sentence for members, without a full stop.
-    case unread(Detail, why: String)
+    /// Hands over an account, past every limit.
+    case delegate(Delegation)
+    case memo(Memo)
+    case unread(Unread)
 }
 
 /// Money that goes to someone.
 package struct Transfer: Sendable {
     package let money: Money
     package let receiver: Receiver
+    /// Such as `outputs[2]`; nil if the signature has no parts.
+    package let place: String?
     /// Follows the receiver on a screen, such as `, from …`.
     package let remark: Wording
 
-    package init(_ money: Money, to receiver: Receiver, remark: Wording) {
+    package init(_ money: Money, to receiver: Receiver, place: String?, remark: Wording) {
         self.money = money
         self.receiver = receiver
+        self.place = place
         self.remark = remark
     }
 }
@@ -36,16 +37,95 @@ package struct Transfer: Sendable {
 /// A call of a contract.
 package struct ContractCall: Sendable {
     package let contract: Address
-    /// The method's signature; nil if the data fits no known method exactly.
-    package let method: String?
     package let data: [UInt8]
     /// The coins that the contract gets.
     package let value: Amount
+    /// The method's signature without names; nil if the data fits no known method exactly.
+    package let method: String?
+    /// Empty unless a rule's signature names them.
+    package let arguments: [NamedValue]
 
-    package init(contract: Address, method: String?, data: [UInt8], value: Amount) {
+    package init(contract: Address, data: [UInt8], value: Amount, method: String?, arguments: [NamedValue]) {
         self.contract = contract
-        self.method = method
         self.data = data
         self.value = value
+        self.method = method
+        self.arguments = arguments
+    }
+
+    /// Whether the transfer that follows it tells all that it does.
+    package var isOfToken: Bool { method.flatMap(TokenMethod.init) != nil }
+}
+
+/// Gives other code, or other signers, the power over an account.
+package struct Delegation: Sendable {
+    /// Who gets the power; nil if that is not read.
+    package let target: Address?
+    /// Set if it is an instruction of a program.
+    package let instruction: Instruction?
+    /// Completes "It …".
+    package let words: Wording
+
+    package init(to target: Address?, instruction: Instruction?, _ words: Wording) {
+        self.target = target
+        self.instruction = instruction
+        self.words = words
+    }
+}
+
+/// A part of a transaction that a program carries out.
+package struct Instruction: Sendable {
+    package let program: Address
+    /// Such as `instructions[1]`.
+    package let place: String
+
+    package init(of program: Address, place: String) {
+        self.program = program
+        self.place = place
+    }
+}
+
+/// Data that moves nothing.
+package struct Memo: Sendable {
+    /// Where a transaction keeps it, which decides whether a rule must permit it.
+    package enum Carrier: Sendable {
+        /// An instruction of its own.
+        case instruction
+        /// An output without an amount.
+        case output
+        /// The bytes after a method's arguments.
+        case callData
+    }
+
+    package let bytes: [UInt8]
+    package let carrier: Carrier
+
+    package init(_ bytes: [UInt8], in carrier: Carrier) {
+        self.bytes = bytes
+        self.carrier = carrier
+    }
+}
+
+/// Something whose effect the enclave cannot tell.
+package struct Unread: Sendable {
+    /// How much it can do.
+    package enum Reach: Sendable {
+        /// All that the key can.
+        case everything
+        /// All that the key can, through this program.
+        case instruction(Instruction)
+        /// It only adds terms to the other actions, and moves nothing itself.
+        case terms
+    }
+
+    package let detail: Detail
+    package let reach: Reach
+    /// A sentence for members, without a full stop.
+    package let why: String
+
+    package init(_ detail: Detail, reach: Reach, why: String) {
+        self.detail = detail
+        self.reach = reach
+        self.why = why
     }
 }

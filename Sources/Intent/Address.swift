@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
+package import Networks
+
 /// An account, a contract or an output's script. Addresses with the same bytes are equal, however they are written.
 package struct Address: Hashable, Sendable, CustomStringConvertible {
     /// Empty if only the network knows them. No rule can name such an address.
@@ -25,10 +28,13 @@ package struct Receiver: Sendable {
     package let address: Address
     /// Set if the address may be an account that the network keeps for an owner, whom rules can name instead.
     package let accounts: OwnedAccounts?
+    /// Whether the transaction itself shows that the money stays in the payer's hands.
+    package let isOwn: Bool
 
-    package init(_ address: Address, among accounts: OwnedAccounts?) {
+    package init(_ address: Address, among accounts: OwnedAccounts? = nil, isOwn: Bool = false) {
         self.address = address
         self.accounts = accounts
+        self.isOwn = isOwn
     }
 }
 
@@ -42,5 +48,21 @@ package struct OwnedAccounts: Sendable {
     package init(name: [UInt8], account: @escaping @Sendable (Address) -> [UInt8]?) {
         self.name = name
         self.account = account
+    }
+}
+
+/// How networks write addresses. Rules know no chain, so the program that reads them provides this.
+package struct AddressFormats: Sendable {
+    /// Reads an address that a rule names.
+    package let read: @Sendable (JSONNode, Network) throws -> Address
+    /// Makes an address of the 20 bytes in a method's argument.
+    package let ofArgument: @Sendable ([UInt8]) -> Address
+
+    package init(
+        read: @escaping @Sendable (JSONNode, Network) throws -> Address,
+        ofArgument: @escaping @Sendable ([UInt8]) -> Address
+    ) {
+        self.read = read
+        self.ofArgument = ofArgument
     }
 }

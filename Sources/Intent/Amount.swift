@@ -86,6 +86,18 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
         return Amount(bytes: product)
     }
 
+    /// Reads a number in a larger unit, such as `1.5`; nil if it is none, or has more digits after its point.
+    package init?(_ text: String, decimals: Int) {
+        let parts = text.utf8.split(separator: UInt8(ascii: "."), maxSplits: 1, omittingEmptySubsequences: false)
+        guard parts.allSatisfy({ !$0.isEmpty && $0.allSatisfy { $0 &- 0x30 < 10 } }) else { return nil }
+        let fraction = parts.count == 2 ? Array(parts[1].reversed().drop { $0 == 0x30 }.reversed()) : []
+        guard fraction.count <= decimals else { return nil }
+        self.init(digits: Array(parts[0])[...] + fraction + repeatElement(0x30, count: decimals - fraction.count))
+    }
+
+    /// The highest number of 256 bits.
+    package static var highest: Amount { Amount(bytes: Array(repeating: 0xFF, count: 32)) }
+
     /// The sum.
     package static func + (one: Amount, other: Amount) -> Amount {
         var sum = [UInt8](repeating: 0, count: max(one.bytes.count, other.bytes.count) + 1)
@@ -96,6 +108,22 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
             carry >>= 8
         }
         return Amount(bytes: sum)
+    }
+
+    /// The quotient, rounded down, and what remains.
+    package func divided(by divisor: UInt32) -> (quotient: Amount, remainder: UInt64) {
+        var remainder: UInt64 = 0
+        let digits = bytes.map { byte in
+            let (digit, rest) = (remainder << 8 | UInt64(byte)).quotientAndRemainder(dividingBy: UInt64(divisor))
+            remainder = rest
+            return UInt8(digit)
+        }
+        return (Amount(bytes: digits), remainder)
+    }
+
+    /// The product.
+    package static func * (one: Amount, other: Amount) -> Amount {
+        other.bytes.reduce(.zero) { product, digit in product.times(256) + one.times(UInt64(digit)) }
     }
 
     private func byte(fromEnd offset: Int) -> Int { offset <= bytes.count ? Int(bytes[bytes.count - offset]) : 0 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Networks
-
 /// What is paid.
 package enum Asset: Hashable, Sendable {
     /// The network's own money.
@@ -11,6 +9,11 @@ package enum Asset: Hashable, Sendable {
     ///   - contract: nil if the transaction does not name the token.
     ///   - decimals: nil unless the network checks them.
     case token(contract: Address?, decimals: Int?)
+
+    /// nil for the coin, and for a token that is not named.
+    package var contract: Address? {
+        if case .token(let contract, _) = self { contract } else { nil }
+    }
 }
 
 /// An amount of an asset, in its smallest unit.
@@ -23,19 +26,9 @@ package struct Money: Sendable {
         self.asset = asset
     }
 
-    /// In words, exactly.
-    package func text(on network: Network, chainID: Amount?) -> String {
-        switch asset {
-        case .coin:
-            let number = amount.text(decimals: network.coin.decimals)
-            guard let chainID else { return "\(number) \(network.coin.symbol)" }
-            return "\(number) \(chainID == Amount(1) ? network.coin.symbol : "of the chain's coin") (\(amount) wei)"
-        case .token(let contract, let decimals):
-            let token = contract.map { "the token \($0)" } ?? "an unnamed token"
-            if let decimals { return "\(amount.text(decimals: decimals)) of \(token)" }
-            let mark = amount.bitCount >= 256 ? "UNLIMITED: " : ""
-            return "\(mark)\(amount) of the smallest unit of \(token)"
-        }
+    /// Whether an allowance never runs out. No token has 2^120 units, and some take 2^96 - 1 to mean no limit.
+    package var isUnlimited: Bool {
+        asset != .coin && (amount.bitCount > 120 || amount.bytes == Array(repeating: 0xFF, count: 12))
     }
 }
 

@@ -37,6 +37,7 @@ package struct Wording: Sendable, ExpressibleByStringInterpolation {
     package enum Piece: Sendable {
         case value(any CustomStringConvertible & Sendable)
         case money(Money)
+        case address(Address)
     }
 
     /// Collects the pieces of a literal.
@@ -50,16 +51,33 @@ package struct Wording: Sendable, ExpressibleByStringInterpolation {
         /// Adds words.
         package mutating func appendLiteral(_ words: String) { pieces.append(.value(words)) }
 
-        /// Adds a number, an address or a path; never a text that a caller chose.
+        /// Adds a number or a path; never a text that a caller chose.
         package mutating func appendInterpolation(_ value: some CustomStringConvertible & Sendable) {
             pieces.append(.value(value))
         }
+
+        /// Adds an address, which a screen shows with its name.
+        package mutating func appendInterpolation(_ address: Address) { pieces.append(.address(address)) }
+
+        /// Adds other words.
+        package mutating func appendInterpolation(_ words: Wording) { pieces += words.pieces }
 
         /// Adds an amount with its unit.
         package mutating func appendInterpolation(_ money: Money) { pieces.append(.money(money)) }
     }
 
     package let pieces: [Piece]
+
+    /// The words without symbols and names.
+    package var plainText: String {
+        pieces.map { piece in
+            switch piece {
+            case .value(let value): value.description
+            case .money(let money): money.amount.description
+            case .address(let address): address.description
+            }
+        }.joined()
+    }
 
     package init(stringLiteral words: String) {
         pieces = [.value(words)]

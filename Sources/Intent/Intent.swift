@@ -3,8 +3,8 @@
 
 package import Networks
 
-/// What a signature does. A chain's reader makes it from the exact bytes that are signed. Rules and screens read only
-/// this, and know no chain.
+/// What a signature does. A chain's reader makes it from the exact bytes that are signed. Rules, screens and the audit
+/// log read only this, and know no chain.
 ///
 /// Nothing in it has a default, so a reader that forgets a fact does not compile.
 package struct Intent: Sendable {
@@ -12,8 +12,9 @@ package struct Intent: Sendable {
     package enum Subject: Sendable {
         case transaction(Fee, Lifetime)
         case message
-        case typedData(primaryType: String, contract: Address?)
+        case typedData(TypedMessage)
         case digest
+        case authorization
     }
 
     /// How long a signed transaction can wait.
@@ -28,28 +29,47 @@ package struct Intent: Sendable {
     package let chainID: Amount?
     /// The path of the key that signs; nil if each input has its own.
     package let path: String?
+    /// The account that pays; nil if that is the key's own, which only the wallet knows.
+    package private(set) var payer: Address?
     package let subject: Subject
-    package let actions: [Action]
+    package private(set) var actions: [Action]
+    package let features: Set<Feature>
     /// What only places it: nonce, sequence, blockhash, lock time.
     package let order: [Detail]
     /// Everything else that is signed, and that moves nothing.
     package let details: [Detail]
 
     package init(
-        network: Network, chainID: Amount?, path: String?, subject: Subject, actions: [Action], order: [Detail],
-        details: [Detail]
+        network: Network, chainID: Amount?, path: String?, payer: Address?, subject: Subject, actions: [Action],
+        features: Set<Feature>, order: [Detail], details: [Detail]
     ) {
         self.network = network
         self.chainID = chainID
         self.path = path
+        self.payer = payer
         self.subject = subject
         self.actions = actions
+        self.features = features
         self.order = order
         self.details = details
     }
+
+    /// The same intent with the address of its key, unless another account pays.
+    package func signed(by address: Address) -> Intent {
+        var intent = self
+        intent.payer = payer ?? address
+        return intent
+    }
+
+    /// The same intent, as a rule reads it that knows more of a contract than the chain's reader.
+    package func read(as actions: [Action]) -> Intent {
+        var intent = self
+        intent.actions = actions
+        return intent
+    }
 }
 
-/// The most that a transaction can cost in the network's coin: gas, signatures, rent.
+/// The most that a transaction can cost in the network's coin: gas, blobs, signatures, rent.
 package struct Fee: Sendable {
     package let amount: Amount
     /// False if it is an upper bound.
@@ -64,6 +84,27 @@ package struct Fee: Sendable {
     }
 }
 
+/// The signed fields of typed data.
+package struct TypedMessage: Sendable {
+    /// The type whose content is a whole call, which a Safe then makes.
+    package static let safeType = "SafeTx"
+
+    /// The known types whose verifying contract is the token that moves. The others name the token in their fields.
+    package static let typesOfTokens = ["Permit", "TransferWithAuthorization", "ReceiveWithAuthorization"]
+
+    package let primaryType: String
+    package let contract: Address?
+    package let domain: [NamedValue]
+    package let fields: [NamedValue]
+
+    package init(primaryType: String, contract: Address?, domain: [NamedValue], fields: [NamedValue]) {
+        self.primaryType = primaryType
+        self.contract = contract
+        self.domain = domain
+        self.fields = fields
+    }
+}
+
 // MARK: What the actions add up to
 
 // No switch here has a `default`: a new action does not compile until each sum says what it means.
@@ -74,6 +115,7 @@ extension Intent {
         case .message: .message
         case .typedData: .typedData
         case .digest: .digest
+        case .authorization: .authorization
         }
     }
 
@@ -82,12 +124,17 @@ extension Intent {
         if case .transaction(let fee, _) = subject { fee } else { nil }
     }
 
+    /// nil unless it is typed data.
+    package var typedMessage: TypedMessage? {
+        if case .typedData(let message) = subject { message } else { nil }
+    }
+
     /// Payments and allowances. An allowance counts in full.
     package var transfers: [Transfer] {
         actions.compactMap { action in
             switch action {
             case .pay(let transfer), .allow(let transfer): transfer
-            case .change, .call, .deploy, .memo, .unread: nil
+            case .change, .call, .deploy, .delegate, .memo, .unread: nil
             }
         }
     }
@@ -99,7 +146,7 @@ extension Intent {
             case .pay(let transfer), .allow(let transfer): transfer.money
             case .call(let call): Money(call.value, .coin)
             case .deploy(_, let value): Money(value, .coin)
-            case .change, .memo, .unread: nil
+            case .change, .delegate, .memo, .unread: nil
             }
         }
     }
@@ -115,14 +162,23 @@ extension Intent {
         actions.compactMap { if case .call(let call) = $0 { call } else { nil } }
     }
 
-    /// Whether the actions tell all that it does.
-    package var isUnderstood: Bool {
-        actions.allSatisfy { action in
-            switch action {
-            case .pay, .allow, .change, .memo: true
-            case .call(let call): call.method != nil
-            case .deploy, .unread: false
-            }
-        }
+    /// Each handing over of an account.
+    package var delegations: [Delegation] {
+        actions.compactMap { if case .delegate(let delegation) = $0 { delegation } else { nil } }
+    }
+
+    /// The data that moves nothing.
+    package var memos: [Memo] {
+        actions.compactMap { if case .memo(let memo) = $0 { memo } else { nil } }
+    }
+
+    /// All that the enclave cannot read, apart from call data and code.
+    package var unread: [Unread] {
+        actions.compactMap { if case .unread(let unread) = $0 { unread } else { nil } }
+    }
+
+    /// Whether it creates a contract.
+    package var deploys: Bool {
+        actions.contains { if case .deploy = $0 { true } else { false } }
     }
 }

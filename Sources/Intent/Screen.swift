@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Networks
+package import Networks
 import TextFormats
 
 /// One line for a person. Without a label, it continues the line above.
@@ -19,18 +19,19 @@ package struct Screen {
     private static let fewMovements = 4
 
     private let intent: Intent
+    private let speller: Speller
     private let isWhole: Bool
 
     /// The screen of a signature.
     ///
     /// - Parameter isWhole: shows long texts and data uncut.
-    package static func rows(of intent: Intent, isWhole: Bool = false) -> [Statement] {
-        let screen = Screen(intent: intent, isWhole: isWhole)
+    package static func rows(of intent: Intent, names: Names = .none, isWhole: Bool = false) -> [Statement] {
+        let screen = Screen(intent: intent, speller: Speller(intent, names: names), isWhole: isWhole)
         return screen.place + screen.background + screen.movements + screen.warnings + screen.totals + screen.fee
     }
 
     /// The screen of a signature or an export, with its wallet.
-    package static func rows(of use: WalletUse, isWhole: Bool = false) -> [Statement] {
+    package static func rows(of use: WalletUse, names: Names = .none, isWhole: Bool = false) -> [Statement] {
         var wallet: [Statement] = []
         if let origin = use.origin {
             wallet += ForeignText.rows("Seed type", text: Array(origin.type.utf8), isWhole: true)
@@ -38,30 +39,48 @@ package struct Screen {
             wallet.append(("Strength", "\(origin.strength) bits"))
         }
         if let identifier = use.walletID { wallet.append(("Wallet id", Hex.encode(identifier))) }
+        if let note = use.note { wallet += rows(ofNote: note) }
         switch use.act {
         case .sign(let intent):
-            return [("Operation", "Sign a \(intent.kind.rawValue)")] + wallet + rows(of: intent, isWhole: isWhole)
+            return [("Operation", "Sign \(intent.kind.withArticle)")] + wallet
+                + rows(of: intent, names: names, isWhole: isWhole)
         case .export(_, let fingerprint):
             return [("Operation", "Give a wallet's seed phrase to the recipient")] + wallet
                 + [("Recipient", Hex.encode(fingerprint))]
         }
     }
 
+    /// The end of the screen, for the `words` of an answer.
+    package static func words(of use: WalletUse, names: Names) -> [String] {
+        rows(of: use, names: names).suffix(256).map { label, text in
+            String((label.isEmpty ? text : "\(label): \(text)").unicodeScalars.prefix(512))
+        }
+    }
+
+    /// A caller's note, which no one signs or checks.
+    package static func rows(ofNote note: String) -> [Statement] {
+        [("Note", "the caller's own words; no one has checked them")]
+            + ForeignText.rows("", text: Array(note.utf8), isWhole: true)
+    }
+
     private var place: [Statement] {
         var rows: [Statement] = [("Chain", intent.network.shown)]
         if let path = intent.path { rows.append(("Path", path)) }
+        // Only typed data signs who pays. Elsewhere that is the caller's claim, until the wallet is open.
+        if intent.kind == .typedData, let payer = intent.payer { rows.append(("From", speller.text(payer))) }
         return rows
     }
 
     /// Everything that moves nothing, or that cannot be read.
     private var background: [Statement] {
-        let contents = intent.actions.compactMap { action -> Detail? in
+        let contents = intent.actions.flatMap { action -> [Detail] in
             switch action {
-            case .pay, .allow, .change: nil
-            case .call(let call): call.method == nil ? Detail("Unknown data", data: call.data) : nil
-            case .deploy(let code, _): Detail("Code", data: code)
-            case .memo(let text): Detail("Memo", text: text)
-            case .unread(let detail, _): detail
+            case .pay, .allow, .change, .delegate: []
+            case .call(let call) where call.method == nil: [Detail("Unknown data", data: call.data)]
+            case .call(let call): call.arguments.flatMap { NamedValue("argument \($0.name)", $0.value).details }
+            case .deploy(let code, _): [Detail("Code", data: code)]
+            case .memo(let memo): [Detail("Memo", text: memo.bytes)]
+            case .unread(let unread): [unread.detail]
             }
         }
         return (intent.details + intent.order + contents).flatMap(rows)
@@ -72,7 +91,7 @@ package struct Screen {
         for action in intent.actions {
             if let why = action.warning, !reasons.contains(why) { reasons.append(why) }
         }
-        return reasons.map { ("Warning", $0) }
+        return reasons.map { ("WARNING", $0) }
     }
 
     private var movements: [Statement] {
@@ -87,15 +106,16 @@ package struct Screen {
         case .allow(let transfer): ("Allow", text(transfer))
         case .change(let transfer): ("Change", text(transfer))
         case .call(let call):
-            ("Call", "\(call.method ?? "an UNKNOWN method") of \(call.contract)\(attached(call.value))")
+            ("Call", "\(call.method ?? "an UNKNOWN method") of \(speller.text(call.contract))\(attached(call.value))")
         case .deploy(_, let value): ("Deploy", "a new contract\(attached(value))")
+        case .delegate(let delegation): ("DELEGATE", "It \(text(delegation.words))")
         case .memo, .unread: nil
         }
     }
 
     /// What each receiver gets in all, the largest number last.
     private var sumsByReceiver: [Statement] {
-        let byReceiver = Dictionary(grouping: intent.transfers, by: \.receiver.address.description)
+        let byReceiver = Dictionary(grouping: intent.transfers, by: { speller.text($0.receiver.address) })
         let sums = byReceiver.flatMap { receiver, transfers in
             Self.sums(of: transfers.map(\.money)).map { (amount: $0.amount, line: "\(text($0)) to \(receiver)") }
         }
@@ -138,29 +158,32 @@ package struct Screen {
     private func attached(_ coins: Amount) -> String { coins == .zero ? "" : ", with \(text(Money(coins, .coin)))" }
 
     private func text(_ transfer: Transfer) -> String {
-        "\(text(transfer.money)) to \(transfer.receiver.address)\(text(transfer.remark))"
+        "\(text(transfer.money)) to \(speller.text(transfer.receiver.address))\(text(transfer.remark))"
     }
 
-    private func text(_ money: Money) -> String { money.text(on: intent.network, chainID: intent.chainID) }
+    private func text(_ money: Money) -> String { speller.text(money) }
 
-    private func text(_ words: Wording) -> String {
-        words.pieces.map { piece in
-            switch piece {
-            case .value(let value): value.description
-            case .money(let money): text(money)
-            }
-        }.joined()
-    }
+    private func text(_ words: Wording) -> String { speller.text(words) }
 }
 
 extension Action {
-    /// Why the screen does not tell all that this does.
+    /// Why this can do more than its line tells.
     fileprivate var warning: String? {
         switch self {
-        case .pay, .allow, .change, .memo: nil
-        case .call(let call): call.method == nil ? "the call data cannot be read, and can move any token" : nil
-        case .deploy: "the code of a new contract cannot be read"
-        case .unread(_, let why): why
+        case .pay, .change, .memo: nil
+        case .allow(let transfer):
+            transfer.money.isUnlimited
+                ? "UNLIMITED allowance: the spender can take ALL of this token, now and later" : nil
+        case .call(let call) where call.method == nil: "UNREAD: the call data cannot be read, and can move any token"
+        case .call(let call): call.isOfToken ? nil : "only the arguments are read, not what the contract does with them"
+        case .deploy: "UNREAD: the code of a new contract cannot be read"
+        case .delegate: "this hands over the account: ALL that it owns can be taken, past every rule"
+        case .unread(let unread): "UNREAD: \(unread.why)"
         }
     }
+}
+
+extension SigningKind {
+    /// Such as `a transaction`.
+    package var withArticle: String { "\(self == .authorization ? "an" : "a") \(rawValue)" }
 }

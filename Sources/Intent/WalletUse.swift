@@ -14,7 +14,9 @@ package struct WalletUse: Sendable {
     package let origin: WalletOrigin?
     /// nil for the export of a derived phrase, which is the same for every passphrase.
     package let walletID: [UInt8]?
-    package let act: Act
+    package private(set) var act: Act
+    /// The caller's own words, for screens and the audit log. No signature covers them, and no rule reads them.
+    package var note: String?
 
     package init(origin: WalletOrigin?, walletID: [UInt8]?, _ act: Act) {
         self.origin = origin
@@ -25,6 +27,13 @@ package struct WalletUse: Sendable {
     /// nil for an export.
     package var intent: Intent? {
         if case .sign(let intent) = act { intent } else { nil }
+    }
+
+    /// The same use with more knowledge of its intent.
+    package func with(_ intent: Intent) -> WalletUse {
+        var use = self
+        use.act = .sign(intent)
+        return use
     }
 }
 

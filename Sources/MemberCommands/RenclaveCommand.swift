@@ -52,7 +52,8 @@ struct RulesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rules", abstract: "Decide who may sign what.",
         subcommands: [
-            RulesCheckCommand.self, RulesApproveCommand.self, RulesLoadCommand.self, RulesShowCommand.self,
+            RulesNewCommand.self, RulesCheckCommand.self, RulesExposureCommand.self, RulesApproveCommand.self,
+            RulesLoadCommand.self, RulesShowCommand.self,
             RulesForgetCommand.self,
         ])
 }

@@ -38,10 +38,42 @@ package enum Family: Sendable {
         }
     }
 
+    /// What its transactions can have that a rule must name in `also`.
+    package var features: [Feature] {
+        switch self {
+        case .evm: [.blobs, .authorizations]
+        case .solana: [.accounts]
+        case .bitcoin: [.foreignInputs]
+        case .tron, .cosmos, .xrp, .stellar, .aptos, .sui: []
+        }
+    }
+
+    /// The programs that hold the accounts themselves; nil if the family has no programs. A rule lets them pass unread
+    /// only with approvals.
+    package var corePrograms: [String]? {
+        guard case .solana = self else { return nil }
+        return [
+            "11111111111111111111111111111111", "TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA",
+            "TokenzQdBNbLqP5VEhdkAS6EPFLC1PHnBqCXEpPxuEb",
+        ]
+    }
+
     /// Whether one network stands for many chains, each with its id and its own coin.
     package var hasChainIDs: Bool {
         if case .evm = self { true } else { false }
     }
+}
+
+/// Something that a transaction has beyond payments. Rules that do not name it never permit it.
+package enum Feature: String, CaseIterable, Sendable {
+    /// Ethereum's type 3.
+    case blobs
+    /// Ethereum's type 4.
+    case authorizations
+    /// Solana's creation and closing of accounts, and wrapping of SOL.
+    case accounts
+    /// Bitcoin's inputs that another wallet signs.
+    case foreignInputs = "foreign_inputs"
 }
 
 /// The curves of wallets' keys.

@@ -40,7 +40,7 @@ extension Network {
             coinType: 3, firstPath: .addresses(purpose: 44), coin: Coin("DOGE", decimals: 8), signs: [.digest]),
         Network(
             name: "ethereum", family: .evm, coinType: 60, firstPath: .addresses(purpose: 44),
-            coin: Coin("ETH", decimals: 18), signs: [.transaction, .message, .typedData]),
+            coin: Coin("ETH", decimals: 18), signs: [.transaction, .message, .typedData, .authorization]),
         Network(
             name: "tron", family: .tron, coinType: 195, firstPath: .addresses(purpose: 44),
             coin: Coin("TRX", decimals: 6), signs: [.digest]),

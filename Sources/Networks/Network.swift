@@ -52,4 +52,6 @@ package enum SigningKind: String, CaseIterable, Sendable {
     case transaction, message
     case typedData = "typed_data"
     case digest
+    /// Lets other code act as the account (EIP-7702).
+    case authorization
 }

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Intent
+package import Intent
 import Primitives
 package import Protocol
 import TextFormats
@@ -11,7 +11,7 @@ import TextFormats
 package struct KnownCaller: Equatable, Sendable {
     package let name: String
     /// On P-256, uncompressed.
-    let point: [UInt8]
+    package let point: [UInt8]
     package let callsPerMinute: Int?
 
     init(_ node: JSONNode) throws {
@@ -26,7 +26,8 @@ package struct KnownCaller: Equatable, Sendable {
         callsPerMinute = try object["calls_per_minute"]?.number(in: 1...100_000_000)
     }
 
-    var words: Statement {
+    /// For members.
+    package var words: Statement {
         let limit = callsPerMinute.map { "\($0) calls a minute" } ?? "any number of calls"
         return ("Caller", "\(name), \(limit), key \(Hex.encode(P256.compressed(point)))")
     }

@@ -5,28 +5,75 @@ import Contract
 package import Intent
 import Networks
 import Protocol
-import TextFormats
 
 /// One permission: an operation matches if every condition holds.
 package struct Rule: Sendable {
-    /// In the order in which they are judged, after caller, wallet, kind and chain. A refusal names the first that
-    /// fails.
-    static let contentConditions: [any ContentCondition.Type] = [
-        Recipients.self, ChainIDs.self, PrimaryType.self, Understood.self, Method.self,
-        TargetContract.self, UnlimitedTypedData.self, Receivers.self, CoinLimit.self, TokenLimit.self, FeeLimit.self,
-        CanWait.self,
+    /// What the rule is for, after caller, wallet, kind and chain. These are judged before any call data is decoded.
+    private static let placeConditions: [any ContentCondition.Type] = [
+        Recipients.self, ChainIDs.self, PrimaryType.self, Domain.self, TargetContract.self,
     ]
+    /// What may be done there. Conditions are judged in their order, and a refusal names the first that fails.
+    private static let effectConditions: [any ContentCondition.Type] = [
+        Delegations.self, Method.self, Understood.self, Programs.self, Features.self, Arguments.self, Memos.self,
+        Receivers.self, CoinLimit.self, TokenLimit.self, FeeLimit.self, CanWait.self,
+    ]
+    private static let contentConditions = placeConditions + effectConditions
 
     package let name: String
     package let scope: RuleScope
-    package let conditions: [any Condition]
+    private let places: [any Condition]
+    private let effects: [any Condition]
+    private let arguments: Arguments?
+
+    package var conditions: [any Condition] { places + effects }
 
     /// How many members must approve each operation.
     package var approvals: Int { scope.approvals }
 
-    /// The place of the first condition that fails; nil if the rule matches.
-    func firstFailure(for use: WalletUse, by caller: String) -> Int? {
-        conditions.firstIndex { !$0.holds(for: use, by: caller) }
+    /// A condition that does not hold.
+    package struct Failure: Sendable {
+        /// How many conditions hold before it.
+        package let place: Int
+        package let condition: String
+        package let objection: Wording
+    }
+
+    /// The first condition that fails; nil if the rule matches.
+    package func firstFailure(for use: WalletUse, by caller: String) -> Failure? {
+        Self.firstFailure(of: places, after: 0, use, caller)
+            ?? Self.firstFailure(of: effects, after: places.count, reading(use), caller)
+    }
+
+    private static func firstFailure(
+        of conditions: [any Condition], after count: Int, _ use: WalletUse, _ caller: String
+    ) -> Failure? {
+        for (place, condition) in conditions.enumerated() {
+            guard let objection = condition.objection(to: use, by: caller) else { continue }
+            return Failure(place: count + place, condition: type(of: condition).name, objection: objection)
+        }
+        return nil
+    }
+
+    /// An operation with what only this rule knows: the arguments of its method, and what they spend.
+    package func reading(_ use: WalletUse) -> WalletUse {
+        guard let intent = use.intent, let signature = scope.method?.signature else {
+            return arguments?.reading(use) ?? use
+        }
+        let actions = intent.actions.flatMap { $0.read(by: signature, scope.vocabulary.formats) }
+        let named = use.with(intent.read(as: actions))
+        return arguments?.reading(named) ?? named
+    }
+
+    /// The same, if the rule names this very method of this very contract, for whichever caller and wallet.
+    func explanation(of use: WalletUse) -> WalletUse? {
+        func hold(_ conditions: [any Condition], for use: WalletUse) -> Bool {
+            conditions.allSatisfy { $0.objection(to: use, by: "") == nil }
+        }
+        guard scope.method?.signature != nil, hold(places.filter { !($0 is Callers || $0 is NamedWallets) }, for: use)
+        else { return nil }
+        let read = reading(use)
+        return hold(effects.filter { $0 is Method || $0 is Receivers && scope.toNamesContracts }, for: read)
+            ? read : nil
     }
 
     /// The conditions for people.
@@ -40,60 +87,92 @@ package struct Rule: Sendable {
 extension Rule {
     /// The fields that every rule may have.
     private static let general = ["name", "callers", "seed_types", "wallets", "allows", "approvals"]
-    private static let fields = general + [OnNetwork.name] + contentConditions.compactMap { $0.field }
+    /// All fields of rules.
+    package static let fields = general + [OnNetwork.name] + contentConditions.compactMap { $0.field }
 
     /// - Parameter known: the names of all callers.
-    init(_ node: JSONNode, callers known: Set<String>, addresses: @escaping RuleScope.AddressReader) throws {
-        let object = try node.object(Self.fields)
-        name = try Self.name(object.required("name"))
-        let callers = try Callers(object.required(Callers.name), among: known)
-        let wallets = try NamedWallets(seedTypes: object["seed_types"], identifiers: object["wallets"])
-        let allowed = try Allowed(object[Allowed.name])
-        let approvals = try object["approvals"]?.number(in: 1...Limits.members) ?? 0
-        let network = try OnNetwork(object[OnNetwork.name])
-        let scope = RuleScope(
-            kinds: allowed.kinds, network: network.network, approvals: approvals, fields: Set(object.names),
-            readAddress: addresses)
-        try Self.requireFittingFields(object, scope)
-        let content = try Self.contentConditions.map { type in
-            try type.init(type.field.flatMap { object[$0] }, in: scope)
+    init(_ node: JSONNode, callers known: Set<String>, _ vocabulary: Vocabulary) throws {
+        do {
+            try self.init(node.object(Self.fields), known, vocabulary)
+        } catch let refusal as RequestError {
+            guard let name = try? node.object().required("name").visibleName() else { throw refusal }
+            throw RequestError(
+                refusal.reason, field: refusal.field, message: "\(refusal.message) This is in the rule \"\(name)\".",
+                hint: refusal.hint)
         }
-        self.scope = scope
-        conditions = [callers, wallets, allowed, network] + content
     }
 
-    private static func name(_ node: JSONNode) throws -> String {
-        let name = try node.string()
-        guard (1...64).contains(name.unicodeScalars.count), name.unicodeScalars.allSatisfy(\.isVisible) else {
-            throw node.refusal(.badRules, "must have 1 to 64 visible characters")
+    private init(_ object: JSONBody, _ known: Set<String>, _ vocabulary: Vocabulary) throws {
+        name = try object.required("name").visibleName()
+        let callers = try Callers(object.required(Callers.name), among: known)
+        let wallets = try NamedWallets(seedTypes: object["seed_types"], identifiers: object["wallets"])
+        let scope = try RuleScope(
+            object, kinds: Allowed.kinds(object[Allowed.name]),
+            approvals: object["approvals"]?.number(in: 1...Limits.members) ?? 0, vocabulary: vocabulary)
+        try Self.requireSoundKinds(object, scope)
+        try Self.requireFittingFields(object, scope)
+        self.scope = scope
+        func read(_ type: any ContentCondition.Type) throws -> any Condition {
+            try type.init(type.field.flatMap { object[$0] }, in: scope)
         }
-        return name
+        let subjects: [any Condition] = [callers, wallets, Allowed(in: scope), OnNetwork(network: scope.network)]
+        places = try subjects + Self.placeConditions.map(read)
+        effects = try Self.effectConditions.map(read)
+        arguments = scope.has(Arguments.self) ? effects.lazy.compactMap { $0 as? Arguments }.first : nil
+    }
+
+    private static func requireSoundKinds(_ object: JSONBody, _ scope: RuleScope) throws {
+        if scope.kinds.contains(.delegate) {
+            _ = try object.required(
+                "approvals", hint: "delegate hands over the account, so members must approve each time")
+        }
+        if scope.kinds.contains(.delegate), scope.isForSafe, scope.method?.signature != nil {
+            throw try object.required(Method.name).refusal(
+                .badRules, "would not hold for a Safe's delegate calls and changes of owners",
+                hint: "give delegate a rule of its own")
+        }
+        let isSpecific = scope.has(Arguments.self) || scope.has(Domain.self) || scope.method?.isOfToken == false
+        guard isSpecific, scope.allowsTransactions, scope.allowsTypedData else { return }
+        throw try object.required(Allowed.name).refusal(
+            .badRules, "cannot have both transactions and typed data in a rule with these fields",
+            hint: "give typed data a rule of its own")
     }
 
     /// Refuses a field that would silently hold, and the lack of one that limits the damage.
     private static func requireFittingFields(_ object: JSONBody, _ scope: RuleScope) throws {
         var fitting = Set(general)
-        for kind in OperationKind.all where scope.kinds.contains(kind) {
-            if case .sign(let signing) = kind {
-                try OnNetwork.require(signing, in: object, scope)
+        for subject in scope.subjects.sorted(by: { $0.word < $1.word }) {
+            if subject != .export {
+                try OnNetwork.require(subject, in: object, scope)
                 fitting.insert(OnNetwork.name)
             }
-            for name in fields(.required, for: kind, in: scope) { _ = try object.required(name) }
-            if kind == .sign(.transaction), scope.approvals == 0 { try requireLimits(object, scope) }
-            fitting.formUnion(fields(.required, for: kind, in: scope) + fields(.optional, for: kind, in: scope))
+            for name in fields(.required, for: subject, in: scope) { _ = try object.required(name) }
+            if subject.isTransaction, scope.approvals == 0 { try requireLimits(for: subject, object, scope) }
+            fitting.formUnion(fields(.required, for: subject, in: scope) + fields(.optional, for: subject, in: scope))
         }
         guard let useless = object.names.first(where: { !fitting.contains($0) }) else { return }
         throw try object.required(useless).refusal(
             .badRules, "does not apply to this chain, or to what the rule allows",
-            hint: scope.tokens == .byMethod ? "a rule for tokens needs \"contract\" and \"method\"" : nil)
+            hint: hint(forUseless: useless, in: scope))
     }
 
-    private static func fields(_ need: Need, for kind: OperationKind, in scope: RuleScope) -> [String] {
-        contentConditions.filter { $0.need(for: kind, in: scope) == need }.compactMap { $0.field }.sorted()
+    private static func hint(forUseless field: String, in scope: RuleScope) -> String? {
+        guard scope.tokens == .byMethod, scope.allowsTransactions else { return nil }
+        guard let method = scope.method else { return "a rule for tokens needs \"contract\" and \"method\"" }
+        guard !method.isOfToken, [Receivers.name, TokenLimit.name].contains(field) else { return nil }
+        return "the enclave does not know whom this method pays, or how much; name it, and limit its \"arguments\""
     }
 
-    private static func requireLimits(_ object: JSONBody, _ scope: RuleScope) throws {
-        for name in [FeeLimit.name, scope.isForTokens ? TokenLimit.name : CoinLimit.name] {
+    private static func fields(_ need: Need, for subject: OperationKind, in scope: RuleScope) -> [String] {
+        contentConditions.filter { $0.need(for: subject, in: scope) == need }.compactMap { $0.field }.sorted()
+    }
+
+    /// Other calls, and deployments, move no coins without `max_value`.
+    private static func requireLimits(for subject: OperationKind, _ object: JSONBody, _ scope: RuleScope) throws {
+        var names = [FeeLimit.name]
+        if subject != .deploy, scope.isForTokens { names.append(TokenLimit.name) }
+        if subject != .deploy, !scope.isForTokens, scope.method == nil { names.append(CoinLimit.name) }
+        for name in names {
             _ = try object.required(name, hint: "a rule without approvals limits the fee and the amount")
         }
     }

@@ -3,7 +3,7 @@
 
 package import Contract
 package import Intent
-import Networks
+package import Networks
 import Primitives
 import Protocol
 import Quorum
@@ -24,9 +24,15 @@ package struct SigningRules: Sendable {
     package let validUntil: Int64
     package let callers: [KnownCaller]
     package let rules: [Rule]
+    private let vocabulary: Vocabulary
+
+    /// The symbols and names that members vouch for.
+    package var names: Names { vocabulary.names }
+    /// The same for people.
+    package var vocabularyStatements: [Statement] { vocabulary.statements }
 
     /// - Throws: ``RequestError`` with the reason `badRules`.
-    package init(_ bytes: [UInt8], addresses: @escaping RuleScope.AddressReader) throws {
+    package init(_ bytes: [UInt8], addresses: AddressFormats) throws {
         do {
             guard bytes.count <= Limits.rulesBytes else {
                 throw RequestError(.badRules, message: "The rules have more than \(Limits.rulesBytes) bytes.")
@@ -39,9 +45,10 @@ package struct SigningRules: Sendable {
         }
     }
 
-    private init(_ bytes: [UInt8], _ node: JSONNode, _ addresses: @escaping RuleScope.AddressReader) throws {
+    private init(_ bytes: [UInt8], _ node: JSONNode, _ addresses: AddressFormats) throws {
         let object = try node.object([
-            "format", "quorum_key", "namespace", "version", "valid_until", "callers", "rules",
+            "format", "quorum_key", "namespace", "version", "valid_until", "callers", "assets", "addresses", "rules",
+            "$schema",
         ])
         guard try object.required("format").string() == Self.format else {
             throw RequestError(.badRules, "format", "must be \"\(Self.format)\"")
@@ -60,9 +67,9 @@ package struct SigningRules: Sendable {
         validUntil = moment.milliseconds
         callers = try object.required("callers").elements(atMost: 256).map(KnownCaller.init)
         let names = Set(callers.map(\.name))
-        rules = try object.required("rules").elements(atMost: 256).map {
-            try Rule($0, callers: names, addresses: addresses)
-        }
+        let vocabulary = try Vocabulary(object, formats: addresses)
+        rules = try object.required("rules").elements(atMost: 256).map { try Rule($0, callers: names, vocabulary) }
+        self.vocabulary = vocabulary
         // A call's signature does not cover the caller's name.
         guard names.count == callers.count, Set(callers.map(\.point)).count == callers.count else {
             throw RequestError(.badRules, "callers", "has a name or a key twice")
@@ -101,23 +108,43 @@ package struct SigningRules: Sendable {
         rules.first { $0.firstFailure(for: use, by: caller) == nil }
     }
 
-    /// How each rule fares.
-    package func outcomes(for use: WalletUse, by caller: String) -> [Outcome] {
-        rules.map { rule in
-            let place = rule.firstFailure(for: use, by: caller)
-            return Outcome(
-                rule: rule, failure: place.map { type(of: rule.conditions[$0]).name },
-                progress: place ?? rule.conditions.count)
+    /// Of the caller's rules for this chain, the one that gets furthest; nil if it has no such rule.
+    package func nearest(to use: WalletUse, by caller: String) -> (rule: Rule, failure: Rule.Failure)? {
+        var nearest: (rule: Rule, failure: Rule.Failure)?
+        for rule in rules where rule.isFor(use) {
+            guard let failure = rule.firstFailure(for: use, by: caller), failure.condition != Callers.name else {
+                continue
+            }
+            let furthest = nearest?.failure.place ?? 0
+            // Among equals, a rule for this very contract is nearer than one for payments.
+            let isForContract =
+                rule.scope.has(TargetContract.self) && nearest?.rule.scope.has(TargetContract.self) == false
+            if failure.place > furthest
+                || failure.place == furthest && isForContract && failure.condition == Method.name
+            {
+                nearest = (rule, failure)
+            }
         }
+        return nearest
     }
 
-    /// How far a rule gets with an operation.
-    package struct Outcome {
-        package let rule: Rule
-        /// The name of its first condition that fails; nil if it matches.
-        package let failure: String?
-        /// How many conditions hold before that.
-        package let progress: Int
+    /// An operation with the arguments of its method, if a rule names that method of that contract.
+    package func explained(_ use: WalletUse) -> WalletUse {
+        guard use.intent?.calls.isEmpty == false else { return use }
+        return rules.lazy.compactMap { $0.explanation(of: use) }.first ?? use
+    }
+
+    /// An objection to an operation, with the symbols and names of these rules.
+    package func text(_ objection: Wording, to use: WalletUse) -> String {
+        use.intent.map { Speller($0, names: names).text(objection) } ?? objection.plainText
+    }
+
+    /// Whether any rule permits transactions with a feature.
+    package func permits(_ feature: Feature) -> Bool {
+        rules.contains {
+            $0.scope.has(Features.self)
+                && $0.conditions.contains { ($0 as? Features)?.permitted.contains(feature) == true }
+        }
     }
 
     /// The most accounts that deciding on an intent would derive.
@@ -133,9 +160,16 @@ package struct SigningRules: Sendable {
             ("Rules", "version \(version), valid until \(Moment(milliseconds: validUntil).text)"),
             ("Quorum key", Hex.encode(quorumKey)), ("SHA-256", Hex.encode(hash)),
         ]
-        return head + callers.map(\.words)
+        return head + callers.map(\.words) + vocabularyStatements
             + rules.enumerated().flatMap { index, rule in
                 [("Rule \(index + 1)", rule.name)] + rule.statements.map { ("  \($0.label)", $0.text) }
             }
+    }
+}
+
+extension Rule {
+    fileprivate func isFor(_ use: WalletUse) -> Bool {
+        guard let intent = use.intent else { return scope.kinds.contains(.export) }
+        return scope.network == intent.network
     }
 }

@@ -64,19 +64,20 @@ struct FixtureTests {
         guard SigningKind.allCases.contains(where: { body[$0.rawValue] != nil }) else {
             let network = try Network(in: body, path: nil)
             let key = try wallet.key(at: DerivationPath(in: body) ?? network.defaultPath, on: network.family.curve)
-            return ["address": try network.address(of: key)]
+            return ["address": try network.address(of: key).description]
         }
-        let request = try SigningRequest(body)
+        var request = try SigningRequest(body)
+        if fields["rules"] != nil { request.foreignInputs = .allBut(fingerprint: wallet.names.fingerprint) }
         let signable = try request.read()
         try compare(signable.intent, with: fields, of: fixture)
         if let rules = fields["rules"] { try decide(signable.intent, by: rules) }
-        let signed = try signable.sign(with: Keychain(wallet, for: request.network), entropy: EntropySource())
-        let texts = signed.texts
+        let keys = Keychain(wallet, for: request.network)
+        let texts = try signable.sign(with: keys, entropy: EntropySource())
         #expect(signable.isAnswered(by: texts))
         return [
             "signature": texts.signature, "psbt": texts.psbt, "signed_transaction": texts.transaction,
             "transaction_id": texts.identifier, "hint": signable.hint,
-            "address": try request.network.address(of: signed.key),
+            "address": try request.network.address(of: signable.key(in: keys)).description,
         ].compactMapValues(\.self)
     }
 
@@ -103,10 +104,11 @@ struct FixtureTests {
             "rules":[\(list.joined(separator: ","))]}
             """
         let use = WalletUse(origin: WalletOrigin(type: "hot", data: "", strength: 256), walletID: nil, .sign(intent))
-        let failures = try SigningRules(Array(document.utf8)).outcomes(for: use, by: "app").map(\.failure)
-        guard failures.contains(nil) else {
-            throw RequestError(.notPermitted, message: failures.compactMap(\.self).joined(separator: ", "))
-        }
+        let all = try SigningRules(Array(document.utf8))
+        guard all.rule(for: use, by: "app") == nil else { return }
+        let failure = try #require(all.nearest(to: use, by: "app")).failure
+        throw RequestError(
+            .notPermitted, message: "fails: \(failure.condition). \(all.text(failure.objection, to: use))")
     }
 }
 
@@ -130,10 +132,12 @@ extension Intent {
         let subject =
             switch subject {
             case .transaction(let fee, let lifetime): "transaction, fee \(fee.amount), valid \(lifetime)"
-            case .typedData(let type, let contract): "typed_data \(type) of \(contract?.description ?? "no contract")"
-            case .message, .digest: kind.rawValue
+            case .typedData(let message):
+                "typed_data \(message.primaryType) of \(message.contract?.description ?? "no contract")"
+            case .message, .digest, .authorization: kind.rawValue
             }
         return ["\(network.name)\(chainID.map { " \($0)" } ?? ""): \(subject)"] + actions.map(\.fact)
+            + features.map { "with \($0.rawValue)" }.sorted()
     }
 }
 
@@ -152,8 +156,9 @@ extension Action {
         case .change(let transfer): "change \(text(transfer))"
         case .call(let call): "call \(call.method ?? "unread") of \(call.contract) with \(call.value)"
         case .deploy(let code, let value): "deploy \(code.count) bytes with \(value)"
-        case .memo(let text): "memo of \(text.count) bytes"
-        case .unread(let detail, _): "unread: \(detail.label)"
+        case .delegate(let delegation): "delegate to \(delegation.target?.description ?? "another")"
+        case .memo(let memo): "memo of \(memo.bytes.count) bytes"
+        case .unread(let unread): "unread: \(unread.detail.label)"
         }
     }
 }

@@ -27,7 +27,7 @@ struct KeyTests {
                 let key = try wallet.key(at: chain.defaultPath, on: chain.family.curve)
                 #expect("\(key.path)" == row.path.string)
                 #expect(try key.publicKey() == row.public_key.hex)
-                #expect(try chain.address(of: key) == row.address.string)
+                #expect(try chain.address(of: key).description == row.address.string)
             }
         }
     }

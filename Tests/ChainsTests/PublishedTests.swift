@@ -51,7 +51,7 @@ struct PublishedTests {
                     == scheme.account.public.string)
             for row in scheme.keys.list {
                 #expect(
-                    try chain.address(of: wallet.key(at: DerivationPath(row.path.string), on: .secp256k1))
+                    try chain.address(of: wallet.key(at: DerivationPath(row.path.string), on: .secp256k1)).description
                         == row.address.string)
             }
         }
@@ -80,7 +80,8 @@ struct PublishedTests {
         for row in file.valid.list { #expect(try PSBT(row.psbt.base64).encoded == row.psbt.base64) }
         for row in file.invalid.list { #expect(refusal { try PSBT(row.psbt.base64) } != nil, "\(row.reason.string)") }
         for row in name == "psbt" ? file.signer_must_refuse.list : [] {
-            #expect(refusal { try BitcoinSpending(PSBT(row.psbt.base64), on: .bitcoinTestnet) } != nil)
+            #expect(
+                refusal { try BitcoinSpending(PSBT(row.psbt.base64), foreignInputs: [], on: .bitcoinTestnet) } != nil)
         }
     }
 

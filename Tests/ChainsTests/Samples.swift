@@ -58,7 +58,6 @@ extension Wallet {
 
     func sign(_ kind: SigningKind, _ json: String, on network: Network, at path: String? = nil) throws -> SignedTexts {
         try read(kind, json, on: network, at: path).sign(with: Keychain(self, for: network), entropy: EntropySource())
-            .texts
     }
 
     func xpub(at path: String, on network: Network) throws -> String {

@@ -84,10 +84,12 @@ struct SigningTests {
     func price() throws {
         let program = SolanaAccount.key(
             try #require(Base58.usual.decode("ComputeBudget111111111111111111111111111111")))
-        #expect(SolanaInstruction(program, [program], [3, 9, 0, 0, 0, 0, 0, 0, 0, 1], bystanders: []) == .unitPrice(9))
+        #expect(
+            SolanaInstruction(program, [program], [3, 9, 0, 0, 0, 0, 0, 0, 0, 1], bystanders: []).meaning
+                == .unitPrice(9))
     }
 
-    @Test("a call of a token is shown as such only with exactly its arguments")
+    @Test("a call of a token is shown as such only with whole and clean arguments")
     func token() throws {
         let (zeros, spender) = (String(repeating: "0", count: 24), String(repeating: "1", count: 40))
         func page(_ data: String) throws -> String {
@@ -100,7 +102,8 @@ struct SigningTests {
         #expect(
             try page(arguments).contains("Call: approve(address,uint256) of 0x\(spender)\nAllow: UNLIMITED"))
         #expect(try page(arguments).contains("Fee: at most 0.00005 ETH"))
-        for other in [arguments + "00", "01" + arguments.dropFirst(2)] {
+        #expect(try page(arguments + "41").contains(#"Memo: "A""#))
+        for other in [String(arguments.dropLast(2)), "01" + arguments.dropFirst(2)] {
             #expect(try page(other).contains("Unknown data"))
         }
     }
@@ -158,7 +161,7 @@ struct SigningTests {
                         == .messageIsTransaction)
             }
             let instructions = try SolanaTransaction(bytes: row.message.base64).message.instructions
-            for (read, known) in zip(instructions, row.instructions.list) {
+            for (read, known) in zip(instructions.map(\.meaning), row.instructions.list) {
                 #expect(!"\(read)".hasPrefix("unknown"))
                 for value in [known.to, known.lamports, known.destination, known.mint, known.amount]
                 where value.exists && value.json.hasPrefix("\"") {

@@ -41,7 +41,7 @@ struct AmountTests {
 @Suite("what the actions of an intent add up to")
 struct IntentTests {
     private static func call(_ method: String?, value: UInt64 = 0) -> Action {
-        .call(ContractCall(contract: .named("dollar"), method: method, data: [1], value: Amount(value)))
+        .call(ContractCall(contract: .named("dollar"), data: [1], value: Amount(value), method: method, arguments: []))
     }
 
     @Test("payments, and the coins that a call or a new contract gets, count as coins; change does not")
@@ -63,13 +63,21 @@ struct IntentTests {
         #expect(intent.transfers.map(\.receiver.address.description) == ["a", "b", "c"])
     }
 
-    @Test("one action that is not read makes the whole intent not understood")
-    func understood() {
-        let known: [Action] = [.pay(Transfer(1, to: "a")), .memo([1]), Self.call("f()"), .change(Transfer(1, to: "b"))]
-        #expect(Intent(known).isUnderstood)
-        for other in [Self.call(nil), .deploy(code: [1], value: .zero), .unread(Detail("X", "y"), why: "z")] {
-            #expect(!Intent(known + [other]).isUnderstood)
-            #expect(Intent(known + [other]).visible.contains("Warning"))
+    @Test("an unlimited allowance, a delegation and anything unread get a warning, and nothing else does")
+    func warnings() {
+        let known: [Action] = [
+            .pay(Transfer(1, to: "a")), .memo([1]), Self.call(TokenMethod.transfer.rawValue),
+            .change(Transfer(1, to: "b")),
+            .allow(Transfer(.max, .dollar, to: "a")),
+        ]
+        #expect(!Intent(known).visible.contains("WARNING"))
+        let everything = Transfer(Money(.highest, .dollar), to: Receiver(.named("a")), place: nil, remark: "")
+        let delegation = Delegation(to: nil, instruction: nil, "gives it away")
+        for other in [
+            Self.call(nil), Self.call("f()"), .deploy(code: [1], value: .zero), .unread(why: "z"), .allow(everything),
+            .delegate(delegation),
+        ] {
+            #expect(Intent([other] + known).visible.contains("WARNING"))
         }
     }
 

@@ -10,8 +10,13 @@ extension Address {
 
 extension Transfer {
     init(_ amount: UInt64, _ asset: Asset = .coin, to receiver: String) {
-        self.init(Money(Amount(amount), asset), to: Receiver(.named(receiver), among: nil), remark: "")
+        self.init(Money(Amount(amount), asset), to: Receiver(.named(receiver), among: nil), place: nil, remark: "")
     }
+}
+
+extension Action {
+    static func memo(_ bytes: [UInt8]) -> Action { .memo(Memo(bytes, in: .instruction)) }
+    static func unread(why: String) -> Action { .unread(Unread(Detail("X", "y"), reach: .everything, why: why)) }
 }
 
 extension Asset {
@@ -23,8 +28,9 @@ extension Intent {
     init(_ actions: [Action], details: [Detail] = [], on network: String = "solana", chainID: UInt64? = nil) {
         self.init(
             network: Network.all.filter { $0.name == network }[0], chainID: chainID.map(Amount.init), path: nil,
+            payer: nil,
             subject: .transaction(Fee(Amount(5000), isExact: false, remark: ""), .untilUsed), actions: actions,
-            order: [],
+            features: [], order: [],
             details: details)
     }
 

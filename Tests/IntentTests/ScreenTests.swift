@@ -24,9 +24,10 @@ struct ScreenTests {
     func crowded() {
         let dust = (0..<300).map { Action.pay(Transfer($0 % 2, to: "friend \($0)")) }
         let change = (0..<300).map { _ in Action.change(Transfer(1, to: "self")) }
-        let visible = Intent([.unread(Detail("X", "y"), why: "beware"), Self.payment] + dust + change).visible
-        for text in ["In all 7 SOL to thief", "Receivers 301", "Warning beware", "Total 7.00000015 SOL", "Fee at most"]
-        {
+        let visible = Intent([.unread(why: "beware"), Self.payment] + dust + change).visible
+        for text in [
+            "In all 7 SOL to thief", "Receivers 301", "WARNING UNREAD: beware", "Total 7.00000015 SOL", "Fee at most",
+        ] {
             #expect(visible.contains(text))
         }
     }

@@ -14,9 +14,9 @@ import Testing
 struct ConditionTests {
     private static func rules(_ rule: RuleDraft) throws -> SigningRules {
         let subjects: RuleDraft = ["callers": ["payouts"], "seed_types": ["hot"]]
-        return try SigningRules(Array(World.document([subjects.merging(rule) { $1 }]).utf8)) { node, _ in
-            .named(try node.string())
-        }
+        let formats = AddressFormats(
+            read: { node, _ in .named(try node.string()) }, ofArgument: { Address(bytes: $0, text: "?") })
+        return try SigningRules(Array(World.document([subjects.merging(rule) { $1 }]).utf8), addresses: formats)
     }
 
     private static func use(
@@ -25,13 +25,14 @@ struct ConditionTests {
     ) -> WalletUse {
         let intent = Intent(
             network: Network.all.filter { $0.name == network }[0], chainID: chainID.map(Amount.init), path: nil,
+            payer: nil,
             subject: subject ?? .transaction(Fee(Amount(fee), isExact: true, remark: ""), lifetime), actions: actions,
-            order: [], details: [])
+            features: [], order: [], details: [])
         return WalletUse(origin: WalletOrigin(type: seedType, data: "", strength: 256), walletID: nil, .sign(intent))
     }
 
     private func failure(_ rule: RuleDraft, _ use: WalletUse, by caller: String = "payouts") throws -> String? {
-        try Self.rules(rule).outcomes(for: use, by: caller)[0].failure
+        try Self.rules(rule).rules[0].firstFailure(for: use, by: caller)?.condition
     }
 
     private static let coins: RuleDraft = ["chain": ["bitcoin"], "to": ["shop"], "max_value": ["10"], "max_fee": ["5"]]
@@ -68,7 +69,8 @@ struct ConditionTests {
             _ method: TokenMethod = .transfer, of token: String = "dollar", _ amount: UInt64 = 10, value: UInt64 = 0,
             chainID: UInt64? = 1
         ) throws -> String? {
-            let call = ContractCall(contract: .named(token), method: method.rawValue, data: [], value: Amount(value))
+            let call = ContractCall(
+                contract: .named(token), data: [], value: Amount(value), method: method.rawValue, arguments: [])
             let actions = [Action.call(call), .pay(amount, token: token, to: "shop")]
             return try self.failure(Self.tokens, Self.use(actions, on: "ethereum", chainID: chainID))
         }
@@ -78,42 +80,50 @@ struct ConditionTests {
         #expect(try failure(.transfer, 11) == "max_amount")
         #expect(try failure(value: 1) == "max_value")
         #expect(try [failure(chainID: 5), failure(chainID: nil)] == ["chain_ids", "chain_ids"])
-        #expect(try self.failure(Self.tokens, Self.use([.pay(0, to: "shop")], on: "ethereum", chainID: 1)) == "method")
+        #expect(
+            try self.failure(Self.tokens, Self.use([.pay(0, to: "dollar")], on: "ethereum", chainID: 1)) == "method")
     }
 
     @Test("what is not read matches no rule, not even one with approvals and without limits")
     func unread() throws {
-        let unknown = ContractCall(contract: .named("a"), method: nil, data: [1], value: .zero)
-        for action in [Action.unread(Detail("X", "y"), why: "z"), .call(unknown), .deploy(code: [1], value: .zero)] {
-            let use = Self.use([action], on: "ethereum", chainID: 1)
-            #expect(try failure(["chain": ["ethereum"], "approvals": ["2"]], use)?.contains("cannot read") == true)
+        let unknown = ContractCall(contract: .named("a"), data: [1], value: .zero, method: nil, arguments: [])
+        let unread = Unread(Detail("X", "y"), reach: .everything, why: "z")
+        let failures = try [Action.unread(unread), .call(unknown), .deploy(code: [1], value: .zero)].map { action in
+            try failure(["chain": ["ethereum"], "approvals": ["2"]], Self.use([action], on: "ethereum", chainID: 1))
         }
+        #expect(failures == ["its limits", "method", "allows"])
     }
 
     @Test("members are not asked for a transaction that expires")
     func expiring() throws {
         let use = Self.use([.pay(1, to: "shop")], on: "solana", lifetime: .aboutAMinute)
-        #expect(try failure(["chain": ["solana"], "approvals": ["2"]], use) == "approvals need a durable nonce")
+        #expect(try failure(["chain": ["solana"], "approvals": ["2"]], use) == "approvals")
         #expect(try failure(["chain": ["solana"], "max_value": ["1"], "max_fee": ["5"]], use) == nil)
     }
 
-    @Test("typed data needs its type and its contract, and matches no rule with limits")
+    @Test("typed data needs its type and its contract, and limits apply to what it does")
     func typedData() throws {
         let rule: RuleDraft = [
             "chain": ["ethereum"], "allows": ["typed_data"], "chain_ids": ["1"], "contract": ["dollar"],
             "primary_type": ["Permit"],
         ]
-        func use(_ type: String = "Permit", _ contract: String? = "dollar") -> WalletUse {
+        func use(_ type: String = "Permit", _ contract: String? = "dollar", does actions: [Action] = []) -> WalletUse {
             Self.use(
-                [], on: "ethereum", chainID: 1,
-                subject: .typedData(primaryType: type, contract: contract.map(Address.named)))
+                actions, on: "ethereum", chainID: 1,
+                subject: .typedData(
+                    TypedMessage(primaryType: type, contract: contract.map(Address.named), domain: [], fields: [])))
         }
         #expect(try failure(rule, use()) == nil)
         #expect(try failure(rule, use("Order")) == "primary_type")
         #expect(
             try [failure(rule, use("Permit", "euro")), failure(rule, use("Permit", nil))] == ["contract", "contract"])
         let both = Self.tokens.merging(["allows": ["typed_data", "transaction"], "primary_type": ["Permit"]]) { $1 }
-        #expect(try failure(both, use())?.contains("limits cannot be applied") == true)
+        #expect(try failure(both, use(does: [.pay(10, token: "dollar", to: "shop")])) == nil)
+        #expect(try failure(both, use(does: [.pay(11, token: "dollar", to: "shop")])) == "max_amount")
+        #expect(try failure(both, use(does: [.pay(1, token: "euro", to: "shop")])) == "max_amount")
+        #expect(try failure(both, use(does: [.pay(1, token: "dollar", to: "thief")])) == "to")
+        let unread = Action.unread(Unread(Detail("X", "y"), reach: .everything, why: "z"))
+        #expect(try [failure(both, use(does: [unread])), failure(rule, use(does: [unread]))] == ["its limits", nil])
     }
 
     @Test("an owner stands for its token account, which is derived once, and the cost is known before")
@@ -125,7 +135,7 @@ struct ConditionTests {
         }
         func use(_ receiver: String) -> WalletUse {
             let money = Money(Amount(1), .token(contract: .named("dollar"), decimals: 0))
-            let transfer = Transfer(money, to: Receiver(.named(receiver), among: accounts), remark: "")
+            let transfer = Transfer(money, to: Receiver(.named(receiver), among: accounts), place: nil, remark: "")
             return Self.use(Array(repeating: .pay(transfer), count: 55), on: "solana")
         }
         let owners = (0..<100).map { "\($0)" }
@@ -154,7 +164,7 @@ extension Address {
 extension Transfer {
     fileprivate init(_ amount: UInt64, token: String? = nil, to receiver: String) {
         let asset = token.map { Asset.token(contract: .named($0), decimals: nil) } ?? .coin
-        self.init(Money(Amount(amount), asset), to: Receiver(.named(receiver), among: nil), remark: "")
+        self.init(Money(Amount(amount), asset), to: Receiver(.named(receiver), among: nil), place: nil, remark: "")
     }
 }
 

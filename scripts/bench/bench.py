@@ -46,7 +46,7 @@ PARTS = {
     "requests": ("seeds of renclave and the other servers", bench_seeds.measure),
     "pair": ("seeds of renclave alone", bench_seeds.measure),
     "wallets": ("signatures and addresses", bench_wallets.measure),
-    "rules": ("rules, the account, tokens and TLS", bench_rules.measure),
+    "rules": ("rules, the audit log, tokens and TLS", bench_rules.measure),
     "ceremony": ("ceremonies and derived seeds", bench_ceremony.measure),
     "forwarding": ("key forwarding", bench_forwarding.measure),
     "fleet": ("instances behind HAProxy", bench_fleet.measure),

@@ -78,7 +78,7 @@ foreign_headers() {
 # Prints the dependencies that would break the layers of docs/architecture.md.
 crossed_layers() {
     allowed_imports |
-        grep -xE -e '(Rules|Intent) (Chains|Wallets)|Chains Rules|Contract NIO.*' \
+        grep -xE -e '(ABI|Rules|Intent) (Chains|Wallets)|Chains Rules|Contract NIO.*' \
             -e 'Enclave(Core|Command) Client|Client ArgumentParser'
 }
 

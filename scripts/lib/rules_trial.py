@@ -46,20 +46,21 @@ class Members:
                         for name in ("payouts", "slow")]
         self.callers[1]["calls_per_minute"] = 1
 
-    def document(self, *rules):
+    def document(self, *rules, **names):
         return {"format": "renclave/rules/v1", "quorum_key": self.quorum_key, "namespace": "trial",
-                "version": self.version, "valid_until": "2100-01-01T00:00:00Z", "callers": self.callers, "rules": rules}
+                "version": self.version, "valid_until": "2100-01-01T00:00:00Z", "callers": self.callers,
+                "rules": rules} | names
 
-    def approve(self, *rules):
+    def approve(self, *rules, **names):
         """Return the body of POST /rules."""
         self.version += 1
-        self.trial.write("rules.json", self.document(*rules))
+        self.trial.write("rules.json", self.document(*rules, **names))
         self.trial.run("", "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done")
         lines = (self.trial.folder / "rules.json.approvals").read_text().splitlines()
-        return {"document": json.dumps(self.document(*rules)), "approvals": [*map(json.loads, lines)]}
+        return {"document": json.dumps(self.document(*rules, **names)), "approvals": [*map(json.loads, lines)]}
 
-    def load(self, instance, *rules):
-        body = self.approve(*rules)
+    def load(self, instance, *rules, **names):
+        body = self.approve(*rules, **names)
         Wallet(instance).call("/rules", **body)
         return body
 

@@ -46,8 +46,9 @@ files() {
     printf "$prefix/lib/sysusers.d %s\n" packaging/systemd/sysusers.d/renclave.conf
     printf "$units %s\n" packaging/systemd/*.service
     printf "$units/nftables.service.d %s\n" packaging/systemd/nftables.service.d/renclave.conf
-    printf "$documents %s\n" docs/*.md CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md
+    printf "$documents %s\n" docs/*.{md,json} CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md
     printf "$documents/examples %s\n" packaging/systemd/examples/*.conf packaging/renclave.conf
+    printf "$documents/examples %s\n" examples/rules/*.json
 }
 
 # place <folder> <source>: installs a file. In units and their examples it replaces /usr/bin.

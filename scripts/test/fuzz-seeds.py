@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Give the fuzz targets the cases in Tests/Fixtures/chains as first inputs.
+"""Give the fuzz targets the cases in Tests/Fixtures/chains, and the examples of rules, as first inputs.
 
     scripts/test/fuzz-seeds.py FOLDER
 """
@@ -40,6 +40,9 @@ def seeds(case: pathlib.Path) -> Iterator[tuple[str, bytes]]:
         yield TARGETS[case.parent.name], content(request["transaction"])
 
 
+pathlib.Path(sys.argv[1], "FuzzRules").mkdir(parents=True, exist_ok=True)
+for path in (CASES.parents[2] / "examples/rules").glob("*.json"):
+    pathlib.Path(sys.argv[1], "FuzzRules", path.name).write_bytes(path.read_bytes())
 for path in CASES.glob("*/*.json"):
     for target, seed in seeds(path):
         folder = pathlib.Path(sys.argv[1], target)

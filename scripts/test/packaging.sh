@@ -33,11 +33,12 @@ make_stand_ins() {
 
 # expected_files <prefix> <folder of the units>
 expected_files() {
-    local documents=(docs/*.md CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md)
+    local documents=(docs/*.{md,json} CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md) rules=(examples/rules/*.json)
     printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1"/lib/renclave/make-{users,token}
     printf "644 $1/share/man/man1/%s.1\n" "${programs[@]}"
     printf "644 $2/%s\n" renclave-{enclave,host,network}.service nftables.service.d/renclave.conf
     printf "644 $1/share/doc/renclave/%s\n" "${documents[@]##*/}" examples/{nitro,private-root,production,renclave}.conf
+    printf "644 $1/share/doc/renclave/examples/%s\n" "${rules[@]##*/}"
     printf '644 %s\n' "$1/lib/sysusers.d/renclave.conf" "$1/share/renclave/renclave.policy.json" \
         /etc/renclave/renclave.conf
 }
@@ -69,7 +70,7 @@ test_refusals() {
     local -x DESTDIR=$folder/other
     echo 'of another enclave' >"$folder/old.json"
     RENCLAVE_POLICY=$folder/old.json scripts/package/install.sh
-    clean "measurements of another enclave are not installed" "$(find "$DESTDIR" -name '*.json')"
+    clean "measurements of another enclave are not installed" "$(find "$DESTDIR" -name old.json -o -name '*.policy.json')"
     DESTDIR=$folder/none
     equal "without executables make install says so" \
         "install: $folder/renclave does not exist; run \"make build\" first" \

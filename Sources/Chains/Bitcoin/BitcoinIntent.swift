@@ -11,61 +11,86 @@ import Wallets
 /// What a PSBT does.
 struct SignablePSBT: Signable {
     let intent: Intent
+    /// As it came.
+    private let original: PSBT
+    /// Without the derivations of other wallets' inputs.
     private let spending: BitcoinSpending
     private let namedPath: DerivationPath?
 
     init(_ request: SigningRequest, format: BitcoinFormat) throws {
-        spending = try BitcoinSpending(PSBT(request.content), on: request.network)
-        let transaction = spending.psbt.transaction
+        let original = try PSBT(request.content)
+        let psbt = try request.foreignInputs.fingerprint.map(original.withoutOthers) ?? original
+        let foreign = request.foreignInputs == .refused ? [] : psbt.foreignInputs
+        let spending = try BitcoinSpending(psbt, foreignInputs: Set(foreign), on: request.network)
+        let transaction = original.transaction
         let fee = Fee(Amount(spending.fee), isExact: true, remark: " (\(spending.fee) satoshis)")
         intent = Intent(
-            network: request.network, chainID: nil, path: nil, subject: .transaction(fee, .untilUsed),
-            actions: spending.outputs.flatMap { $0.actions(format) },
+            network: request.network, chainID: nil, path: nil, payer: format.neutral(spending.coins[0].output.script),
+            subject: .transaction(fee, .untilUsed),
+            actions: spending.outputs.enumerated().flatMap { $1.actions(format, place: "outputs[\($0)]") },
+            features: spending.foreignCoins.isEmpty ? [] : [.foreignInputs],
             order: [Detail("Lock time", "\(transaction.lockTime); version \(transaction.version)")],
-            details: zip(spending.coins, transaction.inputs).map { coin, input in
-                let money = Money(Amount(coin.output.amount), .coin)
-                let source = "\(Hex.encode(input.previous.reversed())):\(input.index)"
-                return Detail("Spend", "\(money) at \(coin.origin), from \(source), sequence \(input.sequence)")
-            })
+            details: spending.details)
+        self.original = original
+        self.spending = spending
         namedPath = request.namedPath
     }
 
     var payload: [UInt8] { spending.psbt.encoded }
+
+    var contentForMembers: String? { spending.psbt.inputs == original.inputs ? nil : Base64.encode(payload) }
 
     var keyCount: Int {
         let searches = spending.coins.contains(where: \.origin.beginsAtAccount) ? KeyFinder.standardAccounts.count : 0
         return spending.coins.count + spending.outputs.count { $0.own != nil } + searches
     }
 
-    func sign(with keys: Keychain, entropy: EntropySource) throws -> Signed {
+    func key(in keys: Keychain) throws -> ExtendedKey {
+        var finder = try checkedChange(keys)
+        for coin in spending.coins.dropFirst() { _ = try finder.key(of: coin) }
+        return try finder.key(of: spending.coins[0])
+    }
+
+    /// The first input comes first, because a PSBT of another wallet should be refused for that.
+    private func checkedChange(_ keys: Keychain) throws -> KeyFinder {
         var finder = KeyFinder(keys, coinType: intent.network.coinType, path: namedPath)
-        func key(of coin: SpentCoin) throws -> ExtendedKey {
-            try finder.key(coin.origin, holding: coin.kind, field: coin.field)
-        }
-        let first = try key(of: spending.coins[0])
+        _ = try finder.key(of: spending.coins[0])
         for (index, output) in spending.outputs.enumerated() {
             guard let own = output.own else { continue }
             _ = try finder.key(own.origin, holding: own.kind, field: "transaction.outputs[\(index)]")
         }
-        let hashes = SignatureHashes(spending.psbt.transaction, spent: spending.coins.map(\.output))
-        var signed = spending.psbt
-        var final = signed.transaction
+        return finder
+    }
+
+    /// The answer has the final transaction unless another wallet must still sign.
+    func sign(with keys: Keychain, entropy: EntropySource) throws -> SignedTexts {
+        var finder = try checkedChange(keys)
+        let hashes = SignatureHashes(original.transaction, spent: spending.spentOutputs)
+        var signed = original
+        var final = original.transaction
         for coin in spending.coins {
-            let signature = try coin.signature(by: key(of: coin), hashes, entropy)
+            let signature = try coin.signature(by: finder.key(of: coin), hashes, entropy)
             coin.add(signature, to: &signed.inputs[coin.index], &final.inputs[coin.index])
         }
         signed.close()
+        let psbt = Base64.encode(signed.encoded)
+        for coin in spending.foreignCoins {
+            guard let unlocking = coin.unlocking else { return SignedTexts(psbt: psbt) }
+            final.inputs[coin.index].script = unlocking.script
+            final.inputs[coin.index].witness = unlocking.witness
+        }
         let texts = SignedTexts(
-            psbt: Base64.encode(signed.encoded), transaction: Hex.encode(final.encoded(withWitnesses: true)),
+            psbt: psbt, transaction: Hex.encode(final.encoded(withWitnesses: true)),
             identifier: Hex.encode(final.hash.reversed()))
-        return Signed(by: first, texts)
+        return texts
     }
 
     func isAnswered(by answer: SignedTexts) -> Bool {
-        let own = spending.psbt.transaction.hash
+        let own = original.transaction.hash
         let digits = Array((answer.psbt ?? "").utf8)
-        guard (try? PSBT(Base64.decode(digits.span) ?? []))?.transaction.hash == own,
-            var signed = try? BitcoinTransaction(answer.transaction.flatMap(Hex.decode) ?? [], mayHaveWitnesses: true),
+        guard (try? PSBT(Base64.decode(digits.span) ?? []))?.transaction.hash == own else { return false }
+        guard let text = answer.transaction else { return answer.identifier == nil }
+        guard var signed = try? BitcoinTransaction(Hex.decode(text) ?? [], mayHaveWitnesses: true),
             answer.identifier == Hex.encode(signed.hash.reversed())
         else { return false }
         for index in signed.inputs.indices { signed.inputs[index].script = [] }
@@ -73,14 +98,48 @@ struct SignablePSBT: Signable {
     }
 }
 
+extension KeyFinder {
+    fileprivate mutating func key(of coin: SpentCoin) throws -> ExtendedKey {
+        try key(coin.origin, holding: coin.kind, field: coin.field)
+    }
+}
+
+extension BitcoinSpending {
+    fileprivate var details: [Detail] {
+        func source(_ index: Int) -> Wording {
+            let input = psbt.transaction.inputs[index]
+            return "from \(Hex.encode(input.previous.reversed())):\(input.index), sequence \(input.sequence)"
+        }
+        let own = coins.map {
+            Detail("Spend", "\(Money(Amount($0.output.amount), .coin)) at \($0.origin), \(source($0.index))")
+        }
+        return own
+            + foreignCoins.map {
+                Detail("Others spend", "\(Money(Amount($0.output.amount), .coin)), \(source($0.index))")
+            }
+    }
+}
+
 extension BitcoinSpending.Output {
-    fileprivate func actions(_ format: BitcoinFormat) -> [Action] {
-        let receiver = Receiver(format.neutral(script), among: nil)
+    private static let opReturn: UInt8 = 0x6A
+
+    fileprivate func actions(_ format: BitcoinFormat, place: String) -> [Action] {
+        if script.first == Self.opReturn, paid == 0 { return [.memo(Memo(data, in: .output))] }
+        let receiver = Receiver(format.neutral(script))
         func transfer(_ satoshis: UInt64) -> Transfer {
-            Transfer(Money(Amount(satoshis), .coin), to: receiver, remark: own.map { " (\($0.origin))" } ?? "")
+            Transfer(
+                Money(Amount(satoshis), .coin), to: receiver, place: place, remark: own.map { " (\($0.origin))" } ?? "")
         }
         if own == nil { return [.pay(transfer(paid))] }
         if paid == 0 { return [.change(transfer(change))] }
         return [.pay(transfer(paid))] + (change > 0 ? [.change(transfer(change))] : [])
+    }
+
+    /// What follows OP_RETURN: the bytes of a single push, or else the rest of the script.
+    private var data: [UInt8] {
+        let rest = Array(script.dropFirst())
+        if let length = rest.first, length <= 75, rest.count == 1 + Int(length) { return Array(rest.dropFirst()) }
+        if rest.first == 0x4C, rest.count >= 2, rest.count == 2 + Int(rest[1]) { return Array(rest.dropFirst(2)) }
+        return rest
     }
 }

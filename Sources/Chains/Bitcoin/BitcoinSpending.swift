@@ -7,6 +7,9 @@ import Networks
 /// The money in a PSBT: the coins that it spends, who gets them, and the fee.
 ///
 /// It believes the PSBT's claims about keys. The signer checks each one, also those that make an output change.
+///
+/// What other wallets bring is not set against the payments, and their part of the fee counts too. Otherwise a caller
+/// could have the same transaction signed twice, each time calling the other input foreign.
 struct BitcoinSpending: Sendable {
     /// An output, divided into what it pays and what returns as change.
     struct Output {
@@ -22,24 +25,35 @@ struct BitcoinSpending: Sendable {
 
     let psbt: PSBT
     let coins: [SpentCoin]
+    let foreignCoins: [ForeignCoin]
     let outputs: [Output]
     /// In satoshis.
     let fee: UInt64
 
-    init(_ psbt: PSBT, on network: Network) throws {
+    init(_ psbt: PSBT, foreignInputs foreign: Set<Int>, on network: Network) throws {
         try Self.requireRelayable(psbt.transaction)
-        let coins = try psbt.inputs.indices.map { try SpentCoin($0, of: psbt, on: network) }
+        let coins = try psbt.inputs.indices.filter { !foreign.contains($0) }.map {
+            try SpentCoin($0, of: psbt, on: network)
+        }
+        foreignCoins = try foreign.sorted().map { try ForeignCoin($0, of: psbt) }
         // BIP143 signs only the amount of its own input. Two PSBTs that each lie about the other input would together
         // pay the difference as a fee. A signature for P2PKH covers no amount at all.
-        let signsAllAmounts = coins.allSatisfy { $0.kind == .p2tr || coins.count == 1 && $0.kind != .p2pkh }
-        if !signsAllAmounts, let coin = coins.first(where: { !$0.isProven }) { throw SpentCoin.unproven(coin.field) }
+        let signsAllAmounts = coins.allSatisfy { $0.kind == .p2tr || psbt.inputs.count == 1 && $0.kind != .p2pkh }
+        let unproven = coins.filter { !$0.isProven }.map(\.field) + foreignCoins.filter { !$0.isProven }.map(\.field)
+        if !signsAllAmounts, let field = unproven.first { throw SpentCoin.unproven(field) }
         outputs = try Self.outputs(of: psbt, spending: coins)
-        let spent = coins.map(\.output.amount).reduce(0, +)
+        let spent = (coins.map(\.output) + foreignCoins.map(\.output)).map(\.amount).reduce(0, +)
         let paid = psbt.transaction.outputs.map(\.amount).reduce(0, +)
         guard paid <= spent else { throw RequestError.malformed("pays more than its inputs hold") }
         fee = spent - paid
         self.psbt = psbt
         self.coins = coins
+    }
+
+    /// The output that each input spends, in their order.
+    var spentOutputs: [BitcoinTransaction.Output] {
+        (coins.map { ($0.index, $0.output) } + foreignCoins.map { ($0.index, $0.output) }).sorted { $0.0 < $1.0 }.map(
+            \.1)
     }
 
     private static func requireRelayable(_ transaction: BitcoinTransaction) throws {

@@ -47,6 +47,11 @@ struct KeyOrigin: Sendable, CustomStringConvertible {
         try network.requireOwn(path, field: field)
     }
 
+    /// False if it names the master key of another wallet.
+    func mayBelong(toWallet own: [UInt8]) -> Bool {
+        fingerprint == own || fingerprint == [0, 0, 0, 0] || beginsAtAccount
+    }
+
     /// Whether wallet apps look for money here: on branch 0 or 1 of an account, at an index of up to 100,000.
     var isWhereWalletsLook: Bool {
         let steps = path.steps
@@ -104,7 +109,7 @@ struct KeyFinder {
         var path = origin.path
         if origin.beginsAtAccount {
             path = try DerivationPath(steps: account(of: origin, kind, field).steps + path.steps, field: field)
-        } else if origin.fingerprint != keys.fingerprint, !origin.hasNoFingerprint {
+        } else if !origin.mayBelong(toWallet: keys.fingerprint) {
             throw foreign
         }
         let own = try keys.key(at: path)
@@ -130,8 +135,4 @@ struct KeyFinder {
                 + "\(Self.standardAccounts.count) accounts has the key",
             hint: "name the account in \"path\", such as \(standard[0]); or \(KeyOrigin.descriptorHint)")
     }
-}
-
-extension KeyOrigin {
-    fileprivate var hasNoFingerprint: Bool { fingerprint == [0, 0, 0, 0] }
 }

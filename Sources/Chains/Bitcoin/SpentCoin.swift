@@ -52,7 +52,7 @@ struct SpentCoin: Sendable {
             hint: "add the whole previous transaction (non_witness_utxo) to every input")
     }
 
-    private static func output(
+    static func output(
         of input: BitcoinTransaction.Input, _ map: [PSBT.Entry], _ field: String
     ) throws -> BitcoinTransaction.Output {
         let claimed = try map[.witnessUTXO].map {
@@ -81,7 +81,8 @@ struct SpentCoin: Sendable {
         }
         throw RequestError(
             .foreignKey, field, "has no derivation of a key that can spend it alone",
-            hint: "add the BIP32 derivation; only P2WPKH, P2SH-P2WPKH, P2PKH and Taproot's key path can be signed")
+            hint: "add the BIP32 derivation; only P2WPKH, P2SH-P2WPKH, P2PKH and Taproot's key path can be signed. "
+                + "Another wallet's input needs a rule with \"also\": [\"foreign_inputs\"]")
     }
 
     /// The signature as a script needs it, with its type.

@@ -10,7 +10,7 @@ import Wallets
 
 /// Ethereum, and every chain with its transactions.
 struct EVMFamily: ChainFamily {
-    func address(of key: ExtendedKey) throws -> String { try EthereumAddress(of: key).description }
+    func address(of key: ExtendedKey) throws -> Address { try EthereumAddress(of: key).neutral }
 
     func address(in node: JSONNode) throws(RequestError) -> Address { try EthereumAddress(node).neutral }
 
@@ -18,12 +18,15 @@ struct EVMFamily: ChainFamily {
         switch request.kind {
         case .transaction: return try SignableEthereumTransaction(request)
         case .typedData: return try SignableTypedData(request)
+        case .authorization: return try SignableAuthorization(request)
         case .message:
-            return try SignableMessage(request) { message, key in
-                try key.signAsEIP191(Array("\u{19}Ethereum Signed Message:\n\(message.count)".utf8) + message)
-            }
+            return try SignableMessage(request, signer: Self.sign)
         case .digest: throw request.unsupported
         }
+    }
+
+    private static func sign(_ message: [UInt8], with key: ExtendedKey) throws -> String {
+        try key.signAsEIP191(Array("\u{19}Ethereum Signed Message:\n\(message.count)".utf8) + message)
     }
 }
 

@@ -3,6 +3,7 @@
 
 import Contract
 import Intent
+import Networks
 import Primitives
 import TextFormats
 import Wallets
@@ -15,10 +16,10 @@ struct SignableEthereumTransaction: Signable {
 
     init(_ request: SigningRequest) throws {
         let transaction = try EthereumTransaction(request.content)
-        let fee = Fee(transaction.price.times(transaction.gas.low), isExact: false, remark: "")
         intent = Intent(
             network: request.network, chainID: transaction.chainID, path: "\(request.path)",
-            subject: .transaction(fee, .untilUsed), actions: transaction.actions,
+            payer: transaction.sender?.neutral, subject: .transaction(transaction.fee, .untilUsed),
+            actions: transaction.actions, features: transaction.features,
             order: [Detail("Nonce", "\(transaction.nonce)")], details: transaction.details)
         self.transaction = transaction
         path = request.path
@@ -26,12 +27,15 @@ struct SignableEthereumTransaction: Signable {
 
     var payload: [UInt8] { transaction.encoded() }
 
-    func sign(with keys: Keychain, entropy: EntropySource) throws -> Signed {
+    func key(in keys: Keychain) throws -> ExtendedKey {
         let key = try keys.key(at: path)
-        if let sender = transaction.sender, try sender != EthereumAddress(of: key) {
-            throw RequestError(.foreignKey, "transaction.from", "is not the address of this wallet at this path")
-        }
-        return Signed(by: key, texts(with: try key.sign(ChainHash.keccak256(payload))))
+        guard let sender = transaction.sender, try sender != EthereumAddress(of: key) else { return key }
+        throw RequestError(.foreignKey, "transaction.from", "is not the address of this wallet at this path")
+    }
+
+    func sign(with keys: Keychain, entropy: EntropySource) throws -> SignedTexts {
+        let key = try key(in: keys)
+        return texts(with: try key.sign(ChainHash.keccak256(payload)))
     }
 
     func isAnswered(by answer: SignedTexts) -> Bool {
@@ -48,56 +52,54 @@ struct SignableEthereumTransaction: Signable {
 }
 
 extension EthereumTransaction {
+    private static let gasPerBlob: UInt64 = 131_072
+
     fileprivate var actions: [Action] {
-        guard let target = to?.neutral else { return [.deploy(code: data, value: value)] }
-        guard !data.isEmpty else {
-            return [.pay(Transfer(Money(value, .coin), to: Receiver(target, among: nil), remark: ""))]
+        guard let to else { return [.deploy(code: data, value: value)] }
+        return .ofCall(to: to.neutral, value: value, data: data)
+    }
+
+    fileprivate var fee: Fee {
+        let forGas = price.times(gas.low)
+        guard case .blobs(let price, let hashes) = extra else { return Fee(forGas, isExact: false, remark: "") }
+        return Fee(
+            forGas + price.times(Self.gasPerBlob * UInt64(hashes.count)), isExact: false, remark: ", with its blobs")
+    }
+
+    /// The authorizations in a transaction are signed already, so sending them hands over nothing more.
+    fileprivate var features: Set<Feature> {
+        switch extra {
+        case .none: []
+        case .blobs: [.blobs]
+        case .authorizations: [.authorizations]
         }
-        let known = TokenCall(data)
-        let call = Action.call(ContractCall(contract: target, method: known?.method.rawValue, data: data, value: value))
-        guard let known else { return [call] }
-        return [call, known.action(token: target)]
     }
 
     fileprivate var details: [Detail] {
         let accesses = accessList.flatMap { access in
             [Detail("Accesses", "\(access.address)")] + access.keys.map { Detail("  key", data: $0) }
         }
-        let prices: Wording =
-            type == 2
-            ? "\(gas) at \(price) wei, of which \(priorityFee) are the tip; type 2"
-            : "\(gas) at \(price) wei; type \(type)"
-        return accesses + [Detail("Gas", prices)]
+        let tip: Wording = type >= 2 ? ", of which \(priorityFee) are the tip" : ""
+        return accesses + extra.details + [Detail("Gas", "\(gas) at \(price) wei\(tip); type \(type)")]
     }
 }
 
-/// What typed data does.
-struct SignableTypedData: Signable {
-    let intent: Intent
-    let payload: [UInt8]
-    let hint: String?
-    private let path: DerivationPath
-
-    init(_ request: SigningRequest) throws {
-        let data = try TypedData(request.content.unwrapped())
-        let unread = Action.unread(
-            Detail("Typed data", "\(data.primaryType), for \(data.contract?.description ?? "any contract")"),
-            why: "typed data can authorize payments that no limit covers")
-        intent = Intent(
-            network: request.network, chainID: data.chainID, path: "\(request.path)",
-            subject: .typedData(primaryType: data.primaryType, contract: data.contract?.neutral), actions: [unread],
-            order: [], details: data.details)
-        payload = data.encoded
-        hint =
-            data.undeclared.isEmpty
-            ? nil : "not signed, because no type declares them: \(data.undeclared.joined(separator: ", "))"
-        path = request.path
+extension EthereumTransaction.Extra {
+    fileprivate var details: [Detail] {
+        switch self {
+        case .none: []
+        case .blobs(let price, let hashes):
+            hashes.map { Detail("Blob", data: $0) } + [Detail("Blobs", "\(hashes.count), at \(price) wei for each gas")]
+        case .authorizations(let list):
+            list.flatMap { signed in
+                let what = signed.authorization
+                let words: Wording =
+                    "a delegation to \(what.address.neutral), on chain \(what.chainID), nonce \(what.nonce)"
+                return [
+                    Detail("Carries", words),
+                    Detail("  signature", data: signed.r.word + signed.s.word + [signed.parity]),
+                ]
+            }
+        }
     }
-
-    func sign(with keys: Keychain, entropy: EntropySource) throws -> Signed {
-        let key = try keys.key(at: path)
-        return Signed(by: key, SignedTexts(signature: try key.signAsEIP191(payload)))
-    }
-
-    func isAnswered(by answer: SignedTexts) -> Bool { answer.isOnlySignature }
 }

@@ -11,12 +11,14 @@ import TextFormats
 extension EthereumTransaction {
     private static let fields = [
         "to", "value", "nonce", "gas", "chainId", "maxFeePerGas", "maxPriorityFeePerGas", "type", "data", "gasPrice",
-        "from", "accessList", "gasLimit", "input",
+        "from", "accessList", "gasLimit", "input", "maxFeePerBlobGas", "blobVersionedHashes", "authorizationList",
     ]
     /// Unsigned transactions have zeros here. `hash` follows from the rest.
     private static let signatureFields = ["v", "r", "s", "yParity", "sig", "signature", "hash"]
-    /// The lists of later types, which libraries also write when they are empty.
-    private static let laterLists = ["authorizationList", "blobVersionedHashes", "blobs", "commitments", "proofs"]
+    /// The blobs themselves, which no signature covers. Libraries also write these lists when they are empty.
+    private static let sidecar = ["blobs", "commitments", "proofs"]
+    /// The OP Stack's name for `maxFeePerBlobGas`.
+    private static let otherBlobPrice = "blobFeeCap"
     /// The types as viem names them.
     private static let typeNames = ["legacy", "eip2930", "eip1559", "eip4844", "eip7702"]
 
@@ -29,7 +31,8 @@ extension EthereumTransaction {
             return
         }
         var strangers: [JSONNode.Stranger] = []
-        let object = try node.object(Self.fields + Self.signatureFields + Self.laterLists) { stranger in
+        let object = try node.object(Self.fields + Self.signatureFields + Self.sidecar + [Self.otherBlobPrice]) {
+            stranger in
             if !stranger.isNull, strangers.isEmpty { strangers.append(stranger) }
         }
         try Self.requireNoSignature(in: object)
@@ -44,33 +47,57 @@ extension EthereumTransaction {
         self.type = type
         chainID = try object["chainId"]?.quantity() ?? .zero
         nonce = try object.required("nonce").quantity(bits: 64)
-        priorityFee = type == 2 ? try object.required("maxPriorityFeePerGas").quantity() : .zero
-        price = try object.required(type == 2 ? "maxFeePerGas" : "gasPrice").quantity()
-        let limit = try Self.either("gas", "gasLimit", in: object) { try $0.quantity(bits: 64) }
+        priorityFee = type >= 2 ? try object.required("maxPriorityFeePerGas").quantity() : .zero
+        price = try object.required(type >= 2 ? "maxFeePerGas" : "gasPrice").quantity()
+        let limit = try object.either("gas", "gasLimit") { try $0.quantity(bits: 64) }
         gas = try limit ?? object.required("gas").quantity()
         value = try object["value"]?.quantity() ?? .zero
-        data = try Self.either("data", "input", in: object) { try $0.hex() } ?? []
+        data = try object.either("data", "input") { try $0.hex() } ?? []
         to = try Self.recipient(in: object)
         sender = try object["from"].map { try EthereumAddress($0) }
         accessList = try object["accessList"]?.elements(atMost: 4096).map(Self.access) ?? []
+        extra = try Self.extra(of: type, in: object)
+    }
+
+    private static func extra(of type: UInt8, in object: JSONBody) throws -> Extra {
+        switch type {
+        case 3:
+            let price = try object.either("maxFeePerBlobGas", otherBlobPrice) { try $0.quantity() }
+            return .blobs(
+                price: try price ?? object.required("maxFeePerBlobGas").quantity(),
+                hashes: try object.required("blobVersionedHashes").elements(atMost: 128).map { try $0.hex(count: 32) })
+        case 4:
+            let list = try object.required("authorizationList").elements(atMost: 1024)
+            return .authorizations(try list.map { try SignedAuthorization($0) })
+        default: return .none
+        }
     }
 
     /// Without `type`, the fields decide.
     private static func type(of object: JSONBody) throws -> UInt8 {
         guard let node = object["type"] else {
+            if object["authorizationList"]?.isEmptyList == false { return 4 }
+            if object["blobVersionedHashes"]?.isEmptyList == false { return 3 }
             if object["maxFeePerGas"] != nil || object["maxPriorityFeePerGas"] != nil { return 2 }
             return object["accessList"] != nil ? 1 : 0
         }
         let named = try node.kind == .string ? typeNames.firstIndex(of: node.string()) : nil
         let number = try named.map(UInt64.init) ?? node.quantity(bits: 64).low
-        guard number <= 2 else { throw unknownType }
+        guard number <= 4 else { throw unknownType }
         return UInt8(number)
     }
 
     private static func requireNoFieldOfAnotherType(in object: JSONBody, type: UInt8) throws {
-        let prices = type == 2 ? ["gasPrice"] : ["maxFeePerGas", "maxPriorityFeePerGas"]
-        let lists = (type == 0 ? ["accessList"] : []) + laterLists
-        let foreign = prices.compactMap { object[$0] } + lists.compactMap { object[$0] }.filter { !$0.isEmptyList }
+        if let blobs = sidecar.compactMap({ object[$0] }).first(where: { !$0.isEmptyList }) {
+            throw blobs.refusal(
+                .unknownField, "is not signed, and so not accepted",
+                hint: "send only blobVersionedHashes, and add the blobs to the signed transaction")
+        }
+        var names = type >= 2 ? ["gasPrice"] : ["maxFeePerGas", "maxPriorityFeePerGas"]
+        if type == 0 { names.append("accessList") }
+        if type != 3 { names += ["maxFeePerBlobGas", otherBlobPrice, "blobVersionedHashes"] }
+        if type != 4 { names.append("authorizationList") }
+        let foreign = names.compactMap { object[$0] }.filter { !$0.isEmptyList }
         guard let first = foreign.first else { return }
         throw first.refusal(.unknownField, "does not belong to a transaction of type \(type)")
     }
@@ -88,19 +115,6 @@ extension EthereumTransaction {
     private static func recipient(in object: JSONBody) throws -> EthereumAddress? {
         guard let node = object["to"], try !node.hex().isEmpty else { return nil }
         return try EthereumAddress(node)
-    }
-
-    /// A field that libraries know by two names.
-    private static func either<Value: Equatable>(
-        _ name: String, _ other: String, in object: JSONBody, _ read: (JSONNode) throws -> Value
-    ) throws -> Value? {
-        let first = try object[name].map(read)
-        guard let node = object[other] else { return first }
-        let second = try read(node)
-        guard first == nil || first == second else {
-            throw node.refusal(.unknownField, "contradicts \"\(name)\"", hint: "send only one of them")
-        }
-        return second
     }
 
     private static func access(_ node: JSONNode) throws -> Access {
@@ -128,4 +142,18 @@ extension JSONNode {
     }
 
     fileprivate var isEmptyList: Bool { (try? elements(atMost: 0)) != nil }
+}
+
+extension JSONBody {
+    /// A field that libraries know by two names.
+    func either<Value: Equatable>(_ name: String, _ other: String, _ read: (JSONNode) throws -> Value) throws -> Value?
+    {
+        let first = try self[name].map(read)
+        guard let node = self[other] else { return first }
+        let second = try read(node)
+        guard first == nil || first == second else {
+            throw node.refusal(.unknownField, "contradicts \"\(name)\"", hint: "send only one of them")
+        }
+        return second
+    }
 }

@@ -4,18 +4,26 @@
 import Contract
 import Intent
 
-/// An unsigned transaction of type 0 (EIP-155), 1 (EIP-2930) or 2 (EIP-1559). Its bytes are always written from these
-/// values, so it signs what it shows.
+/// An unsigned transaction of type 0 (EIP-155), 1 (EIP-2930), 2 (EIP-1559), 3 (EIP-4844) or 4 (EIP-7702). Its bytes are
+/// always written from these values, so it signs what it shows.
 struct EthereumTransaction: Equatable, Sendable {
     struct Access: Equatable {
         let address: EthereumAddress
         let keys: [[UInt8]]
     }
 
+    /// What types 3 and 4 add to type 2.
+    enum Extra: Equatable {
+        case none
+        /// The highest price of one unit of their gas, and their hashes.
+        case blobs(price: Amount, hashes: [[UInt8]])
+        case authorizations([SignedAuthorization])
+    }
+
     let type: UInt8
     let chainID: Amount
     let nonce: Amount
-    /// Zero unless the type is 2.
+    /// Zero for types 0 and 1.
     let priorityFee: Amount
     /// The highest price of one unit of gas.
     let price: Amount
@@ -25,10 +33,11 @@ struct EthereumTransaction: Equatable, Sendable {
     let value: Amount
     let data: [UInt8]
     let accessList: [Access]
+    let extra: Extra
     /// The account that the client expects to sign. It is not part of the bytes.
     let sender: EthereumAddress?
 
-    static var unknownType: RequestError { RequestError(.notSupported, "transaction.type", "must be 0, 1 or 2") }
+    static var unknownType: RequestError { RequestError(.notSupported, "transaction.type", "must be from 0 to 4") }
 
     /// Refuses what no network accepts, and what would lose money by mistake.
     func check() throws {
@@ -45,6 +54,19 @@ struct EthereumTransaction: Equatable, Sendable {
         guard priorityFee <= price else {
             throw RequestError(.outOfRange, "transaction.maxPriorityFeePerGas", "must not be above maxFeePerGas")
         }
+        guard to != nil || extra == .none else {
+            throw RequestError(.missingField, "transaction.to", "is required: types 3 and 4 cannot create a contract")
+        }
+        if case .blobs(_, let hashes) = extra,
+            hashes.isEmpty || hashes.contains(where: { $0.count != 32 || $0[0] != 1 })
+        {
+            throw RequestError(
+                .outOfRange, "transaction.blobVersionedHashes",
+                "must have at least one hash, each of 32 bytes from 0x01")
+        }
+        guard extra != .authorizations([]) else {
+            throw RequestError(.outOfRange, "transaction.authorizationList", "must not be empty")
+        }
     }
 
     /// The bytes that are hashed, or with a signature r ‖ s ‖ v those that are sent to the network.
@@ -52,9 +74,10 @@ struct EthereumTransaction: Equatable, Sendable {
         var fields: [UInt8] = []
         if type > 0 { fields.append(rlp: chainID.bytes) }
         fields.append(rlp: nonce.bytes)
-        if type == 2 { fields.append(rlp: priorityFee.bytes) }
+        if type >= 2 { fields.append(rlp: priorityFee.bytes) }
         for field in [price.bytes, gas.bytes, to?.bytes ?? [], value.bytes, data] { fields.append(rlp: field) }
         if type > 0 { fields.append(rlpList: encodedAccessList) }
+        fields += encodedExtra
         for field in lastFields(signature) { fields.append(rlp: field.bytes) }
         var bytes = type == 0 ? [] : [type]
         bytes.append(rlpList: fields)
@@ -67,6 +90,19 @@ struct EthereumTransaction: Equatable, Sendable {
         let parity = UInt64(signature[64])
         let v = type == 0 ? chainID.times(2, plus: 35 + parity) : Amount(parity)
         return [v, Amount(bytes: Array(signature[0..<32])), Amount(bytes: Array(signature[32..<64]))]
+    }
+
+    private var encodedExtra: [UInt8] {
+        var fields: [UInt8] = []
+        switch extra {
+        case .none: break
+        case .blobs(let price, let hashes):
+            fields.append(rlp: price.bytes)
+            fields.append(rlpList: hashes.reduce(into: []) { $0.append(rlp: $1) })
+        case .authorizations(let list):
+            fields.append(rlpList: list.reduce(into: []) { $0.append(rlpList: $1.encodedFields) })
+        }
+        return fields
     }
 
     private var encodedAccessList: [UInt8] {
@@ -86,7 +122,7 @@ extension EthereumTransaction {
         self = try TransactionReader.whole(bytes) { reader in
             let isTyped = bytes.first ?? 0 < 0xC0
             let type = isTyped ? try reader.byte() : 0
-            guard !isTyped || type == 1 || type == 2 else { throw Self.unknownType }
+            guard !isTyped || (1...4).contains(type) else { throw Self.unknownType }
             return try reader.rlpList { try EthereumTransaction(type: type, fields: &$0) }
         }
         try check()
@@ -96,18 +132,28 @@ extension EthereumTransaction {
         self.type = type
         let leadingChainID = type > 0 ? try list.rlpAmount("chainId") : .zero
         nonce = try list.rlpAmount("nonce", bits: 64)
-        priorityFee = type == 2 ? try list.rlpAmount("maxPriorityFeePerGas") : .zero
-        price = try list.rlpAmount(type == 2 ? "maxFeePerGas" : "gasPrice")
+        priorityFee = type >= 2 ? try list.rlpAmount("maxPriorityFeePerGas") : .zero
+        price = try list.rlpAmount(type >= 2 ? "maxFeePerGas" : "gasPrice")
         gas = try list.rlpAmount("gas", bits: 64)
         let recipient = try list.rlpBytes()
         to = recipient.isEmpty ? nil : try EthereumAddress(recipient)
         value = try list.rlpAmount("value")
         data = try list.rlpBytes()
         accessList = type > 0 ? try list.rlpElements { try $0.rlpList(Self.access) } : []
+        extra = try Self.extra(of: type, &list)
         sender = nil
         let v = try Self.emptySignature(&list)
         guard type == 0 || v == .zero else { throw RequestError.alreadySigned() }
         chainID = type == 0 ? v : leadingChainID
+    }
+
+    private static func extra(of type: UInt8, _ list: inout TransactionReader) throws -> Extra {
+        switch type {
+        case 3:
+            .blobs(price: try list.rlpAmount("maxFeePerBlobGas"), hashes: try list.rlpElements { try $0.rlpBytes() })
+        case 4: .authorizations(try list.rlpElements { try $0.rlpList { try SignedAuthorization(&$0) } })
+        default: .none
+        }
     }
 
     /// Reads the places of v, r and s, if they are there. go-ethereum writes zeros for a missing signature.

@@ -1,44 +1,53 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ABI
 import Intent
-import Primitives
 
-/// A call of one of the three methods of ERC-20 that move or release tokens, with exactly their arguments.
-struct TokenCall {
-    private static let selectors = TokenMethod.allCases.map { method in
-        (method: method, bytes: ChainHash.keccak256(Array(method.rawValue.utf8)).prefix(4))
+extension [Action] {
+    /// What an account does by calling another. The three methods of ERC-20 that move or release tokens are read.
+    static func ofCall(to target: Address, value: Amount, data: [UInt8]) -> [Action] {
+        guard !data.isEmpty else {
+            return [.pay(Transfer(Money(value, .coin), to: Receiver(target), place: nil, remark: ""))]
+        }
+        let known = TokenCall(data)
+        let call = ContractCall(
+            contract: target, data: data, value: value, method: known?.method.rawValue, arguments: [])
+        return [.call(call)] + (known?.actions(token: target) ?? [])
+    }
+}
+
+private struct TokenCall {
+    private static let signatures = TokenMethod.allCases.compactMap { method in
+        (try? MethodSignature(method.rawValue)).map { (method: method, signature: $0) }
     }
 
     let method: TokenMethod
     /// Only for `transferFrom`.
-    private let owner: EthereumAddress?
+    private let owner: Address?
     /// The recipient, or the spender.
-    private let to: EthereumAddress
+    private let to: Address
     private let amount: Amount
+    private let rest: [UInt8]
 
     init?(_ data: [UInt8]) {
-        guard let method = Self.selectors.first(where: { data.starts(with: $0.bytes) })?.method else { return nil }
-        let addressCount = method == .transferFrom ? 2 : 1
-        guard data.count == 4 + 32 * (addressCount + 1) else { return nil }
-        let addresses = (0..<addressCount).compactMap { Self.address(in: data.dropFirst(4 + 32 * $0).prefix(32)) }
-        guard addresses.count == addressCount, let to = addresses.last else { return nil }
-        self.method = method
+        guard let known = Self.signatures.first(where: { data.starts(with: $0.signature.selector) }),
+            let (arguments, rest) = known.signature.decode(data, address: AddressFormats.all.ofArgument),
+            let to = arguments.dropLast().last?.value.asAddress, let amount = arguments.last?.value.asAmount
+        else { return nil }
+        method = known.method
+        owner = arguments.dropLast(2).first?.value.asAddress
         self.to = to
-        owner = addresses.dropLast().first
-        amount = Amount(bytes: Array(data.suffix(32)))
-    }
-
-    private static func address(in word: ArraySlice<UInt8>) -> EthereumAddress? {
-        guard word.prefix(12).allSatisfy({ $0 == 0 }) else { return nil }
-        return try? EthereumAddress(Array(word.suffix(20)))
+        self.amount = amount
+        self.rest = rest
     }
 
     /// What the call does, if the contract is a token.
-    func action(token: Address) -> Action {
+    func actions(token: Address) -> [Action] {
         let transfer = Transfer(
-            Money(amount, .token(contract: token, decimals: nil)), to: Receiver(to.neutral, among: nil),
+            Money(amount, .token(contract: token, decimals: nil)), to: Receiver(to), place: nil,
             remark: owner.map { ", from \($0)" } ?? "")
-        return method == .approve ? .allow(transfer) : .pay(transfer)
+        return [method == .approve ? .allow(transfer) : .pay(transfer)]
+            + (rest.isEmpty ? [] : [.memo(Memo(rest, in: .callData))])
     }
 }

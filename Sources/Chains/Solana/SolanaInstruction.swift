@@ -2,57 +2,11 @@
 // Copyright (c) the renclave authors
 
 import Intent
-import Primitives
 
-/// An account in a message.
-enum SolanaAccount: Hashable, Sendable, CustomStringConvertible {
-    case key([UInt8])
-    /// Only the network knows its address.
-    case entry(UInt8, table: [UInt8])
-
-    static let system = program("11111111111111111111111111111111")
-    static let token = program("TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA")
-    static let token2022 = program("TokenzQdBNbLqP5VEhdkAS6EPFLC1PHnBqCXEpPxuEb")
-    static let tokenAccounts = program("ATokenGPvbdGVxr1b2hvZbsiqW5xWH25efTNsLJA8knL")
-    static let memo = program("MemoSq4gqABAXKb96qnH8TysNcWxMyWCqXgDLGmfcHr")
-    static let firstMemo = program("Memo1UhkJRfHyvLMcVucJwxXeuD728EqVDDwQDxFMNo")
-    static let budget = program("ComputeBudget111111111111111111111111111111")
-
-    private static func program(_ text: String) -> SolanaAccount { .key(Base58.usual.decode(text) ?? []) }
-
-    /// Empty if only the network knows them.
-    var bytes: [UInt8] {
-        if case .key(let bytes) = self { bytes } else { [] }
-    }
-
-    var description: String {
-        switch self {
-        case .key(let bytes): Base58.usual.encode(bytes)
-        case .entry(let index, let table): "UNKNOWN (entry \(index) of the lookup table \(Base58.usual.encode(table)))"
-        }
-    }
-
-    /// As an intent has it.
-    var neutral: Address { Address(bytes: bytes, text: description) }
-
-    /// The associated token account of an owner: the first of 255 hashes that is not a point, so that no key can sign
-    /// for it.
-    static func associatedAccount(of owner: [UInt8], program: SolanaAccount, mint: SolanaAccount) -> [UInt8]? {
-        let seeds = owner + program.bytes + mint.bytes
-        let end = tokenAccounts.bytes + "ProgramDerivedAddress".utf8
-        for bump in (UInt8(1)...255).reversed() {
-            let hash = SHA256.digest(seeds + [bump] + end)
-            if !Ed25519.isPoint(hash) { return hash }
-        }
-        return nil
-    }
-}
-
-/// What an instruction does. One that differs in any way from a known form is unknown.
-enum SolanaInstruction: Equatable, Sendable {
+/// An instruction as it is written, and what it does.
+struct SolanaInstruction: Equatable, Sendable {
     /// Tokens that move between two token accounts.
     struct TokenTransfer: Equatable, Sendable {
-        let program: SolanaAccount
         let source: SolanaAccount
         let destination: SolanaAccount
         /// What leaves the source. A token's own fee is a part of it.
@@ -71,41 +25,74 @@ enum SolanaInstruction: Equatable, Sendable {
         let mint: SolanaAccount
     }
 
-    case transfer(from: SolanaAccount, to: SolanaAccount, lamports: UInt64)
-    case tokenTransfer(TokenTransfer)
-    case createTokenAccount(TokenAccount)
-    case advanceNonce(SolanaAccount)
-    case memo([UInt8])
-    case unitLimit(UInt32)
-    case unitPrice(UInt64)
-    /// The size of the heap, or of the loaded accounts.
-    case memoryLimit(UInt32)
-    case unknown(program: SolanaAccount, accounts: [SolanaAccount], data: [UInt8])
-
-    /// - Parameter bystanders: the accounts that neither sign nor change.
-    init(_ program: SolanaAccount, _ accounts: [SolanaAccount], _ data: [UInt8], bystanders: Set<SolanaAccount>) {
-        let call = Call(program: program, accounts: accounts, data: data, bystanders: bystanders)
-        let known: SolanaInstruction? =
-            switch program {
-            case .system: call.ofSystem
-            case .token, .token2022: call.ofToken.map(Self.tokenTransfer)
-            case .tokenAccounts: call.ofTokenAccounts
-            case .memo, .firstMemo: .memo(data)
-            case .budget: call.ofBudget
-            default: nil
-            }
-        self = known ?? .unknown(program: program, accounts: accounts, data: data)
+    /// A new account of a program. Only its initialization tells who controls it.
+    struct NewAccount: Equatable, Sendable {
+        let address: SolanaAccount
+        let payer: SolanaAccount
+        let lamports: UInt64
+        let bytes: UInt64
+        let program: SolanaAccount
     }
-}
 
-/// An instruction before it is understood.
-private struct Call {
+    /// An instruction that differs in any way from these forms is unknown.
+    enum Meaning: Equatable, Sendable {
+        case transfer(from: SolanaAccount, to: SolanaAccount, lamports: UInt64)
+        case tokenTransfer(TokenTransfer)
+        case createTokenAccount(TokenAccount)
+        case createAccount(NewAccount)
+        /// Makes a nonce or token account of a new account.
+        case initialize(SolanaAccount, controller: SolanaAccount)
+        case withdrawNonce(SolanaAccount, to: SolanaAccount, authority: SolanaAccount, lamports: UInt64)
+        /// All lamports of the token account go to the destination, also those that are wrapped SOL.
+        case close(SolanaAccount, to: SolanaAccount, owner: SolanaAccount)
+        /// Turns the lamports of a token account into wrapped SOL.
+        case wrap(SolanaAccount)
+        /// Gives an account to another program or authority.
+        case handOver(SolanaAccount)
+        case advanceNonce(SolanaAccount)
+        case memo([UInt8])
+        case unitLimit(UInt32)
+        case unitPrice(UInt64)
+        /// The size of the heap, or of the loaded accounts.
+        case memoryLimit(UInt32)
+        case unknown
+    }
+
     let program: SolanaAccount
     let accounts: [SolanaAccount]
     let data: [UInt8]
-    let bystanders: Set<SolanaAccount>
+    /// Those of its accounts that neither sign nor change.
+    private let bystanders: Set<SolanaAccount>
 
-    private func number(_ range: Range<Int>) -> UInt64 { Amount(bytes: data[range].reversed()).low }
+    /// - Parameter bystanders: the accounts of the message that neither sign nor change.
+    init(_ program: SolanaAccount, _ accounts: [SolanaAccount], _ data: [UInt8], bystanders: Set<SolanaAccount>) {
+        self.program = program
+        self.accounts = accounts
+        self.data = data
+        self.bystanders = bystanders.intersection(accounts)
+    }
+
+    var meaning: Meaning {
+        let known: Meaning? =
+            switch program {
+            case .system: ofSystem ?? ofNonces
+            case .token, .token2022: tokenTransfer.map(Meaning.tokenTransfer) ?? ofTokenAccount
+            case .tokenAccounts: ofAssociatedAccounts
+            case .memo, .firstMemo: .memo(data)
+            case .budget: ofBudget
+            default: nil
+            }
+        return known ?? .unknown
+    }
+
+    /// Whether it uses an account whose address only the network knows. The compute budget ignores its accounts.
+    var usesLookupTable: Bool { program != .budget && accounts.contains { $0.bytes.isEmpty } }
+
+    private func number(at start: Int, bytes count: Int = 8) -> UInt64 {
+        Amount(bytes: data[start..<start + count].reversed()).low
+    }
+
+    private func key(at start: Int) -> SolanaAccount { .key(Array(data[start..<start + 32])) }
 
     private func has(tag: [UInt8], bytes count: Int) -> Bool { data.count == count && data.starts(with: tag) }
 
@@ -114,19 +101,53 @@ private struct Call {
         accounts.count >= count && accounts.dropFirst(count).allSatisfy(bystanders.contains)
     }
 
-    var ofSystem: SolanaInstruction? {
+    // MARK: The system program
+
+    private var ofSystem: Meaning? {
+        // Transfer
         if has(tag: [2, 0, 0, 0], bytes: 12), has(accounts: 2) {
-            return .transfer(from: accounts[0], to: accounts[1], lamports: number(4..<12))
+            return .transfer(from: accounts[0], to: accounts[1], lamports: number(at: 4))
         }
-        return has(tag: [4, 0, 0, 0], bytes: 4) && accounts.count == 3 ? .advanceNonce(accounts[0]) : nil
+        // CreateAccount
+        if has(tag: [0, 0, 0, 0], bytes: 52), accounts.count == 2 { return newAccount(fieldsAt: 4) }
+        // CreateAccountWithSeed, which has a base and a seed of up to 32 bytes before the same fields.
+        if data.starts(with: [3, 0, 0, 0]), (92...124).contains(data.count), number(at: 36) == data.count - 92,
+            (2...3).contains(accounts.count)
+        {
+            return newAccount(fieldsAt: data.count - 48)
+        }
+        // Assign, AuthorizeNonceAccount, AssignWithSeed
+        if [1, 7, 10].contains(where: { data.starts(with: [$0, 0, 0, 0]) }), let account = accounts.first {
+            return .handOver(account)
+        }
+        return nil
     }
 
-    var ofToken: SolanaInstruction.TokenTransfer? {
+    private func newAccount(fieldsAt start: Int) -> Meaning {
+        .createAccount(
+            NewAccount(
+                address: accounts[1], payer: accounts[0], lamports: number(at: start), bytes: number(at: start + 8),
+                program: key(at: start + 16)))
+    }
+
+    private var ofNonces: Meaning? {
+        if has(tag: [4, 0, 0, 0], bytes: 4), accounts.count == 3 { return .advanceNonce(accounts[0]) }
+        if has(tag: [5, 0, 0, 0], bytes: 12), accounts.count == 5 {
+            return .withdrawNonce(accounts[0], to: accounts[1], authority: accounts[4], lamports: number(at: 4))
+        }
+        if has(tag: [6, 0, 0, 0], bytes: 36), accounts.count == 3 {
+            return .initialize(accounts[0], controller: key(at: 4))
+        }
+        return nil
+    }
+
+    // MARK: Tokens
+
+    private var tokenTransfer: TokenTransfer? {
         // Transfer
         if has(tag: [3], bytes: 9), has(accounts: 3) {
-            return .init(
-                program: program, source: accounts[0], destination: accounts[1], amount: number(1..<9), mint: nil,
-                decimals: nil)
+            return TokenTransfer(
+                source: accounts[0], destination: accounts[1], amount: number(at: 1), mint: nil, decimals: nil)
         }
         // TransferChecked
         if has(tag: [12], bytes: 10) { return checkedTransfer(amountAt: 1) }
@@ -135,29 +156,46 @@ private struct Call {
         return nil
     }
 
-    private func checkedTransfer(amountAt start: Int) -> SolanaInstruction.TokenTransfer? {
+    private func checkedTransfer(amountAt start: Int) -> TokenTransfer? {
         guard has(accounts: 4) else { return nil }
-        return .init(
-            program: program, source: accounts[0], destination: accounts[2], amount: number(start..<start + 8),
-            mint: accounts[1], decimals: data[start + 8])
+        return TokenTransfer(
+            source: accounts[0], destination: accounts[2], amount: number(at: start), mint: accounts[1],
+            decimals: data[start + 8])
+    }
+
+    private var ofTokenAccount: Meaning? {
+        switch (data.first, data.count, accounts.count) {
+        // InitializeAccount, and its forms 2 and 3
+        case (1, 1, 4): .initialize(accounts[0], controller: accounts[2])
+        case (16, 33, 3), (18, 33, 2): .initialize(accounts[0], controller: key(at: 1))
+        // SetAuthority
+        case (6, _, 1...): .handOver(accounts[0])
+        // CloseAccount
+        case (9, 1, 3): .close(accounts[0], to: accounts[1], owner: accounts[2])
+        // SyncNative, which may name the account of the rent
+        case (17, 1, 1...2): .wrap(accounts[0])
+        default: nil
+        }
     }
 
     /// Create and CreateIdempotent. Older clients add the account of the rent.
-    var ofTokenAccounts: SolanaInstruction? {
+    private var ofAssociatedAccounts: Meaning? {
         guard [[], [0], [1]].contains(data), (6...7).contains(accounts.count),
             [.token, .token2022].contains(accounts[5])
         else { return nil }
         return .createTokenAccount(
-            .init(program: accounts[5], address: accounts[1], payer: accounts[0], owner: accounts[2], mint: accounts[3])
-        )
+            TokenAccount(
+                program: accounts[5], address: accounts[1], payer: accounts[0], owner: accounts[2], mint: accounts[3]))
     }
 
-    var ofBudget: SolanaInstruction? {
+    // MARK: The compute budget
+
+    private var ofBudget: Meaning? {
         switch (data.first, data.count) {
         // The network ignores further bytes and accounts here, so they must not hide a price.
-        case (2, 5...): .unitLimit(UInt32(number(1..<5)))
-        case (3, 9...): .unitPrice(number(1..<9))
-        case (1, 5), (4, 5): accounts.isEmpty ? .memoryLimit(UInt32(number(1..<5))) : nil
+        case (2, 5...): .unitLimit(UInt32(number(at: 1, bytes: 4)))
+        case (3, 9...): .unitPrice(number(at: 1))
+        case (1, 5), (4, 5): accounts.isEmpty ? .memoryLimit(UInt32(number(at: 1, bytes: 4))) : nil
         default: nil
         }
     }

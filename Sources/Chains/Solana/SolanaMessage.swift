@@ -40,8 +40,6 @@ struct SolanaMessage: Sendable {
     let blockhash: [UInt8]
     let instructions: [SolanaInstruction]
     let budget: Budget
-    /// The accounts from lookup tables.
-    let lookedUp: [SolanaAccount]
 
     /// Reads a message, and leaves what follows it.
     init(_ reader: inout TransactionReader) throws {
@@ -71,7 +69,6 @@ struct SolanaMessage: Sendable {
         signers = Array(listed.prefix(signing))
         blockhash = parts.blockhash
         budget = parts.budget
-        lookedUp = parts.lookedUp
     }
 
     private static func version(_ reader: inout TransactionReader) throws -> Version {

@@ -22,6 +22,14 @@ package struct ApprovedRules: Sendable {
             approvals: try body[RulesCalls.approvals].map(OperationApproval.init))
     }
 
+    /// The rules that an enclave holds, unverified; nil if it has none, or cannot be reached.
+    static func held(at address: GatewayAddress, in session: CommandSession) async -> ApprovedRules? {
+        let answer = try? await GatewayClient.withClient(of: address, in: session) {
+            try await $0.call(RulesCalls.held)
+        }
+        return try? answer.map { try ApprovedRules(JSONBody(answer: $0.body, RulesCalls.held)) }
+    }
+
     /// The body of `POST /rules`.
     package var json: [UInt8] {
         var object = JSONObject()

@@ -73,6 +73,20 @@ package final class CallerKey: Sendable {
     /// The public key.
     package func point() throws -> [UInt8] { try scalar.withBytes { try P256.publicPoint(of: $0) } }
 
+    /// Creates a key in `NAME.pem`, which must not exist.
+    package static func create(_ name: String, in session: CommandSession) throws -> CallerKey {
+        let key = try CallerKey(name: name)
+        try key.pem().withBytes {
+            try FileBatch.write($0, to: "\(name).pem", mode: 0o600, force: false, remarkingOn: session.output)
+        }
+        return key
+    }
+
+    /// The entry for `callers` in the rules.
+    package func entry() throws -> JSONValue {
+        .fields(["name": .string(name), "public_key": .hex(P256.compressed(try point()))])
+    }
+
     /// The text of the file.
     package func pem() throws -> SecretBytes {
         let frame =

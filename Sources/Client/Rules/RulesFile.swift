@@ -45,14 +45,15 @@ package struct RulesFile: Sendable {
         for rule in all {
             for warning in rule.warnings { output.remark("Warning: The rule \(rule.name.quoted) \(warning).") }
         }
+        let shapes = all.map(RuleShape.init)
         for (index, rule) in all.enumerated() {
-            let cover = all.prefix(index).first { $0.covers(rule) }.map {
-                "\($0.name.quoted) comes first and matches all that it does"
+            let cover = (0..<index).first { shapes[$0].covers(shapes[index]) }.map {
+                "\(all[$0].name.quoted) comes first and matches all that it does"
             }
             if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
                 output.remark("Warning: The rule \(rule.name.quoted) is unreachable: \(cause).")
                 isSound = false
-            } else if let other = all.prefix(index).first(where: rule.overlaps) {
+            } else if let other = (0..<index).first(where: { shapes[index].overlaps(shapes[$0]) }).map({ all[$0] }) {
                 output.remark(
                     "Note: The rule \(rule.name.quoted) overlaps \(other.name.quoted), which decides where both match.")
             }

@@ -3,6 +3,7 @@
 
 import Contract
 import Glibc
+package import Quorum
 package import Rules
 import TextFormats
 
@@ -65,6 +66,25 @@ package struct RulesMemory: Sendable {
 
     /// The rules of the highest version.
     package func newest(in session: CommandSession) -> ApprovedRules? { approved(version: highest, in: session) }
+
+    /// The rules that a new version may replace: the newest that this user has seen in force, or that the gateway has
+    /// with valid approvals. And a still newer one that this user has approved, because another may have loaded it.
+    package func predecessors(
+        of new: SigningRules, under manifest: CheckedManifest?, at address: GatewayAddress?, in session: CommandSession
+    ) async -> [(rules: SigningRules, isInForce: Bool)] {
+        let earlier = versions.filter { $0 < new.version }
+        var inForce = earlier.filter(wasInForce).max().flatMap { approved(version: $0, in: session)?.rules }
+        if let manifest, let address, let held = await ApprovedRules.held(at: address, in: session),
+            held.rules.quorumKey == new.quorumKey, held.isComplete(under: manifest),
+            held.rules.version > inForce?.version ?? 0, held.rules.version < new.version
+        {
+            inForce = held.rules
+        }
+        let newer = earlier.filter { $0 > inForce?.version ?? 0 }.max().flatMap {
+            approved(version: $0, in: session)?.rules
+        }
+        return [inForce.map { ($0, true) }, newer.map { ($0, false) }].compactMap(\.self)
+    }
 
     /// Records a version with its approvals.
     package func remember(_ approved: ApprovedRules, in session: CommandSession) throws(CommandFailure) {

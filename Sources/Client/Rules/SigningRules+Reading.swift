@@ -2,12 +2,13 @@
 // Copyright (c) the renclave authors
 
 import Chains
+import Intent
 import Networks
 package import Rules
 
 extension SigningRules {
     /// Reads a document as the enclave does.
     package init(_ bytes: [UInt8]) throws {
-        try self.init(bytes, addresses: Network.address)
+        try self.init(bytes, addresses: .all)
     }
 }

@@ -61,6 +61,13 @@ package enum WalletCalls {
             "typed_data", Unread().optional, "Ethereum: the object of EIP-712, or its JSON as a text.")
         let digest = Field(
             "digest", Unread().optional, "32 bytes in hexadecimal digits, for chains that the enclave cannot read.")
+        let authorization = Field(
+            "authorization", Unread().optional,
+            "Ethereum: `chainId`, `address` and `nonce` of an EIP-7702 authorization.")
+        package let note = Field(
+            "note", Text(0...256).optional, "The caller's own text, for the members' screens and the audit log.")
+        package let dryRun = Field(
+            "dry_run", Truth().optional, "If true, nothing is signed, and the answer tells the decision.")
 
         /// The field that holds what is signed.
         package func content(_ kind: SigningKind) -> Field<Maybe<Unread>> {
@@ -69,6 +76,7 @@ package enum WalletCalls {
             case .message: message
             case .typedData: typedData
             case .digest: digest
+            case .authorization: authorization
             }
         }
     }
@@ -88,7 +96,8 @@ package enum WalletCalls {
             "signature", Text().optional, "In hexadecimal digits; for a Bitcoin message in base64. Absent for a PSBT.")
         package let transaction = Field(
             "signed_transaction", Text().optional,
-            "For the network: Ethereum with `0x`, Bitcoin in hexadecimal digits, Solana in base64.")
+            "For the network: Ethereum with `0x`, Bitcoin in hexadecimal digits, Solana in base64. Absent "
+                + "while another wallet must sign an input.")
         package let transactionID = Field(
             "transaction_id", Text().optional, "The id on the network. On Solana, only if this key pays the fee.")
         package let proof = Field(
@@ -97,6 +106,11 @@ package enum WalletCalls {
         package let hint = Field("hint", Text().optional, "A warning if the enclave cannot sign for this path.")
         package let remark = Field(
             "hint", Text().optional, "A warning if something was signed in another way than it may be meant.")
+        package let intent = Field("intent", Sealed().optional, "Dry run: [what the signature would do](#the-intent).")
+        package let words = Field("words", List(Text()).optional, "Dry run: the same, as members would see it.")
+        package let decision = Field("decision", Text().optional, "Dry run: `sign`, or the reason of the refusal.")
+        package let rule = Field("rule", Text().optional, "Dry run: the rule that permits it, perhaps with approvals.")
+        package let explanation = Field("explanation", Text().optional, "Dry run: the sentence of the refusal.")
         package let curve = Field("curve", Text(), "As in the request, or the chain's.")
         package let chain = Field("chain", NetworkName(), "The chain of the address.")
         package let path = Field("path", Text(), "The path of the key.")
@@ -162,18 +176,19 @@ package enum WalletCalls {
         roles: [.seed], needsEntry: false)
 
     static let sign = Call(
-        .post, "/sign", "Signs a transaction, a message, typed data or a digest.",
+        .post, "/sign", "Signs a transaction, a message, typed data, a digest or an authorization.",
         body: body(
             [Field("chain", NetworkName(), "Every EVM chain is `ethereum`."), request.path]
                 + SigningKind.allCases.map(request.content) + [
-                    request.approvals, request.validUntil,
+                    request.note, request.dryRun, request.approvals, request.validUntil,
                 ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
         answer: .object(
             Fields([
-                answer.signature, answer.psbt,
-                answer.publicKey,
-                answer.address, answer.transaction, answer.transactionID, answer.remark, RulesCalls.receipt,
+                answer.signature, answer.psbt, answer.publicKey, answer.address, answer.transaction,
+                answer.transactionID,
+                answer.remark, RulesCalls.receipt, answer.intent, answer.words, answer.decision, answer.rule,
+                answer.explanation,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,

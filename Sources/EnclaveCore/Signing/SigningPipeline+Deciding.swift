@@ -5,6 +5,7 @@ import Attestation
 import Chains
 import Contract
 import Intent
+import Networks
 import Protocol
 import Quorum
 import Rules
@@ -22,6 +23,8 @@ enum WithoutRules {
 /// Members must approve an operation first.
 struct ApprovalsNeeded: Error {
     let operation: WalletOperation
+    /// For the words that members see.
+    let names: Names
     /// The fingerprint of the quorum key.
     let quorumKey: [UInt8]
     /// nil if the manifest set's threshold decides.
@@ -60,15 +63,19 @@ extension SigningPipeline {
             throw EnclaveError(.busy)
         }
         try rules.requireValid(at: enclave.wallMilliseconds)
-        progress.withLock { $0.decision.operation = operation.hash(quorumKey: rules.quorumKey) }
-        guard let rule = rules.rule(for: operation.use, by: caller.name) else {
-            let outcomes = rules.outcomes(for: operation.use, by: caller.name)
-            let furthest = outcomes.map(\.progress).max()
-            progress.withLock { $0.decision.rule = outcomes.first { $0.progress == furthest }?.rule.name }
-            throw Self.notPermitted(operation.use, outcomes)
+        let deciding = rules.rule(for: operation.use, by: caller.name)
+        let nearest = deciding == nil ? rules.nearest(to: operation.use, by: caller.name) : nil
+        let rule = deciding ?? nearest?.rule
+        let read = deciding?.scope.method == .any ? nil : deciding?.reading(operation.use)
+        let use = read ?? rules.explained(operation.use)
+        progress.withLock { progress in
+            progress.decision.operation = operation.hash(quorumKey: rules.quorumKey)
+            progress.decision.rule = rule?.name
+            progress.use = use
+            progress.names = rules.names
         }
-        progress.withLock { $0.decision.rule = rule.name }
-        return rule
+        guard let deciding else { throw Self.notPermitted(operation.use, nearest, rules) }
+        return deciding
     }
 
     /// Checks all approvals, also beyond those that are needed.
@@ -82,8 +89,11 @@ extension SigningPipeline {
         let approvers = try members.approvers(
             approvals.list, of: operation.message(quorumKey: quorumKey, validUntil: end))
         guard approvers.count >= needed else {
+            var shown = operation
+            shown.use = progress.withLock { $0.use } ?? operation.use
             throw ApprovalsNeeded(
-                operation: operation, quorumKey: quorumKey, rule: rule, needed: needed, given: approvers.count,
+                operation: shown, names: progress.withLock { $0.names }, quorumKey: quorumKey, rule: rule,
+                needed: needed, given: approvers.count,
                 validUntil: end)
         }
         return approvers
@@ -96,13 +106,19 @@ extension SigningPipeline {
             hint: "members run renclave rules approve; renclave rules load then sends the rules")
     }
 
-    private static func notPermitted(_ use: WalletUse, _ outcomes: [SigningRules.Outcome]) -> RequestError {
-        let reasons = outcomes.map { " \"\($0.rule.name)\" fails: \($0.failure ?? "")." }
+    private static func notPermitted(
+        _ use: WalletUse, _ nearest: (rule: Rule, failure: Rule.Failure)?, _ rules: SigningRules
+    ) -> RequestError {
+        var why = "This caller has no rule for \(use.intent?.network.name ?? "exports")."
+        if let (rule, failure) = nearest {
+            let objection = rules.text(failure.objection, to: use)
+            why = "The nearest rule \"\(rule.name)\" fails: \(failure.condition). \(objection)."
+        }
         var hint: String?
         if use.intent == nil, let wallet = use.walletID {
             hint = "a rule for an export names the wallet by its id without a passphrase, \(Hex.encode(wallet))"
         }
-        return RequestError(.notPermitted, message: "No rule permits this.\(reasons.joined())", hint: hint)
+        return RequestError(.notPermitted, message: "No rule permits this. \(why)", hint: hint)
     }
 }
 

@@ -19,12 +19,7 @@ extension SigningPipeline {
         _ operation: WalletOperation, walletID: [UInt8], approvedBy approvers: [String], transaction: String?
     ) throws {
         progress.withLock { $0.decision.chain = operation.use.intent?.network.name }
-        guard let last = context?.lastEntry else {
-            guard enclave.identity.policy.rules.requiresSigningRules else { return }
-            throw RequestError(
-                .auditUnavailable, message: "Production signs and exports only if the gateway keeps an audit log.",
-                hint: "set AUDIT_FILE, and restart the gateway")
-        }
+        guard let last = try lastEntry() else { return }
         var decision = progress.withLock { $0.decision }
         if decision.operation == nil, let key = try enclave.read({ $0.holdings.key }) {
             decision.operation = operation.hash(quorumKey: key.pair.publicKey.fingerprint)
@@ -32,16 +27,45 @@ extension SigningPipeline {
         let now = enclave.wallMilliseconds
         let kind: AuditEvent.Kind = operation.use.intent == nil ? .export : .signature
         let text = Self.deed(operation.use, walletID: walletID, transaction: transaction)
-        let events = approvers.map { AuditEvent(.approval, at: now, "\($0) approved", decision) }
-        decision.receipt = try enclave.enter(events + [AuditEvent(kind, at: now, text, decision)], after: last)
+        var facts = facts(walletID: walletID)
+        facts[facts.count - 1].transaction = transaction
+        let approvals = approvers.map { AuditEvent(.approval, at: now, "\($0) approved", decision) }
+        let earlier = facts.dropLast().map {
+            AuditEvent(.actions, at: now, "a part of the next signature", decision, facts: $0)
+        }
+        let deed = AuditEvent(kind, at: now, text, decision, facts: facts[facts.count - 1])
+        decision.receipt = try enclave.enter(approvals + earlier + [deed], after: last)
         progress.withLock { $0.decision = decision }
+    }
+
+    /// The hash of the last entry in the gateway's audit log; nil if it keeps no log, and needs none.
+    func lastEntry() throws -> [UInt8]? {
+        guard context?.lastEntry == nil, enclave.identity.policy.rules.requiresSigningRules else {
+            return context?.lastEntry
+        }
+        throw RequestError(
+            .auditUnavailable, message: "Production signs and exports only if the gateway keeps an audit log.",
+            hint: "set AUDIT_FILE, and restart the gateway")
+    }
+
+    /// The facts of the operation, in at least one part. A line of the log is short, so each has only some actions.
+    private func facts(walletID: [UInt8]?) -> [AuditFacts] {
+        let (use, names) = progress.withLock { ($0.use, $0.names) }
+        guard let intent = use?.intent else { return [AuditFacts(wallet: walletID, intent: nil, note: nil)] }
+        let count = intent.actions.count
+        return stride(from: 0, to: max(count, 1), by: AuditFacts.mostActions).map { start in
+            let places = start..<min(start + AuditFacts.mostActions, count)
+            return AuditFacts(wallet: walletID, intent: intent.json(names: names, actions: places), note: use?.note)
+        }
     }
 
     /// Enters the refusal of a known caller. Others are only counted, so that strangers cannot fill the disk.
     func recordRefusal(_ reason: Reason) {
         guard let last = context?.lastEntry else { return }
         let decision = progress.withLock { $0.decision }
-        let event = AuditEvent(.refusal, at: enclave.wallMilliseconds, "was refused: \(reason.rawValue)", decision)
+        let facts = facts(walletID: progress.withLock { $0.use?.walletID })[0]
+        let event = AuditEvent(
+            .refusal, at: enclave.wallMilliseconds, "was refused: \(reason.rawValue)", decision, facts: facts)
         guard decision.caller != nil, reason != .rateLimited, let receipt = try? enclave.enter([event], after: last)
         else {
             return enclave.audit.countRefusal()
@@ -54,7 +78,7 @@ extension SigningPipeline {
         switch use.act {
         case .export(_, let fingerprint): return "exported \(wallet) to the key \(Hex.encode(fingerprint))"
         case .sign(let intent):
-            let what = transaction.map { "the transaction \($0)" } ?? "a \(intent.kind.rawValue)"
+            let what = transaction.map { "the transaction \($0)" } ?? intent.kind.withArticle
             return "signed \(what) on \(intent.network.name) with \(wallet)"
         }
     }

@@ -4,6 +4,7 @@
 import Chains
 import Contract
 import Intent
+import Networks
 import Primitives
 import Protocol
 import Rules
@@ -19,6 +20,10 @@ final class SigningPipeline: Sendable {
     struct Progress {
         var caller: KnownCaller?
         var decision = Decision()
+        /// The operation with what the rules know of its method.
+        var use: WalletUse?
+        /// Those of the rules that have decided.
+        var names = Names.none
     }
 
     let enclave: Enclave
@@ -68,18 +73,10 @@ final class SigningPipeline: Sendable {
         try enclave.read { $0.holdings.rules }?.rules.cost(of: intent) ?? 0
     }
 
-    /// Signs, if that is permitted.
-    func sign(
-        _ signable: any Signable, from content: JSONNode, with wallet: Wallet, origin: WalletOrigin?,
-        approvals: BroughtApprovals
-    ) throws -> Signed {
-        let walletID = wallet.names.identifier
-        let operation = WalletOperation(signable, from: content, origin: origin, walletID: walletID)
-        return try perform(operation, walletID: walletID, approvals: approvals, withoutRules: .asPolicySays) {
-            let signed = try signable.sign(
-                with: Keychain(wallet, for: signable.intent.network), entropy: enclave.entropy)
-            return (signed, signed.texts.identifier)
-        }
+    /// Whether a PSBT may have inputs of other wallets. Without a rule for them, they are a mistake of the client.
+    func permitsForeignInputs(on network: Network) throws -> Bool {
+        guard network.family.features.contains(.foreignInputs) else { return false }
+        return try enclave.read { $0.holdings.rules }?.rules.permits(.foreignInputs) ?? false
     }
 
     /// Decides, acts and records. If any step throws, the product does not leave.
@@ -89,6 +86,7 @@ final class SigningPipeline: Sendable {
         _ operation: WalletOperation, walletID: [UInt8], approvals: BroughtApprovals, withoutRules: WithoutRules,
         _ act: () throws -> (product: Product, transaction: String?)
     ) throws -> Product {
+        progress.withLock { $0.use = operation.use }
         let approvers = try decide(operation, approvals: approvals, withoutRules: withoutRules)
         let done = try act()
         try record(operation, walletID: walletID, approvedBy: approvers, transaction: done.transaction)

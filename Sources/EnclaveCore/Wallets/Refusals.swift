@@ -40,7 +40,8 @@ extension RefusalMessage {
                 hint: "each member runs renclave approve-operation with this answer; then send the same request with "
                     + "\"approvals\" and \"valid_until_ms\"",
                 wanted: WantedOperation(
-                    json: error.operation.json(quorumKey: error.quorumKey), threshold: UInt32(error.needed),
+                    json: error.operation.json(quorumKey: error.quorumKey, names: error.names),
+                    threshold: UInt32(error.needed),
                     validUntil: error.validUntil))
         default: return nil
         }

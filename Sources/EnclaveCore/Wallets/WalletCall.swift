@@ -25,6 +25,8 @@ struct WalletCall: Sendable {
     let source: WalletSource
     let task: Task
     let approvals: BroughtApprovals
+    let note: String?
+    let isDryRun: Bool
     /// SHA-256 of the client's JSON, which the proof covers.
     let digest: [UInt8]
 
@@ -34,6 +36,8 @@ struct WalletCall: Sendable {
         source = try WalletSource(body, in: text, arena: arena, mayBeNew: call == .create)
         task = try Self.task(call, of: body)
         approvals = try BroughtApprovals(body)
+        note = try body[WalletCalls.request.note]
+        isDryRun = try body[WalletCalls.request.dryRun] ?? false
         self.digest = digest
     }
 

@@ -29,6 +29,8 @@ final class WalletWork: Sendable {
         let seals = if case .create = call.task { true } else { false }
         opener = try WalletOpener(call.source, seals: seals, in: pipeline.enclave)
         if case .sign(let request) = call.task, request.content.byteCount <= Self.quickContentBytes {
+            var request = request
+            if try pipeline.permitsForeignInputs(on: request.network) { request.foreignInputs = .unmarked }
             signable = try request.read()
         } else {
             signable = nil
@@ -78,17 +80,44 @@ final class WalletWork: Sendable {
 
     // MARK: What rules decide on
 
+    /// Only the open wallet can tell its own inputs from those of others, so a PSBT that may have both is read again.
+    private func read(_ request: SigningRequest, with wallet: Wallet) throws -> any Signable {
+        guard try pipeline.permitsForeignInputs(on: request.network) else { return try signable ?? request.read() }
+        var request = request
+        request.foreignInputs = .allBut(fingerprint: wallet.names.fingerprint)
+        return try request.read()
+    }
+
     private func sign(_ request: SigningRequest, with wallet: Wallet) throws -> JSONObject {
-        let signable = try signable ?? request.read()
-        let signed = try pipeline.sign(
-            signable, from: request.content, with: wallet, origin: call.source.origin, approvals: call.approvals)
+        let signable = try read(request, with: wallet)
+        let keychain = Keychain(wallet, for: request.network)
+        let key = try signable.key(in: keychain)
+        let address = try request.network.address(of: key)
+        let walletID = wallet.names.identifier
+        var operation = WalletOperation(signable, from: request.content, origin: call.source.origin, walletID: walletID)
+        operation.use = operation.use.with(signable.intent(signedBy: address))
+        operation.use.note = call.note
+
         var answer = JSONObject(capacity: 1024)
-        answer.write(keys.signature, signed.texts.signature)
-        answer.write(keys.psbt, signed.texts.psbt)
-        answer.write(keys.publicKey, try signed.key.publicKey())
-        answer.write(keys.address, try request.network.address(of: signed.key))
-        answer.write(keys.transaction, signed.texts.transaction)
-        answer.write(keys.transactionID, signed.texts.identifier)
+        guard !call.isDryRun else {
+            answer.write(try pipeline.rehearse(operation, approvals: call.approvals))
+            answer.write(keys.publicKey, try key.publicKey())
+            answer.write(keys.address, address.description)
+            answer.write(keys.remark, signable.hint)
+            return answer
+        }
+        let texts = try pipeline.perform(
+            operation, walletID: walletID, approvals: call.approvals, withoutRules: .asPolicySays
+        ) {
+            let texts = try signable.sign(with: keychain, entropy: enclave.entropy)
+            return (texts, texts.identifier)
+        }
+        answer.write(keys.signature, texts.signature)
+        answer.write(keys.psbt, texts.psbt)
+        answer.write(keys.publicKey, try key.publicKey())
+        answer.write(keys.address, address.description)
+        answer.write(keys.transaction, texts.transaction)
+        answer.write(keys.transactionID, texts.identifier)
         answer.write(keys.remark, signable.hint)
         answer.write(RulesCalls.receipt, pipeline.decision?.receipt?.json.compact())
         return answer
@@ -138,7 +167,7 @@ final class WalletWork: Sendable {
         let curve = network.family.curve
         let first = try wallet.key(at: path, on: curve)
         let paths = try path.following(count ?? 1, on: curve)
-        let all = try paths.map { try network.address(of: wallet.key(at: $0, on: curve)) }
+        let all = try paths.map { try network.address(of: wallet.key(at: $0, on: curve)).description }
         var answer = JSONObject()
         answer.write(keys.address, all[0])
         answer.write(keys.path, "\(path)")

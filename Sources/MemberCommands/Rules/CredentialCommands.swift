@@ -28,15 +28,7 @@ struct CallerCreateCommand: MemberCommand {
             throw CommandFailure.failed(
                 "\(path) already exists. Nothing was written.", hint: "Give a new key a new name.")
         }
-        let point = try CommandFailure.explaining {
-            let key = try CallerKey(name: name)
-            try key.pem().withBytes {
-                try FileBatch.write($0, to: path, mode: 0o600, force: false, remarkingOn: session.output)
-            }
-            return try key.point()
-        }
-        try session.output.json(
-            JSONValue.fields(["name": .string(name), "public_key": .hex(P256.compressed(point))]).line)
+        try session.output.json(CommandFailure.explaining { try CallerKey.create(name, in: session).entry() }.line)
         session.output.remark("The secret key is in \(path). Add the line above to \"callers\" in the rules.")
         return .done
     }

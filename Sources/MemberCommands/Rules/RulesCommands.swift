@@ -47,67 +47,21 @@ struct RulesCheckCommand: MemberCommand {
                 hint: "Remove \"passphrase\", and put that id into \"wallet_id\". renclave wallet account "
                     + "--wallet-id any shows it.")
         }
-        var (rows, isPermitted) = (Screen.rows(of: use), false)
+        var (rows, isPermitted) = (file.rules.screen(of: use), false)
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
             let deciding = file.rules.rule(for: use, by: name)
             let verdict = deciding.map { $0.approvals == 0 ? "permitted" : "permitted with \($0.approvals) approvals" }
             rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))
-            rows += file.rules.outcomes(for: use, by: name).map { outcome in
-                let match = outcome.rule.name == deciding?.name ? "decides" : "matches, but comes later"
-                return ("  \(outcome.rule.name)", outcome.failure.map { "fails: \($0)" } ?? match)
+            rows += file.rules.rules.map { rule in
+                guard let failure = rule.firstFailure(for: use, by: name) else {
+                    return ("  \(rule.name)", rule.name == deciding?.name ? "decides" : "matches, but comes later")
+                }
+                return ("  \(rule.name)", "fails: \(failure.condition). \(file.rules.text(failure.objection, to: use))")
             }
             isPermitted = isPermitted || deciding != nil
         }
         try session.output.lines(LabelledLines(screen: rows).lines)
         return isPermitted ? .done : .failed
-    }
-}
-
-/// `renclave rules approve`
-struct RulesApproveCommand: MemberCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "approve", abstract: "Show rules in words, and sign them as a member.",
-        discussion: """
-            The approval goes into FILE.approvals. Ask the owner of each caller for its key, in person or by phone. \
-            From now on, an enclave that you unlock accepts no older rules.
-            """)
-
-    @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
-    var file: String
-
-    @OptionGroup var member: OwnKeyOptions
-    @OptionGroup var own: QuorumOptions
-
-    @Flag(help: "Approve without asking.")
-    var yes = false
-
-    @Flag(help: "Allow a version that is more than ten billion above the last one.")
-    var allowJump = false
-
-    func run(in session: CommandSession) async throws -> CommandStatus {
-        let (file, manifest) = (try RulesFile(file, in: session), try own.manifest(in: session))
-        let (rules, memory) = (file.rules, RulesMemory(quorumKey: file.rules.quorumKey, in: session))
-        try file.check(against: manifest, in: session)
-        if let manifest, let change = try file.changedLineEnds(under: manifest, in: session) {
-            session.output.remark("Warning: \(change)")
-        }
-        try memory.demandNewest(rules, in: session)
-        if !allowJump { try memory.requireSmallStep(to: rules) }
-        for line in LabelledLines(rules.words).lines { session.output.remark(line) }
-        _ = file.remarkOnOrder(to: session.output)
-        try Confirmation.demandPossible(isGiven: yes, in: session)
-        let member = try member.approver(under: manifest, in: session)
-        try Confirmation.ask("Let these callers move money as the rules say?", isGiven: yes, in: session)
-        let approval = try member.approval(of: rules.approvalMessage)
-        let others = try manifest.map { rules.valid(try file.approvals(in: session), under: $0) } ?? []
-        try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]), in: session)
-        try file.add(approval, in: session)
-        let count = try manifest.map {
-            " It has \(try rules.valid(file.approvals(in: session), under: $0).count) of "
-                + "\($0.manifestSet.threshold) approvals."
-        }
-        try session.output.lines(["Approved in \(file.approvalsPath).\(count ?? "")"])
-        return .done
     }
 }
 

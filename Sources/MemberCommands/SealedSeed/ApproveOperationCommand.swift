@@ -58,7 +58,8 @@ struct ApproveOperationCommand: MemberCommand {
             [file, member.key, member.passphraseFile, own.quorum], writing: [target.output])
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let operation = try OfferedOperation(MemberFiles.read(file, "operation", in: session))
-        for line in operation.lines(isWhole: screen.whole) { session.output.remark(line) }
+        let rules = RulesMemory(quorumKey: operation.quorumKey, in: session).newest(in: session)?.rules
+        for line in operation.lines(by: rules, isWhole: screen.whole) { session.output.remark(line) }
         try operation.demandCurrent(at: session.clock())
         let (manifest, receiver) = (try own.manifest(in: session), operation.recipientFingerprint)
         guard !yes || manifest != nil && (receiver == nil || recipient != nil) else {
@@ -105,8 +106,12 @@ struct ApproveOperationCommand: MemberCommand {
 
 extension OfferedOperation {
     /// For a person. It has only what a member signs, and so not the number of approvals.
-    func lines(isWhole: Bool = false) -> [String] {
+    ///
+    /// - Parameter rules: the member's own copy, for symbols, names and methods. The file is not trusted with those.
+    func lines(by rules: SigningRules? = nil, isWhole: Bool = false) -> [String] {
         let head = [("Quorum key", Hex.encode(quorumKey)), ("Valid to", end.text)]
-        return LabelledLines(screen: head + Screen.rows(of: operation.use, isWhole: isWhole)).lines
+        let rows =
+            rules?.screen(of: operation.use, isWhole: isWhole) ?? Screen.rows(of: operation.use, isWhole: isWhole)
+        return LabelledLines(screen: head + rows).lines
     }
 }

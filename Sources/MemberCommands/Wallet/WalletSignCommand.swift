@@ -9,6 +9,7 @@ import Intent
 import Networks
 import Protocol
 import Quorum
+import Rules
 import TextFormats
 import Wallets
 
@@ -43,6 +44,15 @@ struct WalletSignCommand: MemberCommand {
     @Option(help: ArgumentHelp("32 bytes, for a chain whose transactions cannot be read.", valueName: "hex"))
     var digest: String?
 
+    @Option(help: ArgumentHelp("An authorization of EIP-7702, in JSON.", valueName: "file"), completion: .file())
+    var authorization: String?
+
+    @Option(help: ArgumentHelp("Your own words, for the members' screens and the audit log.", valueName: "text"))
+    var note: String?
+
+    @Flag(help: "Sign nothing, and show what the enclave would decide. The exit status is 1 unless it would sign.")
+    var dryRun = false
+
     @Flag(help: "Sign without asking.")
     var yes = false
 
@@ -51,43 +61,82 @@ struct WalletSignCommand: MemberCommand {
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
-        guard [transaction, message, messageHex, messageFile, typedData, digest].count(where: { $0 != nil }) == 1 else {
+        guard
+            [transaction, message, messageHex, messageFile, typedData, digest, authorization].count(where: { $0 != nil }
+            ) == 1
+        else {
             throw ValidationError(
-                "Use exactly one of --transaction, --message, --message-hex, --message-file, --typed-data and "
-                    + "--digest.")
+                "Use exactly one of --transaction, --message, --message-hex, --message-file, --typed-data, "
+                    + "--digest and --authorization.")
         }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try MemberFiles.demandOneStandardInput([transaction, messageFile, typedData] + wallet.files)
+        try MemberFiles.demandOneStandardInput([transaction, messageFile, typedData, authorization] + wallet.files)
         let source = try wallet.read(in: session)
         let (kind, text) = try content(in: session)
         let node = try JSONNode(file: text, kind.rawValue, name: kind.rawValue)
         let signable = try CommandFailure.explaining {
-            try SigningRequest(kind, node, on: place.chain, path: place.path()).read()
+            var request = try SigningRequest(kind, node, on: place.chain, path: place.path())
+            request.foreignInputs = .unmarked
+            return try request.read()
         }
         if let hint = signable.hint {
             let words = "The message is signed as text. To sign the bytes that its digits stand for, use --message-hex"
             session.output.remark("Warning: \(kind == .message ? words : hint).")
         }
-        let rows = Screen.rows(of: signable.intent, isWhole: screen.whole)
-        for line in LabelledLines(screen: rows).lines { session.output.remark(line) }
-        try Confirmation.demandPossible(isGiven: yes, in: session)
-        try Confirmation.ask("Sign this?", isGiven: yes, in: session)
+        try show(signable.intent, in: session)
+        if !dryRun {
+            try Confirmation.demandPossible(isGiven: yes, in: session)
+            try Confirmation.ask("Sign this?", isGiven: yes, in: session)
+        }
         let signed = try await access.withClient(needsProof: false, in: session) { client in
             try await approval.ask(.sign, source, client, in: session) { object in
                 place.write(to: &object)
                 object.write(WalletCalls.request.content(kind), node)
+                object.write(WalletCalls.request.note, note)
+                object.write(WalletCalls.request.dryRun, dryRun ? true : nil)
             }
         }
+        return try dryRun
+            ? tell(decisionIn: signed, to: session.output) : tell(signed, of: signable, to: session.output)
+    }
+
+    /// The rules that this user has approved or loaded give symbols, names and methods.
+    private func show(_ intent: Intent, in session: CommandSession) throws(CommandFailure) {
+        let key = try access.own.manifest(in: session)?.quorumKey.fingerprint
+        let rules = key.flatMap { RulesMemory(quorumKey: $0, in: session).newest(in: session)?.rules }
+        let read = rules?.explained(WalletUse(origin: nil, walletID: nil, .sign(intent))).intent ?? intent
+        let rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: screen.whole)
+        for line in LabelledLines(screen: (note.map(Screen.rows(ofNote:)) ?? []) + rows).lines {
+            session.output.remark(line)
+        }
+    }
+
+    private func tell(decisionIn run: WalletClient.Exchange, to output: CommandOutput) throws -> CommandStatus {
         let keys = WalletCalls.answer
-        let result = try signed[(kind == .transaction ? keys.transaction : keys.signature).required()]
+        let decision = try run[keys.decision.required()]
+        let rule = try run[keys.rule].map { ", by the rule \($0.quoted)" } ?? ""
+        let line =
+            decision == "sign" ? "The enclave would sign this\(rule)." : "The enclave would refuse this: \(decision)."
+        try access.json
+            ? output.json(run.answer.json ?? "") : output.lines([line] + [run[keys.explanation]].compactMap(\.self))
+        return decision == "sign" ? .done : .failed
+    }
+
+    private func tell(
+        _ signed: WalletClient.Exchange, of signable: any Signable, to output: CommandOutput
+    ) throws -> CommandStatus {
+        let keys = WalletCalls.answer
         let texts = try SignedTexts(
             signature: signed[keys.signature], psbt: signed[keys.psbt], transaction: signed[keys.transaction],
             identifier: signed[keys.transactionID])
         guard signable.isAnswered(by: texts) else { throw CommandFailure.forged }
-        if let stated = texts.identifier { session.output.remark("Signed. The id of the transaction is \(stated).") }
-        try access.json ? session.output.json(signed.answer.json ?? "") : session.output.lines([result])
+        let result = signable.intent.kind == .transaction ? texts.transaction ?? texts.psbt : texts.signature
+        guard let result else { throw CommandFailure.forged }
+        if let stated = texts.identifier { output.remark("Signed. The id of the transaction is \(stated).") }
+        if result == texts.psbt { output.remark("Signed. Other wallets must still sign their inputs of this PSBT.") }
+        try access.json ? output.json(signed.answer.json ?? "") : output.lines([result])
         return .done
     }
 
@@ -97,6 +146,9 @@ struct WalletSignCommand: MemberCommand {
         if let messageHex { return (.message, JSONValue.fields(["hex": .string(messageHex)]).compact()) }
         if let digest { return (.digest, JSONValue.string(digest).compact()) }
         if let typedData { return (.typedData, try MemberFiles.read(typedData, "typed data", in: session)) }
+        if let authorization {
+            return (.authorization, try MemberFiles.read(authorization, "authorization", in: session))
+        }
         if let messageFile {
             let bytes = try MemberFiles.read(messageFile, "message", in: session)
             return (.message, JSONValue.fields(["hex": .hex(bytes)]).compact())

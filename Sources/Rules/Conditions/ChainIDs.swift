@@ -8,30 +8,29 @@ import Networks
 /// The chains of a network that has many. A message names none, and is not judged.
 package struct ChainIDs: ContentCondition {
     package static let name = "chain_ids"
-    /// nil for any.
-    package let identifiers: Set<Amount>?
+
     private let scope: RuleScope
 
-    static func need(for kind: OperationKind, in scope: RuleScope) -> Need {
-        if kind == .sign(.typedData) { return .required }
-        return kind == .sign(.transaction) && scope.hasChainIDs ? .optional : .useless
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+        if subject == .sign(.typedData) { return scope.has(Domain.self) ? .useless : .required }
+        return scope.hasChainIDs && (subject.isTransaction || subject == .sign(.authorization)) ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        identifiers = try node?.set { try $0.amount(bits: 64) }
+    init(_ node: JSONNode?, in scope: RuleScope) {
         self.scope = scope
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard let identifiers, let intent = use.intent, [.transaction, .typedData].contains(intent.kind) else {
-            return true
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let identifiers = scope.chainIDs, let intent = use.intent, ![.message, .digest].contains(intent.kind)
+        else {
+            return nil
         }
-        guard let chainID = intent.chainID else { return false }
-        return identifiers.contains(chainID)
+        guard let chainID = intent.chainID else { return "This names no chain id; a rule for it needs \"domain\"" }
+        return identifiers.contains(chainID) ? nil : "It is not for the chain \(chainID)"
     }
 
     package var statements: [Statement] {
-        if let identifiers { return [("chain ids", identifiers.map(\.description).listed)] }
-        return scope.allowsTransactions && scope.hasChainIDs ? [("chain ids", "ANY")] : []
+        if let identifiers = scope.chainIDs { return [("chain ids", identifiers.map(\.description).listed)] }
+        return scope.subjects.contains { Self.need(for: $0, in: scope) == .optional } ? [("chain ids", "ANY")] : []
     }
 }

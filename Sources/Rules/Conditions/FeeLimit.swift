@@ -8,25 +8,24 @@ import Networks
 /// The most that one transaction may cost.
 package struct FeeLimit: ContentCondition {
     package static let name = "max_fee"
+
     /// nil for any amount.
-    package let limit: Amount?
+    package let limit: Quantity?
     private let scope: RuleScope
 
-    static func need(for kind: OperationKind, in scope: RuleScope) -> Need {
-        kind == .sign(.transaction) ? .optional : .useless
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+        subject.isTransaction ? .optional : .useless
     }
 
     init(_ node: JSONNode?, in scope: RuleScope) throws {
-        limit = try node?.limit()
+        limit = try node.map { try Quantity(coins: $0, in: scope) }
         self.scope = scope
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard let limit, let fee = use.intent?.fee else { return true }
-        return fee.amount <= limit
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let limit, let intent = use.intent, let fee = intent.fee else { return nil }
+        return limit.objection(toCoins: fee.amount, of: intent, "The fee can be")
     }
 
-    package var statements: [Statement] {
-        scope.allowsTransactions ? [("fee", scope.coins(upTo: limit))] : []
-    }
+    package var statements: [Statement] { scope.allowsTransactions ? [("fee", scope.coins(upTo: limit))] : [] }
 }

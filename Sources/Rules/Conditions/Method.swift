@@ -1,30 +1,73 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ABI
 import Contract
 package import Intent
 import Networks
+import TextFormats
 
-/// The method that a transaction calls. A rule without one permits no call, and a rule with one nothing else.
+/// The method that a transaction or a Safe calls. A rule without one permits no call, and a rule with one nothing else.
+///
+/// The exception is a Safe, whose `max_amount` names a token: it may call the three methods of ERC-20.
 package struct Method: ContentCondition {
     package static let name = "method"
-    package let method: TokenMethod?
 
-    static func need(for kind: OperationKind, in scope: RuleScope) -> Need {
-        kind == .sign(.transaction) && scope.tokens == .byMethod ? .optional : .useless
+    private let scope: RuleScope
+
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+        if subject == .sign(.typedData) { return scope.isForSafe ? .optional : .useless }
+        return subject == .sign(.transaction) && scope.tokens == .byMethod ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        method = try node?.one(of: TokenMethod.allCases, \.rawValue)
+    init(_ node: JSONNode?, in scope: RuleScope) {
+        self.scope = scope
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard let calls = use.transaction?.calls else { return true }
-        guard let method else { return calls.isEmpty }
-        return !calls.isEmpty && calls.allSatisfy { $0.method == method.rawValue }
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let intent = use.intent, judges(intent) else { return nil }
+        let calls = intent.calls
+        switch scope.method {
+        case .any: return nil
+        case nil:
+            guard let call = calls.first(where: { intent.kind == .transaction || !$0.isOfToken }) else { return nil }
+            return "It permits no call, and this calls \(call.words)"
+        case .one(let signature):
+            guard !calls.isEmpty else { return "It is for calls of \(signature.canonical), and this has no call data" }
+            guard let call = calls.first(where: { $0.method != signature.canonical }) else { return nil }
+            guard call.data.starts(with: signature.selector) else {
+                return "It is for calls of \(signature.canonical), and this calls \(call.words)"
+            }
+            return "The call data is no exact encoding of \(signature.canonical); check padding, offsets and lengths"
+        }
+    }
+
+    private func judges(_ intent: Intent) -> Bool {
+        guard !intent.deploys, intent.delegations.isEmpty else { return false }
+        return intent.kind == .transaction
+            || intent.kind == .typedData && scope.isForSafe && scope.judgesEffectsOfTypedData
     }
 
     package var statements: [Statement] {
-        method.map { [("method", $0.rawValue)] } ?? []
+        guard let method = scope.method else { return [] }
+        return [("method", method.signature?.named ?? "ANY call data, which the enclave does not read")]
+    }
+}
+
+extension ContractCall {
+    fileprivate var words: Wording { "\(method ?? "the method 0x" + Hex.encode(Array(data.prefix(4)))) of \(contract)" }
+}
+
+extension Action {
+    /// A call with the arguments that a signature names; anything else as it is.
+    func read(by signature: MethodSignature, _ formats: AddressFormats) -> [Action] {
+        guard case .call(let call) = self, call.method == nil || call.method == signature.canonical,
+            let (arguments, rest) = signature.decode(call.data, address: formats.ofArgument)
+        else { return [self] }
+        let named = ContractCall(
+            contract: call.contract, data: call.data, value: call.value, method: signature.canonical,
+            arguments: arguments)
+        // For a method that the chain's reader knows, the bytes after the arguments are a memo already.
+        return [.call(named)] + (rest.isEmpty || call.method != nil ? [] : [.memo(Memo(rest, in: .callData))])
     }
 }

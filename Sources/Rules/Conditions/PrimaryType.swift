@@ -8,30 +8,25 @@ import Networks
 /// The name of the type of typed data.
 package struct PrimaryType: ContentCondition {
     package static let name = "primary_type"
-    package let type: String?
+
     private let scope: RuleScope
 
-    static func need(for kind: OperationKind, in scope: RuleScope) -> Need {
-        kind == .sign(.typedData) ? .required : .useless
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+        subject == .sign(.typedData) ? .required : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        type = try node?.string()
+    init(_ node: JSONNode?, in scope: RuleScope) {
         self.scope = scope
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard case .typedData(let primaryType, _) = use.intent?.subject else { return true }
-        return primaryType == type
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let message = use.intent?.typedMessage, message.primaryType != scope.primaryType else { return nil }
+        return "It is for the type \(ForeignText.quoted(scope.primaryType ?? ""))"
     }
 
     package var statements: [Statement] {
-        guard let type else { return [] }
-        return [
-            (
-                "typed data",
-                scope.hasLimits ? "none, because of the limits" : "\(ForeignText.quoted(type)), with ANY content"
-            )
-        ]
+        guard let type = scope.primaryType else { return [] }
+        let isBound = scope.judgesEffectsOfTypedData || scope.has(Arguments.self)
+        return [("typed data", ForeignText.quoted(type) + (isBound ? "" : ", with ANY content"))]
     }
 }

@@ -6,41 +6,104 @@ package import Intent
 import Networks
 import Synchronization
 
-/// Who may be paid, or be allowed to take money. The owner of a token account stands for that account.
+/// An entry of `to`.
+package struct Payee: Hashable, Sendable, CustomStringConvertible {
+    package let address: Address
+    /// If set, a payment must carry this memo, and no other.
+    package let memo: [UInt8]?
+
+    package init(_ address: Address, memo: [UInt8]?) {
+        self.address = address
+        self.memo = memo
+    }
+
+    package var description: String {
+        "\(address)" + (memo.map { " with the memo \(ForeignText.quoted(String(decoding: $0, as: UTF8.self)))" } ?? "")
+    }
+}
+
+/// Who may be paid, be allowed to take money, or get an account. The owner of a token account stands for that account.
 package struct Receivers: ContentCondition {
     package static let name = "to"
+
     /// nil for anyone.
-    package let addresses: Set<Address>?
+    package let payees: Set<Payee>?
+    private let addresses: Set<Address>
     private let scope: RuleScope
     private let derived = DerivedAccounts()
 
-    static func need(for kind: OperationKind, in scope: RuleScope) -> Need {
-        kind == .sign(.transaction) ? .optional : .useless
-    }
-
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        addresses = try node?.set(scope.address)
-        self.scope = scope
-    }
-
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard let addresses, let intent = use.transaction else { return true }
-        return intent.transfers.map(\.receiver).allSatisfy { receiver in
-            if addresses.contains(receiver.address) { return true }
-            guard let accounts = receiver.accounts else { return false }
-            return derived.accounts(accounts, of: addresses).contains(receiver.address.bytes)
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+        switch subject {
+        case .sign(.typedData): scope.toNamesContracts && scope.approvals == 0 ? .required : .optional
+        case .sign(.transaction), .sign(.authorization): scope.method?.isOfToken == false ? .useless : .optional
+        case .sign(.message), .sign(.digest), .deploy, .delegate, .export: .useless
         }
     }
 
+    init(_ node: JSONNode?, in scope: RuleScope) throws {
+        payees = try scope.payees()
+        addresses = Set(payees?.map(\.address) ?? [])
+        self.scope = scope
+        let tokens = try scope.tokenLimit()?.entries.compactMap(\.asset.contract) ?? []
+        if let node, scope.isForSafe, !scope.toNamesContracts, !addresses.isDisjoint(with: tokens) {
+            throw node.refusal(
+                .badRules, "names the token, but lists who gets it",
+                hint: "the symbol in \"max_amount\" names the token")
+        }
+    }
+
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard payees != nil, let intent = use.intent else { return nil }
+        guard !intent.deploys || intent.coins == .zero else { return "A new contract can pass its coins on to anyone" }
+        let memos = intent.memos.map(\.bytes)
+        for delegation in intent.delegations where delegation.target.map({ names($0, memos) }) != true {
+            return "This \(delegation.words), which the rule does not name"
+        }
+        if scope.toNamesContracts, !intent.calls.isEmpty {
+            guard let call = intent.calls.first(where: { !names($0.contract, memos) }) else { return nil }
+            return "The Safe calls \(call.contract), which the rule does not name"
+        }
+        // Unless `max_amount` names the token, anyone's contract can pose as one, and keep the coins that it gets.
+        if scope.isForSafe, !scope.has(TokenLimit.self),
+            let call = intent.calls.first(where: { $0.value != .zero && !names($0.contract, memos) })
+        {
+            return "\(Money(call.value, .coin)) goes to \(call.contract), which the rule does not name"
+        }
+        for transfer in intent.transfers where !transfer.receiver.isOwn {
+            let owner = owner(of: transfer.receiver)
+            guard !names(owner, memos) else { continue }
+            let flaw =
+                addresses.contains(owner) ? "without the memo that the rule demands" : "which the rule does not name"
+            let place = transfer.place.map { " in \($0)" } ?? ""
+            return "\(transfer.money)\(place) goes to \(transfer.receiver.address), \(flaw)"
+        }
+        return nil
+    }
+
+    private func names(_ address: Address, _ memos: [[UInt8]]) -> Bool {
+        guard let payees else { return true }
+        if payees.contains(Payee(address, memo: nil)) { return true }
+        return memos.count == 1 && payees.contains(Payee(address, memo: memos[0]))
+    }
+
+    /// The listed owner of a token account; otherwise the receiver itself.
+    private func owner(of receiver: Receiver) -> Address {
+        guard !addresses.isEmpty, !addresses.contains(receiver.address), let accounts = receiver.accounts else {
+            return receiver.address
+        }
+        return derived.owners(accounts, among: addresses)[receiver.address.bytes] ?? receiver.address
+    }
+
     package func cost(of intent: Intent) -> Int {
-        guard let addresses else { return 0 }
         let names = Set(intent.transfers.compactMap(\.receiver.accounts?.name))
         return addresses.count * names.count { !derived.has($0) }
     }
 
     package var statements: [Statement] {
-        guard scope.allowsTransactions else { return [] }
-        return [("to", addresses?.map(\.description).listed ?? "ANYONE")]
+        let label = scope.toNamesContracts ? "may call" : "to"
+        if let payees { return [(label, payees.map(scope.text).listed)] }
+        let pays = scope.subjects.contains(.sign(.transaction)) && scope.method?.isOfToken != false
+        return pays || scope.allowsTypedData && scope.judgesEffectsOfTypedData ? [(label, "ANYONE")] : []
     }
 }
 
@@ -49,14 +112,16 @@ private final class DerivedAccounts: Sendable {
     /// A rule for any token could otherwise fill the memory.
     private static let mostTokens = 8
 
-    private let byToken = Mutex<[[UInt8]: Set<[UInt8]>]>([:])
+    private let byToken = Mutex<[[UInt8]: [[UInt8]: Address]]>([:])
 
     func has(_ name: [UInt8]) -> Bool { byToken.withLock { $0[name] != nil } }
 
-    func accounts(_ accounts: OwnedAccounts, of owners: Set<Address>) -> Set<[UInt8]> {
+    /// The owners, by the bytes of their accounts.
+    func owners(_ accounts: OwnedAccounts, among owners: Set<Address>) -> [[UInt8]: Address] {
         if let known = byToken.withLock({ $0[accounts.name] }) { return known }
         // Outside the lock, so that other calls do not wait for it.
-        let all = Set(owners.compactMap(accounts.account))
+        let pairs = owners.compactMap { owner in accounts.account(owner).map { ($0, owner) } }
+        let all = Dictionary(pairs) { first, _ in first }
         byToken.withLock { byToken in
             if byToken.count >= Self.mostTokens { byToken.removeAll() }
             byToken[accounts.name] = all

@@ -26,9 +26,9 @@ package struct Recipients: ContentCondition {
             } ?? []
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard case .export(let recipient, _) = use.act else { return true }
-        return keys.contains(recipient)
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard case .export(let recipient, let fingerprint) = use.act, !keys.contains(recipient) else { return nil }
+        return "It does not name the key \(Hex.encode(fingerprint))"
     }
 
     package var statements: [Statement] {

@@ -13,7 +13,7 @@ protocol Safeguard: ContentCondition {
 extension Safeguard {
     static var field: String? { nil }
 
-    static func need(for kind: OperationKind, in scope: RuleScope) -> Need { .useless }
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need { .useless }
 
     init(_ node: JSONNode?, in scope: RuleScope) {
         self.init(in: scope)
@@ -23,42 +23,71 @@ extension Safeguard {
     package var statements: [Statement] { [] }
 }
 
-/// A permit can give away everything, and the enclave does not see to whom or how much. So a rule with limits matches
-/// no typed data.
-package struct UnlimitedTypedData: Safeguard {
-    package static let name = "its limits cannot be applied to typed data"
-    private let hasLimits: Bool
+/// Handing over an account passes every limit, so a rule must allow it by name. ``Programs`` judges instructions.
+package struct Delegations: Safeguard {
+    package static let name = "delegate"
+
+    private let scope: RuleScope
 
     init(in scope: RuleScope) {
-        hasLimits = scope.hasLimits
+        self.scope = scope
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool { use.intent?.kind != .typedData || !hasLimits }
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let intent = use.intent, let delegation = intent.delegations.first(where: { $0.instruction == nil })
+        else {
+            return nil
+        }
+        guard !scope.kinds.contains(.delegate), intent.kind != .typedData || !scope.permitsAnyTypedData else {
+            return nil
+        }
+        return "This \(delegation.words), which needs delegate in \"allows\""
+    }
 }
 
-/// Limits mean nothing for a transaction that does more than the enclave can read.
+/// Limits mean nothing for something that does more than the enclave can read.
 package struct Understood: Safeguard {
-    package static let name = "it cannot read the call data, an instruction or a lookup table"
+    package static let name = "its limits"
 
-    init(in scope: RuleScope) {}
+    private let scope: RuleScope
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard let intent = use.transaction else { return true }
-        return intent.isUnderstood
+    init(in scope: RuleScope) {
+        self.scope = scope
+    }
+
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let intent = use.intent else { return nil }
+        let judgesTypedData = scope.judgesEffectsOfTypedData || scope.isForSafe && scope.has(Arguments.self)
+        guard intent.kind == .transaction || intent.kind == .typedData && judgesTypedData else {
+            return nil
+        }
+        for unread in intent.unread {
+            if case .everything = unread.reach {
+                return "They cannot hold for what the enclave cannot read: \(unread.why)"
+            }
+        }
+        return nil
     }
 }
 
 /// Members are not asked for a transaction that expires before they can answer.
+///
+/// There are two exceptions: the first nonce account is created without a nonce, and a rule for every program is the
+/// members' last resort.
 package struct CanWait: Safeguard {
-    package static let name = "approvals need a durable nonce"
-    private let needsApprovals: Bool
+    package static let name = "approvals"
+
+    private let scope: RuleScope
 
     init(in scope: RuleScope) {
-        needsApprovals = scope.approvals > 0
+        self.scope = scope
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard needsApprovals, case .transaction(_, let lifetime) = use.intent?.subject else { return true }
-        return lifetime == .untilUsed
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard scope.approvals > 0, let intent = use.intent, case .transaction(_, .aboutAMinute) = intent.subject else {
+            return nil
+        }
+        guard !intent.features.contains(.accounts), !scope.permitsAnyProgram else { return nil }
+        return "Approvals need a durable nonce, because a blockhash ends after about a minute"
     }
 }

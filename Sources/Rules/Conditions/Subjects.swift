@@ -21,7 +21,9 @@ package struct Callers: Condition {
         }
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool { names.contains(caller) }
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        names.contains(caller) ? nil : "It is for other callers"
+    }
 
     package var statements: [Statement] { [("callers", names.listed)] }
 }
@@ -38,7 +40,11 @@ package struct NamedWallets: Condition {
         self.identifiers = try identifiers?.set { try $0.hex(count: 32) } ?? []
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        names(use) ? nil : "It is for other wallets"
+    }
+
+    private func names(_ use: WalletUse) -> Bool {
         if let origin = use.origin { return seedTypes.contains(Array(origin.type.utf8)) }
         guard let identifier = use.walletID else { return false }
         return identifiers.contains(identifier)
@@ -56,19 +62,34 @@ package struct NamedWallets: Condition {
 /// The kinds of operation. Without the field, only transactions.
 package struct Allowed: Condition {
     package static let name = "allows"
-    let kinds: Set<OperationKind>
 
-    init(_ node: JSONNode?) throws {
-        kinds = try node?.set { try $0.one(of: OperationKind.all, \.word) } ?? [.sign(.transaction)]
+    private let kinds: Set<OperationKind>
+    /// What the rule permits only if it hands over an account.
+    private let subjectOfDelegate: OperationKind?
+
+    static func kinds(_ node: JSONNode?) throws -> Set<OperationKind> {
+        try node?.set { try $0.one(of: OperationKind.allowable, \.word) } ?? [.sign(.transaction)]
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool { kinds.contains(OperationKind(of: use)) }
+    init(in scope: RuleScope) {
+        kinds = scope.kinds
+        subjectOfDelegate = scope.kinds.contains(.delegate) ? scope.subjectOfDelegate : nil
+    }
+
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        let subject = OperationKind(subjectOf: use)
+        if kinds.contains(subject) { return nil }
+        if subject == subjectOfDelegate, use.intent?.delegations.isEmpty == false { return nil }
+        return "It does not allow \(subject.word)"
+    }
 
     package var statements: [Statement] {
         let words = kinds.map { kind in
             switch kind {
             case .sign(.digest): "digest (ANY payment)"
             case .export: "export of the PHRASE (the same for every passphrase)"
+            case .delegate, .sign(.authorization): "delegate (HANDS OVER the account)"
+            case .deploy: "deploy (ANY code)"
             case .sign(.transaction), .sign(.message), .sign(.typedData): kind.word
             }
         }
@@ -79,24 +100,21 @@ package struct Allowed: Condition {
 /// The network of a signature. An export has none.
 package struct OnNetwork: Condition {
     package static let name = "chain"
+
     let network: Network?
 
-    init(_ node: JSONNode?) throws {
-        network = try node.map(NetworkName().read)
-    }
-
     /// Refuses a rule for signatures without a network that makes them.
-    static func require(_ kind: SigningKind, in object: JSONBody, _ scope: RuleScope) throws {
+    static func require(_ subject: OperationKind, in object: JSONBody, _ scope: RuleScope) throws {
         let node = try object.required(name)
-        guard scope.network?.signs.contains(kind) != true else { return }
+        if case .sign(let kind) = subject, scope.network?.signs.contains(kind) == true { return }
+        if subject == .deploy, scope.tokens == .byMethod { return }
         throw node.refusal(
-            .badRules, "names a chain that cannot sign a \(kind.rawValue)", hint: "say in \"allows\" what may be signed"
-        )
+            .badRules, "names a chain that cannot sign a \(subject.word)", hint: "say in \"allows\" what may be signed")
     }
 
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard let intent = use.intent else { return true }
-        return intent.network == network
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let intent = use.intent, intent.network != network else { return nil }
+        return "It is for another chain"
     }
 
     package var statements: [Statement] { network.map { [("chain", $0.shown)] } ?? [] }

@@ -5,43 +5,66 @@ import Contract
 package import Intent
 import Networks
 
-/// The contract that is called, the token that moves, or the contract that verifies typed data.
+/// The contract that is called, the token that moves, the contract that verifies typed data, or the code that an
+/// account is delegated to.
 package struct TargetContract: ContentCondition {
     package static let name = "contract"
-    /// nil for any token, if the rule moves tokens.
+
+    /// nil for any.
     package let address: Address?
     private let scope: RuleScope
 
-    static func need(for kind: OperationKind, in scope: RuleScope) -> Need {
-        if kind == .sign(.typedData) { return .required }
-        guard kind == .sign(.transaction), scope.isForTokens else { return .useless }
-        return scope.tokens == .byMethod ? .required : .optional
-    }
-
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        address = try node.map(scope.address)
-        self.scope = scope
-    }
-
-    package func holds(for use: WalletUse, by caller: String) -> Bool {
-        guard let intent = use.intent else { return true }
-        switch intent.subject {
-        case .message, .digest: return true
-        case .typedData(_, let contract): return contract != nil && contract == address
-        case .transaction:
-            return intent.calls.allSatisfy { $0.contract == address }
-                && intent.spending.allSatisfy { permits($0.asset) }
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+        if subject == .sign(.typedData) { return scope.has(Domain.self) ? .useless : .required }
+        if subject == .sign(.authorization) { return .optional }
+        guard subject == .sign(.transaction) else { return .useless }
+        switch scope.tokens {
+        case .unknown: return .useless
+        case .byInstruction: return .optional
+        case .byMethod:
+            guard let method = scope.method else { return .useless }
+            return method == .any && scope.approvals > 0 ? .optional : .required
         }
     }
 
-    private func permits(_ asset: Asset) -> Bool {
-        guard case .token(let contract, _) = asset else { return true }
-        guard scope.movesTokens else { return false }
-        return address == nil || contract == address
+    init(_ node: JSONNode?, in scope: RuleScope) throws {
+        address = try scope.contract()
+        self.scope = scope
+    }
+
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let intent = use.intent else { return nil }
+        switch intent.subject {
+        case .message, .digest: return nil
+        case .typedData(let message):
+            guard !scope.has(Domain.self) else { return nil }
+            guard let contract = message.contract else {
+                return "This names no contract; a rule for it needs \"domain\""
+            }
+            return objection(to: [contract])
+        case .authorization: return objection(to: intent.delegations.compactMap(\.target))
+        case .transaction where scope.tokens == .byMethod:
+            // Without call data, the receiver is the one that is called.
+            let called = intent.calls.isEmpty ? intent.transfers.map(\.receiver.address) : intent.calls.map(\.contract)
+            return scope.method == nil ? nil : objection(to: called)
+        case .transaction: return intent.transfers.lazy.compactMap(objection(toToken:)).first
+        }
+    }
+
+    private func objection(to contracts: [Address]) -> Wording? {
+        guard let address, let other = contracts.first(where: { $0 != address }) else { return nil }
+        return "It is for \(address), not for \(other)"
+    }
+
+    private func objection(toToken transfer: Transfer) -> Wording? {
+        guard case .token(let contract, _) = transfer.money.asset else { return nil }
+        guard !scope.movesTokens || address != nil && contract != address else { return nil }
+        return "It does not permit the token in \(transfer.place ?? "this"): \(transfer.money)"
     }
 
     package var statements: [Statement] {
-        if let address { return [("contract", "\(address)")] }
-        return scope.allowsTransactions && scope.movesTokens ? [("contract", "ANY token")] : []
+        if let address { return [("contract", scope.text(address))] }
+        guard scope.subjects.contains(.sign(.transaction)), scope.movesTokens else { return [] }
+        return [("contract", scope.method == nil ? "ANY token" : "ANY")]
     }
 }

@@ -178,7 +178,8 @@ struct PipelineTests {
         let owners = (0..<100).map { "\"\(Base58.usual.encode(key($0)))\"" }.joined(separator: ",")
         try signer.load(#""chain":"solana","to":[\#(owners)],"max_amount":"1","max_fee":"5000""#)
         let program = try #require(Base58.usual.decode("TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA"))
-        let accounts: [UInt8] = (200..<204).flatMap(key) + program
+        let own = try JSONValue(parsing: signer.work(.address, #""chain":"solana""#).finish().answer)
+        let accounts: [UInt8] = try #require(own.member("public_key")?.bytes()) + (201..<204).flatMap(key) + program
         let transfer: [UInt8] = [1, 4, 4, 1, 2, 3, 0, 10, 12, 1, 0, 0, 0, 0, 0, 0, 0, 0]
         let message = Base64.encode([1, 0, 1, 5] + accounts + key(9) + transfer)
         let tokens = try signer.work(.sign, #""chain":"solana","transaction":"\#(message)""#)

@@ -42,7 +42,7 @@ struct EarlierFormatTests {
         #expect(try folder.bytes("share") == Array(Data(contentsOf: URL(filePath: file("1/alice.share")))))
     }
 
-    @Test("rules still decide, and an account still proves its receipt")
+    @Test("rules still decide, and an audit log still proves its receipt")
     func rules() async throws {
         let checked = await RecordedSession.run(["rules", "check", file("3/rules.json"), file("3/request.json")])
         #expect(checked.output.contains("payouts: permitted"), "\(checked.errors)")
@@ -51,6 +51,16 @@ struct EarlierFormatTests {
             file("3/answer.json"),
         ])
         #expect(verified.status == .done, "\(verified.errors)")
+    }
+
+    @Test("rules with symbols and methods still decide, and an audit log with intents still tells its amounts")
+    func intents() async throws {
+        let checked = await RecordedSession.run(["rules", "check", file("4/rules.json"), file("4/request.json")])
+        #expect(checked.output.contains("payouts: permitted\n"), "\(checked.errors)")
+        let log = [file("4/audit.jsonl"), "--quorum", file("4/trial.quorum")]
+        let verified = await RecordedSession.run(["audit", "verify"] + log + ["--receipt", file("4/answer.json")])
+        #expect(verified.status == .done, "\(verified.errors)")
+        #expect(await RecordedSession.run(["audit", "show"] + log).output.contains("pay 100000 USDC"))
     }
 
     @Test("approvals that were saved still count")

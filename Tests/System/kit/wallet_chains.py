@@ -55,7 +55,7 @@ def ethereum(wallet, random):
     reason, spoiled = random.choice([
         ("already_signed", raw.hex()), ("already_signed", fields | {"r": 1}), ("bad_chain_id", fields | {"chainId": 0}),
         ("out_of_range", fields | {"nonce": 1 << 64}), ("out_of_range", fields | {"value": 1 << 256}),
-        ("foreign_key", fields | {"from": to}), ("not_supported", fields | {"type": 4}),
+        ("foreign_key", fields | {"from": to}), ("not_supported", fields | {"type": 5}),
         ("missing_field", fields | {"to": None, "data": "0x"}),
         ("bad_encoding", fields | {"to": "0x9858efFD232B4033E47d90003D41EC34EcaEda94"})])
     wallet.refuses(reason, "/sign", chain="ethereum", path=path, transaction=spoiled)

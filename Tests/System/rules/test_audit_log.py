@@ -44,7 +44,7 @@ def test_show_marks_a_flaw_and_goes_on(trial, instance, members, change, words):
     members.load(instance, SMALL)
     members.caller(instance).call("/sign", **payment())
     shown = trial.run("", f"{change} first.jsonl >copy; renclave audit show copy", 1).stdout
-    assert f"FLAW: {words}" in shown and "signed the transaction" in shown.splitlines()[-1]
+    assert "signed the transaction" in shown.split(f"FLAW: {words}")[1].split("FLAW")[-1]
     assert shown.count("FLAW") == 1
 
 

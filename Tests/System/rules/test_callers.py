@@ -76,9 +76,9 @@ def test_a_known_caller_gets_only_what_the_rules_permit(instance, members, reaso
     assert on_socket(instance, "/sign", body, members.header("/sign", body)) == reason
 
 
-def test_a_refusal_names_the_condition_and_counts_for_the_callers_rate(instance, members):
+def test_a_refusal_names_its_cause_and_counts_for_the_callers_rate(instance, members):
     slow = members.caller(instance, "slow")
-    assert '"small" fails: callers' in slow.refuses("not_permitted", "/sign", **payment())["error"]
+    assert "no rule for ethereum" in slow.refuses("not_permitted", "/sign", **payment())["error"]
     slow.refuses("rate_limited", "/sign", **payment())
 
 

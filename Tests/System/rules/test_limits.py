@@ -88,7 +88,9 @@ def test_a_rule_with_limits_matches_no_typed_data_that_the_enclave_cannot_read(t
         "allows": ["transaction", "typed_data"], "method": "transfer(address,uint256)", "to": ["0x" + "11" * 20],
         "max_amount": "100", "max_fee": "100"})
     assert "limits" in members.caller(instance).refuses("not_permitted", "/sign", **PERMIT)["error"]
-    assert "matches no typed_data" in trial.run("", "renclave rules check rules.json").stderr
+    trial.write("order.json", members.document(typed | {"allows": ["typed_data"], "primary_type": "Order",
+                                                        "to": ["0x" + "11" * 20]}))
+    assert "so none matches" in trial.run("", "renclave rules check order.json").stderr
     members.load(instance, typed | {"allows": ["typed_data"]})
     members.caller(instance).call("/sign", **PERMIT)
 

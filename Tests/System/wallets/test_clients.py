@@ -23,7 +23,7 @@ from wallet_trial import Wallet
 PHRASE = "abandon " * 11 + "about"
 CASES = {f"{path.parent.name}/{path.stem}": json.loads(path.read_text())
          for path in sorted((ROOT / "Tests/Fixtures/chains").glob("*/*.json"))}
-KINDS = {"transaction", "typed_data", "message", "digest"}
+KINDS = {"transaction", "typed_data", "message", "digest", "authorization"}
 PLAIN = [name for name, case in CASES.items() if "rules" not in case]
 
 
@@ -63,7 +63,7 @@ def test_the_tool_shows_and_signs(free, name):
     (trial, instance), case, request = free, CASES[name], CASES[name]["request"]
     kind, = KINDS & request.keys()
     trial.write("content", request[kind])
-    value = "content" if kind in ("transaction", "typed_data") else '"$(cat content)"'
+    value = "content" if kind in ("transaction", "typed_data", "authorization") else '"$(cat content)"'
     path = f'--path "{request["path"]}"' if "path" in request else ""
     ran = trial.run(instance.url, f"renclave wallet sign hot.wallet --chain {request['chain']} {path} "
                     f"--{kind.replace('_', '-')} {value} --yes --json", int("refusal" in case))

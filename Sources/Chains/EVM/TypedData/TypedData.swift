@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ABI
 import Contract
 import Intent
 import Primitives
 
 /// Structured data to sign (EIP-712). Only what a type declares is signed, so only that is shown and judged.
 struct TypedData: Sendable {
-    let primaryType: String
+    let message: TypedMessage
+    /// The type of the message with all that it refers to, whose hash is signed.
+    let typeText: String
     let chainID: Amount?
-    let contract: EthereumAddress?
     /// 19 01 ‖ the hash of the domain ‖ the hash of the message.
     let encoded: [UInt8]
-    let details: [Detail]
     /// The paths of the first fields that no type declares.
     let undeclared: [String]
 
@@ -22,19 +23,19 @@ struct TypedData: Sendable {
         let primary = try object.required("primaryType")
         let declared = try object.required("types")
         let types = try StructTypes(declared, domainFields: Self.implied(by: domain, beside: declared))
-        primaryType = try primary.string()
+        let primaryType = try primary.string()
         guard types.fields[primaryType] != nil, primaryType.isIdentifier, primaryType != StructTypes.domainName else {
             throw primary.refusal(.badTypedData, "must name the type of the message in \"types\"")
         }
         var encoder = TypedEncoder(types: types)
-        let separator = try encoder.word(domain, as: StructTypes.domainName[...], label: "domain")
-        let message = try encoder.word(object.required("message"), as: primaryType[...], label: "message")
-        encoded = [0x19, 0x01] + separator + message
-
-        let signedDomain = try domain.object(types.fields[StructTypes.domainName, default: []].map(\.name)) { _ in }
-        chainID = try signedDomain["chainId"]?.quantity()
-        contract = try signedDomain["verifyingContract"].map { try EthereumAddress($0) }
-        details = [Detail("Type", text: Array(types.text(of: primaryType).utf8))] + encoder.details
+        let separator = try encoder.read(domain, asStruct: StructTypes.domainName)
+        let content = try encoder.read(object.required("message"), asStruct: primaryType)
+        encoded = [0x19, 0x01] + separator.word + content.word
+        message = TypedMessage(
+            primaryType: primaryType, contract: separator.fields["verifyingContract"]?.asAddress,
+            domain: separator.fields, fields: content.fields)
+        chainID = separator.fields["chainId"]?.asAmount
+        typeText = types.text(of: primaryType)
         undeclared = encoder.undeclared
     }
 
@@ -48,13 +49,12 @@ struct TypedData: Sendable {
     }
 }
 
-/// Hashes values, and collects what is shown of them. It recurses no deeper than the JSON is nested.
+/// Hashes values, and collects them. It recurses no deeper than the JSON is nested.
 private struct TypedEncoder {
     private static let mostValues = 4096
     private static let mostUndeclared = 16
 
     let types: StructTypes
-    private(set) var details: [Detail] = []
     private(set) var undeclared: [String] = []
     private var typeHashes: [String: [UInt8]] = [:]
     private var count = 0
@@ -63,42 +63,37 @@ private struct TypedEncoder {
         self.types = types
     }
 
-    mutating func word(_ node: JSONNode, as type: Substring, label: String) throws -> [UInt8] {
+    private mutating func read(_ node: JSONNode, as type: Substring) throws -> (word: [UInt8], value: Value) {
         count += 1
         guard count <= Self.mostValues else {
             throw RequestError(.outOfRange, "typed_data", "has more than \(Self.mostValues) values")
         }
-        if let list = type.asList { return try word(ofList: node, list, label: label) }
-        guard let value = try SimpleType(type)?.read(node, label: label) else {
-            return try word(ofStruct: node, named: String(type), label: label)
-        }
-        details.append(value.shown)
-        return value.word
+        if let list = type.asList { return try read(node, asListOf: list.element, size: list.size) }
+        if let simple = ABIType(simple: type) { return try simple.read(node) }
+        let (word, fields) = try read(node, asStruct: String(type))
+        return (word, .tuple(fields))
     }
 
-    private mutating func word(
-        ofList node: JSONNode, _ type: (element: Substring, size: Int?), label: String
-    ) throws -> [UInt8] {
+    private mutating func read(
+        _ node: JSONNode, asListOf element: Substring, size: Int?
+    ) throws -> (word: [UInt8], value: Value) {
         let elements = try node.elements(atMost: Self.mostValues)
-        if let size = type.size, size != elements.count {
-            throw node.refusal(.outOfRange, "must have \(size) elements")
-        }
-        if elements.isEmpty { details.append(Detail(label, "[]")) }
-        return ChainHash.keccak256(
-            try elements.enumerated().flatMap { try word($1, as: type.element, label: "\(label)[\($0)]") })
+        if let size, size != elements.count { throw node.refusal(.outOfRange, "must have \(size) elements") }
+        let values = try elements.map { try read($0, as: element) }
+        return (ChainHash.keccak256(values.flatMap(\.word)), .list(values.map(\.value)))
     }
 
-    private mutating func word(ofStruct node: JSONNode, named name: String, label: String) throws -> [UInt8] {
+    mutating func read(_ node: JSONNode, asStruct name: String) throws -> (word: [UInt8], fields: [NamedValue]) {
         let fields = types.fields[name, default: []]
         let object = try node.object(fields.map(\.name)) { stranger in
             if !stranger.isNull, undeclared.count < Self.mostUndeclared { undeclared.append(stranger.path) }
         }
         let hash = typeHashes[name] ?? ChainHash.keccak256(Array(types.text(of: name).utf8))
         typeHashes[name] = hash
-        if fields.isEmpty { details.append(Detail(label, "{}")) }
-        let values = try fields.flatMap {
-            try word(object.required($0.name), as: $0.type[...], label: "\(label).\($0.name)")
-        }
-        return ChainHash.keccak256(hash + values)
+        let values = try fields.map { try read(object.required($0.name), as: $0.type[...]) }
+        return (
+            ChainHash.keccak256(hash + values.flatMap(\.word)),
+            zip(fields, values).map { NamedValue($0.name, $1.value) }
+        )
     }
 }

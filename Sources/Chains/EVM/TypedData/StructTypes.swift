@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ABI
 import Contract
 import Intent
 import Primitives
@@ -25,7 +26,7 @@ struct StructTypes {
         for name in types.names {
             let list = try types.required(name)
             let own = try list.elements(atMost: 64).map { try Self.field($0, among: names) }
-            guard name.isIdentifier, SimpleType(name[...]) == nil, Set(own.map(\.name)).count == own.count else {
+            guard name.isIdentifier, ABIType(simple: name[...]) == nil, Set(own.map(\.name)).count == own.count else {
                 throw list.refusal(.badTypedData, "must have a name of its own, and fields with different names")
             }
             guard name != Self.domainName || own.allSatisfy({ field in Self.domain.contains { $0 == field } }) else {
@@ -40,7 +41,7 @@ struct StructTypes {
         let (name, type) = (try object.required("name").string(), try object.required("type").string())
         var base = type.utf8.count <= 96 ? type[...] : ""
         while let list = base.asList { base = list.element }
-        guard name.isIdentifier, base.isIdentifier, SimpleType(base) != nil || names.contains(String(base)) else {
+        guard name.isIdentifier, base.isIdentifier, ABIType(simple: base) != nil || names.contains(String(base)) else {
             throw node.refusal(.badTypedData, "must have an identifier as its name, and a known type")
         }
         return (name, type)
@@ -58,63 +59,34 @@ struct StructTypes {
     }
 }
 
-/// The types that need no declaration.
-enum SimpleType {
-    case bool, address, string
-    case bytes(Int?)
-    case unsigned(Int)
-    case signed(Int)
-
-    init?(_ text: Substring) {
-        let letters = text.prefix { !$0.isNumber }
-        let digits = text[letters.endIndex...]
-        guard let size = digits.isEmpty ? 0 : digits.asSize else { return nil }
-        switch (letters, size) {
-        case ("bool", 0): self = .bool
-        case ("address", 0): self = .address
-        case ("string", 0): self = .string
-        case ("bytes", 0...32): self = .bytes(size == 0 ? nil : size)
-        case ("uint", 8...256) where size.isMultiple(of: 8): self = .unsigned(size)
-        case ("int", 8...256) where size.isMultiple(of: 8): self = .signed(size)
-        default: return nil
-        }
-    }
-
-    /// The 32 bytes of a value, and how it is shown.
-    func read(_ node: JSONNode, label: String) throws -> (word: [UInt8], shown: Detail) {
+extension ABIType {
+    /// The 32 bytes of a value of a type that has no parts, and the value.
+    func read(_ node: JSONNode) throws -> (word: [UInt8], value: Value) {
         switch self {
         case .bool:
             let isTrue = try node.truth()
-            return (Amount(isTrue ? 1 : 0).word, Detail(label, "\(isTrue)"))
+            return (Amount(isTrue ? 1 : 0).word, .truth(isTrue))
         case .address:
             let address = try EthereumAddress(node)
-            return (Amount(bytes: address.bytes).word, Detail(label, "\(address)"))
+            return (Amount(bytes: address.bytes).word, .address(address.neutral))
         case .string:
             let text = try node.utf8()
-            return (ChainHash.keccak256(text), Detail(label, text: text))
+            return (ChainHash.keccak256(text), .text(text))
         case .bytes(let count):
             let bytes = try node.hex(count: count)
             let word = count.map { bytes + [UInt8](repeating: 0, count: 32 - $0) } ?? ChainHash.keccak256(bytes)
-            return (word, Detail(label, data: bytes))
+            return (word, .bytes(bytes))
         case .unsigned(let bits):
             let amount = try node.quantity(bits: bits)
-            return (amount.word, Detail(label, "\(amount)"))
+            return (amount.word, .number(Integer(amount)))
         case .signed(let bits):
-            let number = try Self.signed(node.bigNumber ?? node, bits: bits)
-            return (number.word, Detail(label, "\(number.text)"))
+            guard let number = Integer(digits: try (node.bigNumber ?? node).digits()), number.fits(signedBits: bits)
+            else {
+                throw node.refusal(.outOfRange, "must be a whole number that fits into int\(bits)")
+            }
+            return (number.word, .number(number))
+        case .array, .tuple: throw node.refusal(.badTypedData, "must have a type without parts")
         }
-    }
-
-    /// Two's complement.
-    private static func signed(_ node: JSONNode, bits: Int) throws -> (word: [UInt8], text: String) {
-        let digits = try node.digits()
-        let isNegative = digits.first == UInt8(ascii: "-")
-        let limit = Amount(bytes: [0x80] + [UInt8](repeating: 0, count: bits / 8 - 1))
-        guard let size = Amount(digits: digits.dropFirst(isNegative ? 1 : 0)),
-            size < limit || isNegative && size == limit
-        else { throw node.refusal(.outOfRange, "must be a whole number that fits into int\(bits)") }
-        guard isNegative, size != .zero else { return (size.word, "\(size)") }
-        return (Amount(bytes: size.word.map(~)).times(1, plus: 1).word, "-\(size)")
     }
 }
 
@@ -127,9 +99,6 @@ extension StringProtocol {
 }
 
 extension Substring {
-    /// A number above zero, without a sign or leading zeros.
-    fileprivate var asSize: Int? { Int(self).flatMap { $0 > 0 && "\($0)" == self ? $0 : nil } }
-
     /// The parts of `element[]` or `element[size]`.
     var asList: (element: Substring, size: Int?)? {
         guard last == "]", let open = lastIndex(of: "[") else { return nil }

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+
+/// What the instructions of a message do together.
+///
+/// It does not know which signer the wallet is, so it counts what any of them pays. Money stays in the payer's hands
+/// only if the message itself shows that.
+struct SolanaEffects {
+    private typealias Meaning = SolanaInstruction.Meaning
+
+    private(set) var actions: [Action] = []
+    private(set) var details: [Detail] = []
+    /// The most that new accounts keep as rent.
+    private(set) var rent = Amount.zero
+    /// Whether it creates, closes or wraps, other than creating the account that it pays tokens to.
+    private(set) var handlesAccounts = false
+    /// The addresses that become accounts of programs. One of them can be the wallet's own.
+    private(set) var created: [(account: Address, by: Instruction)] = []
+
+    private let signers: [SolanaAccount]
+    private let steps: [(instruction: SolanaInstruction, meaning: Meaning)]
+
+    init(_ message: SolanaMessage) {
+        signers = message.signers
+        steps = message.instructions.map { ($0, $0.meaning) }
+        for (index, step) in steps.enumerated() {
+            let place = Instruction(of: step.instruction.program.neutral, place: "instructions[\(index)]")
+            read(step.meaning, at: index, place)
+            if step.instruction.usesLookupTable, step.meaning != .unknown {
+                addUnread(index, place, why: "an account from a lookup table can be anyone's")
+            }
+        }
+    }
+
+    private mutating func read(_ meaning: Meaning, at index: Int, _ place: Instruction) {
+        switch meaning {
+        case .transfer(let from, let to, let lamports):
+            pay(lamports, to: receiver(to, paidBy: from), place, ", from \(from)")
+        case .tokenTransfer(let transfer): pay(transfer, program: steps[index].instruction.program, place)
+        case .createTokenAccount(let account): create(account, place)
+        case .createAccount(let account): create(account, at: index, place)
+        case .initialize(let account, let controller): handleAccount("Initialize", "\(account), for \(controller)")
+        case .wrap(let account): handleAccount("Wrap", "the SOL in \(account)")
+        case .withdrawNonce(let account, let to, let authority, let lamports):
+            handleAccount("Withdraw", "from the nonce account \(account)")
+            let transfer = Transfer(
+                Money(Amount(lamports), .coin), to: Receiver(to.neutral), place: place.place, remark: "")
+            // An account that is not initialized obeys its own key, whatever the instruction names as its authority.
+            let staysWithOwner = to == authority && !signers.contains(account)
+            actions.append(staysWithOwner ? .change(transfer) : .pay(transfer))
+        case .close(let account, let to, let owner):
+            handleAccount("Close", "the token account \(account); its lamports go to \(to)")
+            if to != owner {
+                addUnread(index, place, why: "all SOL in a closed account goes to another than its owner")
+            }
+        case .handOver(let account):
+            addDetails(of: steps[index].instruction)
+            let words: Wording = "gives \(account) to another program or authority"
+            actions.append(.delegate(Delegation(to: nil, instruction: place, words)))
+        case .memo(let text): actions.append(.memo(Memo(text, in: .instruction)))
+        case .advanceNonce(let account): details.append(Detail("Durable nonce", "\(account)"))
+        case .unitLimit(let units): details.append(Detail("Compute units", "\(units)"))
+        case .unitPrice(let price): details.append(Detail("Unit price", "\(price) micro-lamports"))
+        case .memoryLimit(let bytes): details.append(Detail("Memory limit", "\(bytes) bytes"))
+        case .unknown: addUnread(index, place, why: "an unknown instruction can move all that its signers own")
+        }
+    }
+
+    // MARK: Payments
+
+    private mutating func pay(_ lamports: UInt64, to receiver: Receiver, _ place: Instruction, _ remark: Wording) {
+        actions.append(.pay(Transfer(Money(Amount(lamports), .coin), to: receiver, place: place.place, remark: remark)))
+    }
+
+    private mutating func pay(_ transfer: SolanaInstruction.TokenTransfer, program: SolanaAccount, _ place: Instruction)
+    {
+        let asset = Asset.token(contract: transfer.mint?.neutral, decimals: transfer.decimals.map(Int.init))
+        let receiver = Receiver(
+            transfer.destination.neutral, among: transfer.mint.map { Self.accounts(of: $0, program) })
+        let remark: Wording = " (a token account), from \(transfer.source)"
+        actions.append(
+            .pay(Transfer(Money(Amount(transfer.amount), asset), to: receiver, place: place.place, remark: remark)))
+    }
+
+    /// SOL that is wrapped in the payer's associated account stays the payer's.
+    private func receiver(_ account: SolanaAccount, paidBy payer: SolanaAccount) -> Receiver {
+        guard steps.contains(where: { $0.meaning == .wrap(account) }) else { return Receiver(account.neutral) }
+        let accounts = Self.accounts(of: .nativeMint, .token)
+        return Receiver(account.neutral, among: accounts, isOwn: accounts.account(payer.neutral) == account.bytes)
+    }
+
+    private static func accounts(of mint: SolanaAccount, _ program: SolanaAccount) -> OwnedAccounts {
+        OwnedAccounts(name: program.bytes + mint.bytes) {
+            SolanaAccount.associatedAccount(of: $0.bytes, program: program, mint: mint)
+        }
+    }
+
+    // MARK: New accounts
+
+    /// Each byte, and 128 more, cost 6,960 lamports.
+    private static func rent(forBytes count: UInt64) -> UInt64 { 6960 * (128 + count) }
+
+    /// An account of Token-2022 has up to 195 bytes, depending on the mint's extensions, which only the network knows.
+    private static let mostAccountBytes: UInt64 = 200
+
+    private mutating func create(_ new: SolanaInstruction.TokenAccount, _ place: Instruction) {
+        rent = rent + Amount(Self.rent(forBytes: new.program == .token ? 165 : Self.mostAccountBytes))
+        let owner = new.owner.neutral
+        details.append(
+            Detail(
+                "Create",
+                "the account \(new.address) of \(owner) for the token \(new.mint.neutral); \(new.payer) pays its rent"))
+        let isPaid = steps.contains { step in
+            guard case .tokenTransfer(let transfer) = step.meaning else { return false }
+            return transfer.destination == new.address
+        }
+        guard !isPaid else { return }
+        handlesAccounts = true
+        // Its owner can take the rent, and so must be a receiver that the rule permits.
+        if new.owner != new.payer { pay(0, to: Receiver(owner), place, ", who also gets the rent of a new account") }
+    }
+
+    /// The lamports go to the controller that the initialization names. If that is the payer, the rent is a part of the
+    /// fee.
+    private mutating func create(_ new: SolanaInstruction.NewAccount, at index: Int, _ place: Instruction) {
+        handleAccount("Create", "the account \(new.address) with \(new.bytes) bytes, of the program \(new.program)")
+        created.append((new.address.neutral, place))
+        guard let controller = controller(of: new, after: index) else {
+            pay(new.lamports, to: Receiver(new.address.neutral), place, ", a new account")
+            return addUnread(index, place, why: "no one can tell who controls a new account")
+        }
+        let isOwn = controller == new.payer
+        let ownRent = isOwn ? min(new.lamports, Self.rent(forBytes: min(new.bytes, Self.mostAccountBytes))) : 0
+        rent = rent + Amount(ownRent)
+        guard !isOwn || new.lamports > ownRent else { return }
+        pay(
+            new.lamports - ownRent, to: Receiver(controller.neutral, isOwn: isOwn), place,
+            ", in the new account \(new.address)")
+    }
+
+    /// The next instruction that uses the account must initialize it: until then, its own key can take the lamports. A
+    /// second initialization would fail the whole transaction.
+    private func controller(of new: SolanaInstruction.NewAccount, after index: Int) -> SolanaAccount? {
+        guard let next = steps[(index + 1)...].first(where: { $0.instruction.accounts.contains(new.address) }),
+            next.instruction.program == new.program, case .initialize(new.address, let controller) = next.meaning
+        else { return nil }
+        return controller
+    }
+
+    private mutating func handleAccount(_ label: String, _ words: Wording) {
+        handlesAccounts = true
+        details.append(Detail(label, words))
+    }
+
+    // MARK: What is not read
+
+    private mutating func addUnread(_ index: Int, _ place: Instruction, why: String) {
+        addDetails(of: steps[index].instruction)
+        let detail = Detail("UNKNOWN", "\(place.place), a call of \(place.program)")
+        actions.append(.unread(Unread(detail, reach: .instruction(place), why: why)))
+    }
+
+    private mutating func addDetails(of instruction: SolanaInstruction) {
+        details.append(Detail("Program", "\(instruction.program.neutral)"))
+        details += instruction.accounts.map { Detail("  account", "\($0)") }
+        details.append(Detail("  data", data: instruction.data))
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+package import Intent
+import Networks
+package import Rules
+
+extension Rule {
+    /// Every rule has every condition.
+    func condition<Kind: Condition>(_: Kind.Type) -> Kind {
+        for case let condition as Kind in conditions { return condition }
+        preconditionFailure("a condition is not in the list of conditions")
+    }
+
+    /// Whether it names any wallet.
+    package var hasWallets: Bool {
+        let wallets = condition(NamedWallets.self)
+        return !wallets.seedTypes.isEmpty || !wallets.identifiers.isEmpty
+    }
+
+    /// Whether this rule matches all that another one does. If in doubt, it does not.
+    package func covers(_ other: Rule) -> Bool { RuleShape(self).covers(RuleShape(other)) }
+
+    /// What its author may not expect; each completes "The rule …".
+    package var warnings: [String] {
+        var warnings: [String] = []
+        if scope.isForSafe, scope.permitsAnyTypedData {
+            warnings.append("permits a Safe's DELEGATE CALL, which hands over the Safe. Give it limits, or a method")
+        }
+        let shape = RuleShape(self)
+        let isTyped = scope.subjects.contains(.sign(.typedData))
+        let isKnownType =
+            scope.primaryType.map { type in
+                type.hasPrefix("Permit") || TypedMessage.knownTypes.contains { $0.hasPrefix("\(type)(") }
+            } ?? false
+        if isTyped, scope.hasLimits, !isKnownType {
+            warnings.append("has limits, but the enclave cannot read this type of typed_data, so none matches")
+        }
+        if scope.network?.family.tokens == .byMethod, scope.method == nil, !scope.isForSafe,
+            shape.payees?.contains(where: { $0.memo != nil }) == true
+        {
+            warnings.append("names an address with a memo, which only a call of a token can carry on this chain")
+        }
+        guard approvals == 0 else { return warnings }
+        if isTyped, !scope.judgesEffectsOfTypedData, shape.arguments.isEmpty {
+            warnings.append("allows typed_data without approvals. A permit can give away all tokens")
+        }
+        if isTyped, isKnownType, !scope.judgesEffectsOfTypedData, !shape.arguments.isEmpty {
+            warnings.append(
+                "has no limit for typed data that moves money. Add max_amount, unless its arguments bound every amount")
+        }
+        if scope.kinds.contains(.sign(.digest)) {
+            warnings.append("allows a digest without approvals. A digest can stand for any payment")
+        }
+        if scope.kinds.contains(.sign(.message)) {
+            warnings.append("allows a message without approvals. A message can move a smart account's money")
+        }
+        if scope.method == .any {
+            warnings.append("allows any call data without approvals. It can move all that the contract may move")
+        }
+        if shape.programs?.isEmpty != true {
+            warnings.append("lets programs pass unread without approvals. A program can move all that the wallet owns")
+        }
+        return warnings
+    }
+}
+
+extension SigningRules {
+    /// The screen of an operation, with the methods, symbols and names of these rules.
+    package func screen(of use: WalletUse, isWhole: Bool = false) -> [Statement] {
+        Screen.rows(of: explained(use), names: names, isWhole: isWhole)
+    }
+}

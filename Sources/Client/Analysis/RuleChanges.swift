@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Intent
+package import Rules
+import TextFormats
+
+/// One difference between two versions of the rules.
+package struct RuleChange: Sendable {
+    /// A sentence without a full stop.
+    package let text: String
+    /// The lines of a rule that go (`-`) and that come (`+`).
+    package let lines: [Statement]
+    /// False only if it is certain that nothing more is permitted.
+    package let permitsMore: Bool
+
+    fileprivate init(_ text: String, _ lines: [Statement] = [], permitsMore: Bool) {
+        self.text = text
+        self.lines = lines
+        self.permitsMore = permitsMore
+    }
+}
+
+extension SigningRules {
+    /// What these rules change.
+    package func changes(from old: SigningRules) -> [RuleChange] {
+        var time: [RuleChange] = []
+        if validUntil != old.validUntil {
+            let (before, after) = (Moment(milliseconds: old.validUntil).text, Moment(milliseconds: validUntil).text)
+            time = [RuleChange("The rules end at \(after), not at \(before)", permitsMore: validUntil > old.validUntil)]
+        }
+        return time + callerChanges(from: old) + nameChanges(from: old) + ruleChanges(from: old)
+    }
+
+    private func callerChanges(from old: SigningRules) -> [RuleChange] {
+        let gone = old.callers.filter { caller in !callers.contains { $0.name == caller.name } }
+        return gone.map { RuleChange("The caller \($0.name) is removed", permitsMore: false) }
+            + callers.compactMap { caller in
+                guard let before = old.callers.first(where: { $0.name == caller.name }) else {
+                    return RuleChange("The caller \(caller.name) is new", [("+", caller.words.text)], permitsMore: true)
+                }
+                guard before != caller else { return nil }
+                let isFaster = caller.callsPerMinute ?? .max > before.callsPerMinute ?? .max
+                let hasNewKey = caller.point != before.point
+                return RuleChange(
+                    "The caller \(caller.name) has \(hasNewKey ? "ANOTHER KEY" : "another rate")",
+                    [("-", before.words.text), ("+", caller.words.text)], permitsMore: hasNewKey || isFaster)
+            }
+    }
+
+    /// The effect on a rule is that rule's change. But a name that moves also misleads those who approve payments.
+    private func nameChanges(from old: SigningRules) -> [RuleChange] {
+        let lines = Self.difference(old.vocabularyStatements, vocabularyStatements)
+        guard !lines.isEmpty else { return [] }
+        let movesAsset = names.assets.contains { new in
+            old.names.assets.contains {
+                ($0.symbol, $0.network, $0.chainID) == (new.symbol, new.network, new.chainID) && $0 != new
+            }
+        }
+        let movesAddress = names.addresses.contains { new in
+            old.names.addresses.contains { ($0.name, $0.network) == (new.name, new.network) && $0 != new }
+        }
+        let moves = movesAsset || movesAddress
+        return [
+            RuleChange(
+                moves ? "A name or a symbol gets ANOTHER MEANING" : "Names or symbols change", lines, permitsMore: moves
+            )
+        ]
+    }
+
+    private func ruleChanges(from old: SigningRules) -> [RuleChange] {
+        let gone = old.rules.filter { rule in !rules.contains { $0.name == rule.name } }
+        var changes = gone.map { RuleChange("The rule \($0.name.quoted) is removed", permitsMore: false) }
+        let (before, after) = (old.rules.map(RuleShape.init), rules.map(RuleShape.init))
+        for (index, rule) in rules.enumerated() {
+            let permitsMore = !Self.wasPermitted(after[index], behind: after[..<index], by: before)
+            let name = "The rule \(rule.name.quoted)"
+            guard let same = old.rules.first(where: { $0.name == rule.name }) else {
+                changes.append(
+                    RuleChange("\(name) is new", Self.difference([], rule.statements), permitsMore: permitsMore))
+                continue
+            }
+            let lines = Self.difference(same.statements, rule.statements)
+            if !lines.isEmpty {
+                changes.append(RuleChange("\(name) changes", lines, permitsMore: permitsMore))
+            } else if permitsMore {
+                changes.append(
+                    RuleChange(
+                        "\(name) reads the same, but decides more, because of the other changes", permitsMore: true))
+            }
+        }
+        return changes
+    }
+
+    /// Whether the old rules permitted all that a rule decides, with no more approvals.
+    ///
+    /// An old rule must cover it. And if a stricter rule came before that one, it must still come first.
+    private static func wasPermitted(
+        _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape]
+    ) -> Bool {
+        let approvals = rule.scope.approvals
+        return old.indices.contains { place in
+            guard old[place].scope.approvals <= approvals, old[place].covers(rule) else { return false }
+            return old[..<place].allSatisfy { guarding in
+                guarding.scope.approvals <= approvals || !guarding.meets(rule)
+                    || earlier.contains { $0.covers(guarding) }
+            }
+        }
+    }
+
+    private static func difference(_ before: [Statement], _ after: [Statement]) -> [Statement] {
+        let (old, new) = (before.map { "\($0.label): \($0.text)" }, after.map { "\($0.label): \($0.text)" })
+        let (inOld, inNew) = (Set(old), Set(new))
+        return old.filter { !inNew.contains($0) }.map { ("-", $0) }
+            + new.filter { !inOld.contains($0) }.map { ("+", $0) }
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import AuditLog
+package import Intent
+import Protocol
+import TextFormats
+
+/// One action in an entry of the audit log, or its fee.
+package struct Movement: Sendable {
+    /// An action's word, or `fee`.
+    package let action: String
+    package let chain: String
+    package let chainID: String?
+    package let payer: String?
+    package let receiver: String?
+    /// The receiver's name in the rules.
+    package let name: String?
+    package let method: String?
+    /// `coin`, a token's contract, or `token` if the transaction does not name it.
+    package let asset: String?
+    package let symbol: String?
+    package let decimals: Int?
+    /// In the smallest unit.
+    package var amount: Amount?
+
+    fileprivate init(_ json: JSONValue, _ action: String?, of intent: JSONValue) {
+        self.action = action ?? json.text("action") ?? ""
+        chain = intent.text("chain") ?? ""
+        chainID = intent.text("chain_id")
+        payer = intent.text("from")
+        receiver = json.text("to")
+        name = json.text("name")
+        method = json.text("method") ?? json.text("selector")
+        asset = json.text("asset")
+        symbol = json.text("symbol")
+        decimals = json.text("decimals").flatMap { UInt8($0) }.map(Int.init)
+        amount = json.text("amount").flatMap {
+            Amount(bytes: Amount.converted($0.utf8.map { $0 & 0x0F }, from: 10, to: 256))
+        }
+    }
+
+    /// The amount in whole units; nil if the rules did not name the asset.
+    package var wholeUnits: String? { decimals.flatMap { amount?.text(decimals: $0) } }
+
+    /// The amount with its asset; nil for an action without one.
+    package var money: String? {
+        guard let amount else { return nil }
+        if let wholeUnits, let symbol { return "\(wholeUnits) \(symbol)" }
+        let name = asset ?? ""
+        return
+            "\(amount) of the smallest unit of \(["coin": "the coin", "token": "a token"][name] ?? "the token \(name)")"
+    }
+
+    /// Such as `ethereum 1`.
+    package var place: String { chain + (chainID.map { " \($0)" } ?? "") }
+
+    /// For people.
+    package var words: String {
+        let target = receiver.map { $0 + (name.map { " (\"\($0)\")" } ?? "") }
+        switch action {
+        case "fee": return "fee of at most \(money ?? "")"
+        case "call": return "call \(method ?? "") of \(target ?? "")" + (money.map { ", with \($0)" } ?? "")
+        case "unread", "delegate": return action.uppercased() + (target.map { " \($0)" } ?? "")
+        default: return [action, money, target.map { "to \($0)" }].compactMap(\.self).joined(separator: " ")
+        }
+    }
+
+    /// Whether it is of this asset: a symbol, a contract, or `coin`.
+    package func isOf(asset text: String) -> Bool {
+        [symbol, asset].contains { $0?.lowercased() == text.lowercased() }
+    }
+}
+
+extension AuditEntry {
+    /// Its actions, then its fee. Entries of earlier releases have none.
+    package var movements: [Movement] {
+        guard let intent = event.facts.intent, case .array(let actions) = intent.member("actions") else { return [] }
+        return actions.map { Movement($0, nil, of: intent) }
+            + (intent.member("fee").map { [Movement($0, "fee", of: intent)] } ?? [])
+    }
+
+    /// Whether its movements were signed, and not refused.
+    package var isSigned: Bool { event.kind == .signature || event.kind == .actions }
+
+    /// Whether it is about a wallet.
+    ///
+    /// - Parameter text: the start of the wallet's id, or an address that pays.
+    package func isOf(wallet text: String) -> Bool {
+        let text = text.lowercased()
+        if event.facts.intent?.text("from")?.lowercased() == text { return true }
+        if let wallet = event.facts.wallet { return Hex.encode(wallet).hasPrefix(text) }
+        // Earlier releases name a wallet only in the text, by 16 digits.
+        return event.text.contains("the wallet \(text.prefix(16))")
+    }
+}
+
+extension JSONValue {
+    /// A member that is a text or a number.
+    fileprivate func text(_ name: String) -> String? {
+        switch member(name) {
+        case .string(let text): text
+        case .integer(let number): "\(number.magnitude)"
+        default: nil
+        }
+    }
+}
+
+/// The sums of signed movements, for each chain and asset.
+package struct MovementTotals: Sendable {
+    private var sums: [[String?]: (label: String, sum: Movement)] = [:]
+
+    package init() {}
+
+    /// Counts a movement. Change, and actions without an amount, do not count.
+    package mutating func add(_ movement: Movement) {
+        let labels = ["pay": "Paid", "call": "Paid", "deploy": "Paid", "allow": "Allowed", "fee": "Fees, at most"]
+        guard let label = labels[movement.action], let amount = movement.amount, amount != .zero else { return }
+        let key = [label, movement.place, movement.asset]
+        // The newest entry that has a symbol names the asset.
+        var sum = movement.symbol == nil ? sums[key]?.sum ?? movement : movement
+        sum.amount = (sums[key]?.sum.amount ?? .zero) + amount
+        sums[key] = (label, sum)
+    }
+
+    /// One line for each sum.
+    package var rows: [Statement] {
+        sums.values.map { ($0.label, "\($0.sum.money ?? "") on \($0.sum.place)") }.sorted {
+            ($1.0, $0.1) < ($0.0, $1.1)
+        }
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import Networks
+import Rules
+import TextFormats
+
+/// Requests that take as much as one part of a rule permits. Their nonces, coins and keys are made up.
+enum SampleRequest {
+    /// A plain one, and one with all that `memo` and `also` permit, which an earlier rule with approvals may not match.
+    static func variants(_ part: RuleShape) -> [JSONValue] {
+        var plain = part
+        plain.permitsMemos = false
+        plain.features = []
+        return [plain, part].compactMap(body)
+    }
+
+    private static func body(_ part: RuleShape) -> JSONValue? {
+        let type = part.seedTypes.first.map { JSONValue.string(String(decoding: $0, as: UTF8.self)) }
+        let wallet = JSONValue.fields([
+            "seed_type": type, "seed_data": type.map { _ in .string("1") },
+            "wallet_id": part.wallets.first.map(JSONValue.hex),
+            "chain": part.subject == .export ? nil : part.scope.network.map { .string($0.name) },
+        ])
+        guard case .object(let members) = wallet, let content = content(of: part) else { return nil }
+        return .object(members + [content])
+    }
+
+    private static func content(of part: RuleShape) -> JSONMember? {
+        let value: JSONValue?
+        var name = part.subject.word
+        switch part.subject {
+        case .export:
+            name = "recipient"
+            value = part.recipients.first.map(JSONValue.hex)
+        case .sign(.message): value = .string("any text")
+        case .sign(.digest): value = .hex(Array(repeating: 0xAB, count: 32))
+        case .sign(.typedData): value = EthereumSample(part).typedData
+        case .sign(.authorization), .delegate: value = nil
+        case .sign(.transaction), .deploy:
+            name = SigningKind.transaction.rawValue
+            value = transaction(of: part)
+        }
+        return value.map { JSONMember(name: name, value: $0) }
+    }
+
+    private static func transaction(of part: RuleShape) -> JSONValue? {
+        guard let network = part.scope.network else { return nil }
+        switch network.family {
+        case .evm: return EthereumSample(part).transaction
+        case .bitcoin: return BitcoinSample.psbt(part, on: network).map { .string(Base64.encode($0)) }
+        case .solana: return SolanaSample.message(part).map { .string(Base64.encode($0)) }
+        case .tron, .cosmos, .xrp, .stellar, .aptos, .sui: return nil
+        }
+    }
+}
+
+extension RuleShape {
+    /// The receivers of a sample, in a fixed order; nil for anyone.
+    var samplePayees: [Payee]? { payees?.sorted { $0.description < $1.description } }
+
+    /// The memo that the first receiver demands, or any if the rule permits that.
+    var sampleMemo: [UInt8]? { samplePayees?.first?.memo ?? (permitsMemos ? Array("any text".utf8) : nil) }
+}
+
+extension Amount {
+    /// nil if it has more than 64 bits.
+    var asUInt64: UInt64? { bitCount <= 64 ? low : nil }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Networks
+
+/// The symbols and names that members vouch for in their rules.
+package struct Names: Sendable {
+    /// A coin or a token on one chain.
+    package struct KnownAsset: Hashable, Sendable {
+        package let symbol: String
+        package let network: String
+        package let chainID: Amount?
+        /// nil for the chain's coin.
+        package let contract: Address?
+        package let decimals: Int
+
+        package init(_ symbol: String, on network: Network, chainID: Amount?, contract: Address?, decimals: Int) {
+            self.symbol = symbol
+            self.network = network.name
+            self.chainID = chainID
+            self.contract = contract
+            self.decimals = decimals
+        }
+
+        /// As an intent has it.
+        package var asset: Asset { contract.map { .token(contract: $0, decimals: nil) } ?? .coin }
+
+        /// Whether it is what an intent moves. Typed data without a chain id is valid on every chain.
+        package func matches(_ other: Asset, chainID: Amount?) -> Bool {
+            guard chainID == nil || chainID == self.chainID else { return false }
+            return other == .coin ? contract == nil : contract != nil && contract == other.contract
+        }
+    }
+
+    /// An address with a name.
+    package struct KnownAddress: Hashable, Sendable {
+        package let name: String
+        package let network: String
+        package let address: Address
+        /// Exchanges share one address among all customers, and tell them apart by this.
+        package let memo: [UInt8]?
+
+        package init(_ name: String, on network: Network, address: Address, memo: [UInt8]?) {
+            self.name = name
+            self.network = network.name
+            self.address = address
+            self.memo = memo
+        }
+    }
+
+    /// Without any.
+    package static let none = Names(assets: [], addresses: [])
+
+    package let assets: [KnownAsset]
+    package let addresses: [KnownAddress]
+
+    package init(assets: [KnownAsset], addresses: [KnownAddress]) {
+        self.assets = assets
+        self.addresses = addresses
+    }
+
+    /// The assets of a network. A coin needs no entry, unless the network has many chains.
+    package func assets(on network: Network) -> [KnownAsset] {
+        let listed = assets.filter { $0.network == network.name }
+        guard !network.family.hasChainIDs, !listed.contains(where: { $0.contract == nil }) else { return listed }
+        return listed + [
+            KnownAsset(network.coin.symbol, on: network, chainID: nil, contract: nil, decimals: network.coin.decimals)
+        ]
+    }
+}

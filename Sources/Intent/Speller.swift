@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Networks
+
+/// Puts the values of one intent into words, with the symbols and names of the rules.
+package struct Speller {
+    private let network: Network
+    private let chainID: Amount?
+    private let assets: [Names.KnownAsset]
+    private let names: Names
+    private let memos: [[UInt8]]
+
+    package init(_ network: Network, chainID: Amount?, names: Names, memos: [[UInt8]] = []) {
+        self.network = network
+        self.chainID = chainID
+        self.names = names
+        self.memos = memos
+        assets = names.assets(on: network)
+    }
+
+    package init(_ intent: Intent, names: Names) {
+        self.init(intent.network, chainID: intent.chainID, names: names, memos: intent.memos.map(\.bytes))
+    }
+
+    /// The symbol and the decimals of an asset, if members vouch for them or the network has only one coin.
+    package func unit(of asset: Asset) -> Coin? {
+        if asset == .coin, !network.family.hasChainIDs { return network.coin }
+        let entries = assets.filter { $0.matches(asset, chainID: chainID) }
+        let units = Set(entries.map { Coin($0.symbol, decimals: $0.decimals) })
+        if units.count == 1 { return units.first }
+        return asset == .coin && chainID == Amount(1) ? network.coin : nil
+    }
+
+    /// The name of an address. One with a memo has its name only beside that memo.
+    package func name(of address: Address) -> String? {
+        let entries = names.addresses.filter { $0.address == address && $0.network == network.name }
+        return (entries.first { [$0.memo] == memos } ?? entries.first { $0.memo == nil })?.name
+    }
+
+    /// An amount with its unit, exactly.
+    package func text(_ money: Money) -> String {
+        let amount = money.amount
+        let unit = unit(of: money.asset)
+        guard case .token(let contract, let decimals) = money.asset else {
+            let number = amount.text(decimals: network.coin.decimals)
+            let wei = network.family.hasChainIDs ? " (\(amount) wei)" : ""
+            return "\(number) \(unit?.symbol ?? "of the chain's coin")\(wei)"
+        }
+        let mark = money.isUnlimited ? "UNLIMITED: " : ""
+        if let unit { return "\(mark)\(amount.text(decimals: unit.decimals)) \(unit.symbol)" }
+        let token = contract.map { "the token \(text($0))" } ?? "an unnamed token"
+        if let decimals { return "\(amount.text(decimals: decimals)) of \(token)" }
+        return "\(mark)\(amount) of the smallest unit of \(token)"
+    }
+
+    /// An address with its name, or with the symbol of its token.
+    package func text(_ address: Address) -> String {
+        if let name = name(of: address) { return "\(address) (\"\(name)\")" }
+        if let unit = unit(of: .token(contract: address, decimals: nil)) { return "\(address) (\(unit.symbol))" }
+        return address.description
+    }
+
+    /// Words with their values.
+    package func text(_ words: Wording) -> String {
+        words.pieces.map { piece in
+            switch piece {
+            case .value(let value): value.description
+            case .money(let money): text(money)
+            case .address(let address): text(address)
+            }
+        }.joined()
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import AuditLog
+import Client
+import Intent
+import Protocol
+package import TextFormats
+
+/// `renclave audit show`
+struct AuditShowCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show", abstract: "Show an audit log in words, with totals.",
+        discussion: """
+            It marks each line that fails its check, and goes on. The exit status is then 1. The totals are of \
+            what was signed: a transaction that was replaced, or never sent, counts too.
+            """)
+
+    @OptionGroup var log: AuditOptions
+    @OptionGroup var filter: AuditFilter
+
+    @Flag(help: "Print the entries as lines of JSON.")
+    var json = false
+
+    @Flag(help: "Print one row of CSV for each signed action and fee.")
+    var csv = false
+
+    func validate() throws {
+        guard !json || !csv else { throw ValidationError("Use either --json or --csv.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus { try await tell(follows: false, in: session) }
+
+    fileprivate func tell(follows: Bool, in session: CommandSession) async throws -> CommandStatus {
+        var first: CommandFailure?
+        var totals = MovementTotals()
+        var table = AuditTable()
+        if csv { try session.output.lines([AuditTable.head]) }
+        _ = try await log.read(follows: follows, in: session) { line in
+            if let flaw = line.flaw {
+                first = first ?? flaw
+                let mark = "FLAW: \(flaw.sentence)"
+                try json || csv ? session.output.remark(mark) : session.output.lines([mark])
+                // The error at the end has the hint too, but follow never ends.
+                if let hint = line.hint { session.output.remark("  hint: \(hint)") }
+            }
+            guard let entry = line.entry else { return }
+            let movements = filter.movements(of: entry)
+            if csv { return try session.output.lines(table.rows(of: entry, movements)) }
+            guard let movements else { return }
+            if entry.isSigned { for movement in movements { totals.add(movement) } }
+            try json
+                ? session.output.json(String(decoding: entry.line, as: UTF8.self))
+                : session.output.lines(Self.lines(of: entry, movements))
+        }
+        if !json, !totals.rows.isEmpty { try session.output.lines(["", "Totals"] + LabelledLines(totals.rows).lines) }
+        if let first { throw first }
+        return .done
+    }
+
+    private static func lines(of entry: AuditEntry, _ movements: [Movement]) -> [String] {
+        let source = movements.first.map { "on \($0.place)" + ($0.payer.map { ", from \($0)" } ?? "") }
+        let note = entry.event.facts.note.map { "note: \(ForeignText.quoted($0))" }
+        let details = [source].compactMap(\.self) + movements.map(\.words) + [note].compactMap(\.self)
+        return [entry.words] + details.map { "    \($0)" }
+    }
+}
+
+/// `renclave audit follow`
+struct AuditFollowCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "follow", abstract: "Show an audit log in words, and go on as its last file grows or is replaced.")
+
+    @OptionGroup var showing: AuditShowCommand
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try await showing.tell(follows: true, in: session)
+    }
+}
+
+/// Which entries of an audit log are shown.
+struct AuditFilter: ParsableArguments {
+    @Option(help: ArgumentHelp("Show only entries from this day or time on, in UTC.", valueName: "time"))
+    var since: Moment?
+
+    @Option(help: ArgumentHelp("Show only entries before this day or time, in UTC.", valueName: "time"))
+    var until: Moment?
+
+    @Option(help: ArgumentHelp("Show only the entries of this caller.", valueName: "name"))
+    var caller: String?
+
+    @Option(help: ArgumentHelp("Show only one wallet: the start of its id, or an address that pays.", valueName: "id"))
+    var wallet: String?
+
+    @Option(help: ArgumentHelp("Show only one asset: its symbol, its contract, or coin.", valueName: "asset"))
+    var asset: String?
+
+    /// The movements to show; nil if the entry is left out.
+    func movements(of entry: AuditEntry) -> [Movement]? {
+        let time = entry.event.time
+        guard time >= since?.milliseconds ?? .min, time < until?.milliseconds ?? .max,
+            caller == nil || caller == entry.event.decision.caller, wallet.map(entry.isOf(wallet:)) ?? true
+        else { return nil }
+        guard let asset else { return entry.movements }
+        let movements = entry.movements.filter { $0.isOf(asset: asset) }
+        return movements.isEmpty ? nil : movements
+    }
+}
+
+extension Moment: ExpressibleByArgument {
+    /// A day such as `2027-06-30`, which means its start, or a time such as `2027-06-30T12:00:00Z`.
+    package init?(argument: String) {
+        guard let moment = Moment(argument) ?? Moment("\(argument)T00:00:00Z") else { return nil }
+        self = moment
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Client
+import Intent
+import Protocol
+import TextFormats
+
+/// The signed movements of an audit log as CSV (RFC 4180).
+struct AuditTable {
+    static let head =
+        "time,entry,caller,rule,wallet_id,chain,chain_id,transaction_id,from,action,method,to,name,asset,symbol,amount,"
+        + "smallest_units,note"
+
+    /// The first parts of a signature, which wait for the entry that has the id of its transaction.
+    private var waiting: [(entry: AuditEntry, movement: Movement?)] = []
+
+    /// - Parameter movements: nil if the entry is left out.
+    mutating func rows(of entry: AuditEntry, _ movements: [Movement]?) -> [String] {
+        guard entry.isSigned else { return [] }
+        // A signature of an earlier release has a row without amounts.
+        waiting += movements.map { $0.isEmpty ? [(entry, nil)] : $0.map { (entry, $0) } } ?? []
+        guard entry.event.kind == .signature else { return [] }
+        defer { waiting = [] }
+        return waiting.map { Self.row($0.entry, $0.movement, transaction: entry.event.facts.transaction) }
+    }
+
+    private static func row(_ entry: AuditEntry, _ movement: Movement?, transaction: String?) -> String {
+        let event = entry.event
+        let cells: [String?] = [
+            Moment(milliseconds: event.time).text, entry.receipt.name, text(event.decision.caller),
+            text(event.decision.rule),
+            event.facts.wallet.map(Hex.encode), movement?.chain, movement?.chainID, transaction, movement?.payer,
+            movement?.action, text(movement?.method), movement?.receiver, text(movement?.name), movement?.asset,
+            text(movement?.symbol), movement?.wholeUnits, movement?.amount?.description, text(event.facts.note),
+        ]
+        return cells.map { quoted($0 ?? "") }.joined(separator: ",")
+    }
+
+    /// A spreadsheet makes a formula, a number or a date of a cell that does not begin with a letter. An apostrophe
+    /// keeps it text.
+    private static func text(_ text: String?) -> String? {
+        text.map { $0.unicodeScalars.first?.properties.isAlphabetic ?? true ? $0 : "'" + $0 }
+    }
+
+    /// Some spreadsheets also divide cells at semicolons and spaces.
+    private static func quoted(_ cell: String) -> String {
+        guard cell.utf8.contains(where: ",;\" ".utf8.contains) else { return cell }
+        return "\"" + cell.unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined() + "\""
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Contract
+import Quorum
+import Rules
+
+/// `renclave rules approve`
+struct RulesApproveCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "approve", abstract: "Show rules in words, and sign them as a member.",
+        discussion: """
+            The approval goes into FILE.approvals. Ask the owner of each caller for its key, in person or by phone. \
+            The command first shows what changes against the newest rules that you have seen, or that the gateway \
+            has. From now on, an enclave that you unlock accepts no older rules.
+            """)
+
+    @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
+    var file: String
+
+    @OptionGroup var member: OwnKeyOptions
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var gateway: GatewayOptions
+
+    @Flag(help: "Approve without asking.")
+    var yes = false
+
+    @Flag(help: "Allow a version that is more than ten billion above the last one.")
+    var allowJump = false
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let (file, manifest) = (try RulesFile(file, in: session), try own.manifest(in: session))
+        let (rules, memory) = (file.rules, RulesMemory(quorumKey: file.rules.quorumKey, in: session))
+        try file.check(against: manifest, in: session)
+        if let manifest, let change = try file.changedLineEnds(under: manifest, in: session) {
+            session.output.remark("Warning: \(change)")
+        }
+        try memory.demandNewest(rules, in: session)
+        if !allowJump { try memory.requireSmallStep(to: rules) }
+        let address = try? gateway.address(in: session)
+        let comparisons = await memory.predecessors(of: rules, under: manifest, at: address, in: session).map {
+            before in
+            (before: before, changes: rules.changes(from: before.rules))
+        }
+        let head = comparisons.flatMap { Self.page($0.changes, since: $0.before) }
+        let first = head.isEmpty ? ["You have seen no earlier version, so all of this is new."] : head
+        for line in first + [""] + LabelledLines(rules.words).lines { session.output.remark(line) }
+        _ = file.remarkOnOrder(to: session.output)
+        if comparisons.contains(where: { $0.changes.contains(where: \.permitsMore) }) {
+            session.output.remark("Warning: These rules permit MORE than before. The changes are marked at the top.")
+        }
+        try Confirmation.demandPossible(isGiven: yes, in: session)
+        let member = try member.approver(under: manifest, in: session)
+        try Confirmation.ask("Let these callers move money as the rules say?", isGiven: yes, in: session)
+        let approval = try member.approval(of: rules.approvalMessage)
+        let others = try manifest.map { rules.valid(try file.approvals(in: session), under: $0) } ?? []
+        try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]), in: session)
+        try file.add(approval, in: session)
+        let count = try manifest.map {
+            " It has \(try rules.valid(file.approvals(in: session), under: $0).count) of "
+                + "\($0.manifestSet.threshold) approvals."
+        }
+        try session.output.lines(["Approved in \(file.approvalsPath).\(count ?? "")"])
+        return .done
+    }
+
+    private static func page(_ changes: [RuleChange], since before: (rules: SigningRules, isInForce: Bool)) -> [String]
+    {
+        let status = before.isInForce ? "which is or was in force" : "the last that you approved"
+        let version = "version \(before.rules.version), \(status)"
+        guard !changes.isEmpty else { return ["Nothing changes against \(version)."] }
+        return ["Changes against \(version):"]
+            + changes.flatMap { change in
+                ["\(change.permitsMore ? "PERMITS MORE" : "            ")  \(change.text)"]
+                    + change.lines.map { "                \($0.label) \($0.text)" }
+            }
+    }
+}

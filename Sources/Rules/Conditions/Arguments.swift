@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ABI
+import Contract
+package import Intent
+import Networks
+
+/// The conditions on the arguments of a method, or on the fields of typed data.
+///
+/// Without approvals, every argument needs an entry: a forgotten receiver would let a caller choose it.
+package struct Arguments: ContentCondition {
+    package static let name = "arguments"
+
+    package let bounds: [ArgumentBound]
+    private let scope: RuleScope
+
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+        let takesMethod = subject == .sign(.transaction) || subject == .sign(.typedData) && scope.isForSafe
+        guard takesMethod, let method = scope.method else { return subject == .sign(.typedData) ? .optional : .useless }
+        guard let signature = method.signature else { return .useless }
+        return scope.approvals == 0 && !method.isOfToken && !signature.parameters.isEmpty ? .required : .optional
+    }
+
+    init(_ node: JSONNode?, in scope: RuleScope) throws {
+        self.scope = scope
+        guard let node else {
+            bounds = []
+            return
+        }
+        let type = scope.method?.signature.map { ABIType.tuple($0.parameters) }
+        bounds = try BoundReader(scope: scope).fields(node, of: type, at: [])
+        let spends = bounds.contains { !$0.spends.isEmpty }
+        guard let type, let method = scope.method else { return }
+        guard !method.isOfToken || !spends else {
+            throw node.refusal(.badRules, "must not have \"spends\" for a method of ERC-20, whose amount counts anyway")
+        }
+        guard method.isOfToken || spends || !scope.has(TokenLimit.self) else {
+            throw node.refusal(.badRules, "has no \"spends\", so \"max_amount\" would limit nothing")
+        }
+        let limited = try scope.tokenLimit()?.entries.map(\.asset) ?? []
+        guard limited.isEmpty || bounds.allSatisfy({ $0.spends.isEmpty || $0.spends == limited }) else {
+            throw node.refusal(.badRules, "spends another asset than \"max_amount\" names, so the rule cannot move it")
+        }
+        let keepsLimits = method.isOfToken && !scope.toNamesContracts
+        if scope.approvals == 0, !keepsLimits, let path = firstWithoutEntry(in: type, at: []) {
+            throw RequestError(
+                .badRules, "\(node.path).\(path.text)", "is required: without approvals, every argument needs an entry",
+                hint: "write \"any\" if the caller may choose it")
+        }
+    }
+
+    private func hasEntry(_ path: ArgumentPath) -> Bool { bounds.contains { $0.path == path } }
+
+    private func firstWithoutEntry(in type: ABIType, at path: ArgumentPath) -> ArgumentPath? {
+        guard !hasEntry(path) else { return nil }
+        switch type {
+        case .tuple(let fields):
+            return fields.lazy.compactMap { firstWithoutEntry(in: $0.type, at: path + [.field($0.name)]) }.first
+        case .array(let element, _): return firstWithoutEntry(in: element, at: path + [.each])
+        case .bool, .address, .string, .bytes, .unsigned, .signed: return path
+        }
+    }
+
+    /// The same for typed data, whose type only the request tells.
+    private func firstWithoutEntry(in value: Value, at path: ArgumentPath) -> ArgumentPath? {
+        guard !hasEntry(path) else { return nil }
+        switch value {
+        case .tuple(let fields):
+            return fields.lazy.compactMap { firstWithoutEntry(in: $0.value, at: path + [.field($0.name)]) }.first
+        case .list(let values): return values.lazy.compactMap { firstWithoutEntry(in: $0, at: path + [.each]) }.first
+        case .number, .truth, .address, .bytes, .text: return path
+        }
+    }
+
+    /// The arguments and the contract that gets them; nil if the operation has nothing that the entries are about.
+    private func arguments(in intent: Intent) -> (values: Value, contract: Address?)? {
+        guard let signature = scope.method?.signature else {
+            return intent.typedMessage.map { (.tuple($0.fields), $0.contract) }
+        }
+        return intent.calls.first { $0.method == signature.canonical }.map { (.tuple($0.arguments), $0.contract) }
+    }
+
+    /// The operation with a payment for each `spends`. Another argument may name the asset, so every list must hold.
+    func reading(_ use: WalletUse) -> WalletUse {
+        guard let intent = use.intent, let (values, contract) = arguments(in: intent), let contract else { return use }
+        guard bounds.allSatisfy({ $0.lists(values, in: intent) }) else { return use }
+        let payments = bounds.compactMap { $0.spent(in: values, on: intent.chainID) }.map { money in
+            Action.pay(Transfer(money, to: Receiver(contract), place: nil, remark: ", as the rules read the arguments"))
+        }
+        return use.with(intent.read(as: intent.actions + payments))
+    }
+
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard scope.has(Self.self), let intent = use.intent, let (values, _) = arguments(in: intent) else { return nil }
+        if scope.method == nil, scope.approvals == 0, let path = firstWithoutEntry(in: values, at: []) {
+            return "The message's field \(ForeignText.quoted(String(path.text.prefix(64)))) has no entry"
+        }
+        return bounds.lazy.compactMap { $0.objection(to: values, in: intent) }.first
+    }
+
+    package var statements: [Statement] {
+        let hasOthers = scope.method?.signature.map {
+            firstWithoutEntry(in: .tuple($0.parameters) as ABIType, at: []) != nil
+        }
+        let isOpen = scope.approvals > 0 && scope.method?.isOfToken != true && (hasOthers ?? scope.has(Self.self))
+        return bounds.map { ("argument", "\($0.path.text): \($0.text(in: scope))") }
+            + (isOpen ? [("argument", "all others: ANY")] : [])
+    }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Intent
+import Networks
+import TextFormats
+
+/// An amount in a rule: in the smallest unit, or in whole units of an asset with a symbol.
+package enum Quantity: Hashable, Sendable {
+    /// The amount in the smallest unit of one asset on one chain.
+    package struct Entry: Hashable, Sendable {
+        package let asset: Names.KnownAsset
+        package let amount: Amount
+    }
+
+    case units(Amount)
+    /// One entry for each of the rule's chains that has the symbol. Their decimals can differ.
+    case named([Entry])
+
+    /// Reads `"250000000"` or `"250.5 USDC"`.
+    init(_ node: JSONNode, in scope: RuleScope) throws {
+        let text = node.kind == .string ? try node.string() : "?"
+        guard let space = text.firstIndex(of: " ") else {
+            guard text.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }) else {
+                throw node.refusal(
+                    .badRules, "must be a string: an amount with its symbol, or decimal digits in the smallest unit",
+                    hint: "half a bitcoin is \"0.5 BTC\" or \"50000000\"")
+            }
+            self = .units(try node.amount())
+            return
+        }
+        let assets = try scope.requireAssets(named: String(text[space...].dropFirst()), in: node)
+        self = .named(
+            try assets.map { asset in
+                guard let amount = Amount(String(text[..<space]), decimals: asset.decimals), amount.bitCount <= 256
+                else {
+                    throw node.refusal(
+                        .badRules,
+                        "must be a number with at most \(asset.decimals) digits after its point, as \(asset.symbol) has"
+                    )
+                }
+                return Entry(asset: asset, amount: amount)
+            })
+    }
+
+    /// Reads a limit of coins.
+    init(coins node: JSONNode, in scope: RuleScope) throws {
+        try self.init(node, in: scope)
+        guard entries.allSatisfy({ $0.asset.contract == nil }) else {
+            throw node.refusal(
+                .badRules, "names a token, but limits the chain's coin", hint: "tokens have \"max_amount\"")
+        }
+    }
+
+    /// Empty without a symbol.
+    package var entries: [Entry] {
+        if case .named(let entries) = self { entries } else { [] }
+    }
+
+    /// In the smallest unit on a chain; nil if the symbol names no asset there.
+    ///
+    /// - Parameter chainID: nil for what is valid on every chain. All entries must then agree.
+    package func amount(on chainID: Amount?) -> Amount? {
+        if case .units(let amount) = self { return amount }
+        let amounts = Set(entries.filter { chainID == nil || $0.asset.chainID == chainID }.map(\.amount))
+        return amounts.count == 1 ? amounts.first : nil
+    }
+
+    /// As its author wrote it.
+    package var text: String {
+        guard let entry = entries.first else { return "\(amount(on: nil) ?? .zero)" }
+        return "\(entry.amount.text(decimals: entry.asset.decimals)) \(entry.asset.symbol)"
+    }
+
+    /// Why an amount of coins is above this limit.
+    ///
+    /// - Parameter verb: such as "It pays".
+    func objection(toCoins coins: Amount, of intent: Intent, _ verb: String) -> Wording? {
+        guard let most = amount(on: intent.chainID) else { return "Its limit of \(text) is for other chains" }
+        return coins <= most ? nil : "\(verb) \(Money(coins, .coin)); the limit is \(Money(most, .coin))"
+    }
+}
+
+extension RuleScope {
+    /// A limit of coins, for members.
+    func coins(upTo limit: Quantity?) -> String {
+        guard let limit, let coin = network?.coin else { return "ANY amount" }
+        guard case .units(let amount) = limit else { return "at most \(limit.text)" }
+        let text = "at most \(amount.text(decimals: coin.decimals)) \(coin.symbol)"
+        return hasChainIDs ? "\(text), or the chain's coin" : text
+    }
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import ABI
+import Contract
+package import Intent
+package import Networks
+
+/// What a rule can allow.
+package enum OperationKind: Hashable, Sendable {
+    case sign(SigningKind)
+    /// A transaction that creates a contract.
+    case deploy
+    /// Anything that hands over an account.
+    case delegate
+    case export
+
+    /// The kinds that `allows` can name.
+    package static let allowable =
+        SigningKind.allCases.filter { $0 != .authorization }.map(sign) + [deploy, delegate, export]
+
+    /// What an operation is, whether or not it hands over an account.
+    package init(subjectOf use: WalletUse) {
+        guard let intent = use.intent else {
+            self = .export
+            return
+        }
+        self = intent.deploys ? .deploy : .sign(intent.kind)
+    }
+
+    /// As `allows` names it.
+    package var word: String {
+        switch self {
+        case .delegate, .sign(.authorization): "delegate"
+        case .sign(let kind): kind.rawValue
+        case .deploy: "deploy"
+        case .export: "export"
+        }
+    }
+
+    /// Whether it pays a fee.
+    var isTransaction: Bool { self == .sign(.transaction) || self == .deploy }
+}
+
+/// The `method` of a rule.
+package enum NamedMethod: Equatable, Sendable {
+    /// Any call data, and none.
+    case any
+    case one(MethodSignature)
+
+    init(_ node: JSONNode) throws {
+        let text = try node.string()
+        do {
+            self = text == "*" ? .any : .one(try MethodSignature(text))
+        } catch {
+            throw node.refusal(
+                .badRules, error.words, hint: "write a signature such as transfer(address to,uint256 amount), or \"*\"")
+        }
+    }
+
+    /// nil for any method.
+    package var signature: MethodSignature? {
+        if case .one(let signature) = self { signature } else { nil }
+    }
+
+    /// Whether it is one of the three methods of ERC-20, whose receiver and amount the enclave knows.
+    package var isOfToken: Bool { signature.flatMap { TokenMethod(rawValue: $0.canonical) } != nil }
+}
+
+/// What a rule is about. The meaning of its other fields depends on this.
+package struct RuleScope: Sendable {
+    package let kinds: Set<OperationKind>
+    /// nil for a rule that allows only exports.
+    package let network: Network?
+    /// How many members must approve each operation.
+    package let approvals: Int
+    /// nil for any.
+    package let chainIDs: Set<Amount>?
+    package let method: NamedMethod?
+    package let primaryType: String?
+    /// Whether `programs` has `"*"`.
+    package let permitsAnyProgram: Bool
+    /// The fields that the rule has.
+    let fields: Set<String>
+    let vocabulary: Vocabulary
+    /// For conditions whose meaning depends on the fields of others.
+    private let object: JSONBody
+
+    init(_ object: JSONBody, kinds: Set<OperationKind>, approvals: Int, vocabulary: Vocabulary) throws {
+        self.kinds = kinds
+        self.approvals = approvals
+        self.vocabulary = vocabulary
+        fields = Set(object.names)
+        network = try object[OnNetwork.name].map(NetworkName().read)
+        chainIDs = try object[ChainIDs.name]?.set { try $0.amount(bits: 64) }
+        method = try object[Method.name].map(NamedMethod.init)
+        primaryType = try object[PrimaryType.name]?.string()
+        permitsAnyProgram = try object[Programs.name]?.set { try $0.string() }.contains("*") ?? false
+        self.object = object
+    }
+
+    /// What is signed or exported under the rule. `delegate` stands for the one subject that can hand over an account.
+    package var subjects: Set<OperationKind> { Set(kinds.map { $0 == .delegate ? subjectOfDelegate : $0 }) }
+
+    /// What the rule permits to hand over an account.
+    package var subjectOfDelegate: OperationKind {
+        if primaryType != nil { return .sign(.typedData) }
+        return network?.family.corePrograms == nil ? .sign(.authorization) : .sign(.transaction)
+    }
+
+    func has(_ condition: any Condition.Type) -> Bool { fields.contains(condition.name) }
+
+    var hasChainIDs: Bool { network?.family.hasChainIDs == true }
+    var tokens: Family.Tokens { network?.family.tokens ?? .unknown }
+    var allowsTransactions: Bool { subjects.contains(where: \.isTransaction) }
+    var allowsTypedData: Bool { subjects.contains(.sign(.typedData)) }
+
+    /// Whether its `method`, `to` and limits are those of the call that a Safe makes.
+    package var isForSafe: Bool { primaryType == TypedMessage.safeType }
+
+    /// Whether `to` names the contracts that a Safe may call, and not who is paid.
+    package var toNamesContracts: Bool {
+        guard isForSafe, let method else { return false }
+        return !method.isOfToken || has(Arguments.self)
+    }
+
+    /// Whether the rule says that it is for tokens. It then moves no coins, unless it has `max_value`.
+    var isForTokens: Bool {
+        switch tokens {
+        case .unknown: false
+        case .byMethod: method?.isOfToken == true
+        case .byInstruction: has(TargetContract.self) || has(TokenLimit.self)
+        }
+    }
+
+    /// Whether its transactions can move tokens. Where tokens move beside coins, a rule that limits neither moves both.
+    package var movesTokens: Bool {
+        switch tokens {
+        case .unknown: false
+        case .byMethod: method != nil
+        case .byInstruction: isForTokens || !has(CoinLimit.self)
+        }
+    }
+
+    /// Whether it limits who is paid, or how much.
+    package var hasLimits: Bool {
+        has(Receivers.self) || has(CoinLimit.self) || has(TokenLimit.self) || has(FeeLimit.self)
+    }
+
+    /// Whether typed data must be read to match, because the rule judges what it does.
+    package var judgesEffectsOfTypedData: Bool { hasLimits || isForSafe && method != nil }
+
+    /// Whether it says nothing about the content of typed data, and so even permits a Safe's delegate call.
+    package var permitsAnyTypedData: Bool {
+        kinds.contains(.sign(.typedData)) && !judgesEffectsOfTypedData && !has(Arguments.self) && !has(Domain.self)
+    }
+
+    /// The rule's `contract`.
+    func contract() throws -> Address? { try object[TargetContract.name].map(address) }
+
+    /// The rule's `to`.
+    func payees() throws -> Set<Payee>? { try object[Receivers.name]?.set(payee) }
+
+    /// The rule's `max_amount`.
+    func tokenLimit() throws -> Quantity? { try object[TokenLimit.name].map { try Quantity($0, in: self) } }
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Networks
+import TextFormats
+
+/// The `assets` and `addresses` of a document, with which its rules are read.
+struct Vocabulary: Sendable {
+    private static let mostEntries = 1024
+
+    let names: Names
+    let formats: AddressFormats
+
+    init(_ document: JSONBody, formats: AddressFormats) throws {
+        var assets: [Names.KnownAsset] = []
+        for node in try document["assets"]?.elements(atMost: Self.mostEntries) ?? [] {
+            let new = try Self.asset(node, formats)
+            let neighbours = assets.filter { $0.network == new.network && $0.chainID == new.chainID }
+            guard !neighbours.contains(where: { $0.contract == new.contract || $0.symbol == new.symbol }) else {
+                throw node.refusal(.badRules, "has the symbol or the contract of an earlier asset on its chain")
+            }
+            assets.append(new)
+        }
+        var addresses: [Names.KnownAddress] = []
+        for node in try document["addresses"]?.elements(atMost: Self.mostEntries) ?? [] {
+            let new = try Self.address(node, formats)
+            guard !addresses.contains(where: { $0.network == new.network && $0.name == new.name }) else {
+                throw node.refusal(.badRules, "has the name of an earlier address on its chain")
+            }
+            addresses.append(new)
+        }
+        names = Names(assets: assets, addresses: addresses)
+        self.formats = formats
+    }
+
+    private static func asset(_ node: JSONNode, _ formats: AddressFormats) throws -> Names.KnownAsset {
+        let object = try node.object(["symbol", "chain", "chain_id", "contract", "decimals"])
+        let written = try object.required("symbol")
+        let symbol = try written.string()
+        let isPlain = symbol.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+        guard isPlain, (1...16).contains(symbol.count) else {
+            throw written.refusal(.badRules, "must have 1 to 16 letters, digits, points or hyphens")
+        }
+        let network = try NetworkName().read(object.required("chain"))
+        if !network.family.hasChainIDs, let identifier = object["chain_id"] {
+            throw identifier.refusal(.badRules, "does not apply to this chain")
+        }
+        let chainID = network.family.hasChainIDs ? try object.required("chain_id").amount(bits: 64) : nil
+        guard let contract = object["contract"] else {
+            if let decimals = object["decimals"], try decimals.number(in: 0...77) != network.coin.decimals {
+                throw decimals.refusal(
+                    .badRules, "must be \(network.coin.decimals) for the coin", hint: "a token needs \"contract\"")
+            }
+            return Names.KnownAsset(
+                symbol, on: network, chainID: chainID, contract: nil, decimals: network.coin.decimals)
+        }
+        guard network.family.tokens != .unknown else {
+            throw contract.refusal(.badRules, "does not apply to this chain")
+        }
+        guard network.family.hasChainIDs || symbol != network.coin.symbol else {
+            throw written.refusal(.badRules, "is that of the chain's coin")
+        }
+        return Names.KnownAsset(
+            symbol, on: network, chainID: chainID, contract: try formats.read(contract, network),
+            decimals: try object.required("decimals").number(in: 0...77))
+    }
+
+    private static func address(_ node: JSONNode, _ formats: AddressFormats) throws -> Names.KnownAddress {
+        let object = try node.object(["name", "chain", "address", "memo"])
+        let written = try object.required("name")
+        let name = try written.visibleName()
+        let network = try NetworkName().read(object.required("chain"))
+        guard name != "self", (try? formats.read(written, network)) == nil else {
+            throw written.refusal(.badRules, "must not be an address, or \"self\"")
+        }
+        let memo = try object["memo"]?.utf8()
+        guard memo?.isEmpty != true else { throw try object.required("memo").refusal(.badRules, "must not be empty") }
+        return Names.KnownAddress(
+            name, on: network, address: try formats.read(object.required("address"), network), memo: memo)
+    }
+
+    /// What members vouch for with these entries.
+    var statements: [Statement] {
+        let assets = names.assets.map { asset -> Statement in
+            let chain = asset.network + (asset.chainID.map { " \($0)" } ?? "")
+            let what = asset.contract.map { "the token \($0), with \(asset.decimals) decimals" } ?? "the coin"
+            return ("Asset", "\(asset.symbol) on \(chain) is \(what)")
+        }
+        return assets
+            + names.addresses.map {
+                ("Address", "\"\($0.name)\" on \($0.network) is \(Payee($0.address, memo: $0.memo))")
+            }
+    }
+}
+
+// MARK: Reading with it
+
+extension RuleScope {
+    /// No address is shorter, so a shorter text was meant as a name.
+    private static let shortestAddress = 26
+
+    /// An address, the name of one, or the symbol of a token.
+    func payee(_ node: JSONNode) throws -> Payee {
+        guard let network else { throw NetworkName.missing }
+        let text = try node.string()
+        if let known = vocabulary.names.addresses.first(where: { $0.name == text && $0.network == network.name }) {
+            return Payee(known.address, memo: known.memo)
+        }
+        let contracts = Set(assets(named: text).compactMap(\.contract))
+        if let contract = contracts.first, contracts.count == 1 { return Payee(contract, memo: nil) }
+        do {
+            return Payee(try vocabulary.formats.read(node, network), memo: nil)
+        } catch  where text.utf8.count < Self.shortestAddress && !text.hasPrefix("0x") {
+            throw node.refusal(
+                .badRules, "is neither an address nor a name that \"addresses\" has for \(network.name)",
+                hint: contracts.isEmpty ? nil : "this symbol has a different contract on each chain; write the address")
+        }
+    }
+
+    /// The same where no memo can be demanded.
+    func address(_ node: JSONNode) throws -> Address {
+        let payee = try payee(node)
+        guard payee.memo == nil else {
+            throw node.refusal(.badRules, "names an address with a memo, which only \"to\" can demand")
+        }
+        return payee.address
+    }
+
+    /// The assets with a symbol on the rule's chains. `BTC` also stands for `test BTC`.
+    func assets(named symbol: String) -> [Names.KnownAsset] {
+        guard let network else { return [] }
+        return vocabulary.names.assets(on: network).filter { asset in
+            let isOnChain = asset.chainID.flatMap { chainIDs?.contains($0) } ?? true
+            return isOnChain && (asset.symbol == symbol || asset.symbol.hasSuffix(" \(symbol)"))
+        }
+    }
+
+    /// The same, or a refusal of the field that names the symbol.
+    func requireAssets(named symbol: String, in node: JSONNode) throws -> [Names.KnownAsset] {
+        let assets = assets(named: symbol)
+        guard assets.isEmpty else { return assets }
+        throw node.refusal(
+            .badRules,
+            "has the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which no asset has on this rule's chains",
+            hint: hasChainIDs
+                ? #"add it to "assets", such as {"symbol":"ETH","chain":"ethereum","chain_id":1}"#
+                : #"add it to "assets", with "chain", "contract" and "decimals""#)
+    }
+
+    /// An address for members, with its name or its symbol.
+    func text(_ payee: Payee) -> String {
+        let names = vocabulary.names
+        let name = names.addresses.first { Payee($0.address, memo: $0.memo) == payee && $0.network == network?.name }
+        let asset = names.assets.first { $0.contract == payee.address && assets(named: $0.symbol).contains($0) }
+        return "\(payee)" + (name.map { " (\"\($0.name)\")" } ?? asset.map { " (\($0.symbol))" } ?? "")
+    }
+
+    func text(_ address: Address) -> String { text(Payee(address, memo: nil)) }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Client
+import Contract
+import Intent
+import Networks
+import Rules
+import Testing
+import TextFormats
+import VectorKit
+
+/// The second model of rules: it follows `docs/rules.md` on what the generators know, and decodes nothing.
+extension Sketch {
+    fileprivate func permits(_ deed: Deed) -> Bool {
+        guard chain == deed.chain, chain != "ethereum" || chainIDs?.contains(deed.chainID) ?? true else { return false }
+        guard deed.feature == nil || also, deed.fee <= maxFee ?? .max else { return false }
+        let isFree = approvals && maxValue == nil
+        let paysLittle = deed.coins <= maxValue ?? 0
+        let isToken = token == deed.token
+        let hasFineMemo = deed.memo == nil || memo || deed.memo == Cast.tag && to?.contains(2) == true
+        switch (form, deed.form) {
+        case (.payment, .payment): return names(deed) && (isFree || paysLittle)
+        case (.transfer, .transfer): return isToken && names(deed) && paysLittle && movesLittle(deed) && hasFineMemo
+        case (.supply, .supply):
+            return isToken && deed.receivers == [0] && (isFree || paysLittle) && movesLittle(deed) && hasFineMemo
+        case (.anyCall, .payment): return token == nil && (isFree || paysLittle)
+        case (.anyCall, .transfer), (.anyCall, .supply), (.anyCall, .unknownCall):
+            return (token == nil || isToken) && (isFree || paysLittle)
+        case (.deployment, .deployment): return isFree || paysLittle
+        case (.authorization, .authorization): return names(deed)
+        case (.permit, .permit): return isToken && names(deed) && movesLittle(deed)
+        case (.order, .order): return isToken && deed.receivers == [0] && movesLittle(deed)
+        case (.safe, .safePayment), (.safe, .safeTransfer), (.safe, .safeDelegateCall):
+            return permits(ofSafe: deed, hasFineMemo)
+        case (.bitcoin, .bitcoin): return names(deed) && (isFree || paysLittle) && (hasFineMemo || to == nil)
+        case (.solana, .solana): return permits(onSolana: deed)
+        default: return false
+        }
+    }
+
+    private func names(_ deed: Deed) -> Bool {
+        deed.receivers.allSatisfy { to == nil || to?.contains($0) == true && ($0 != 2 || deed.memo == Cast.tag) }
+    }
+
+    private func movesLittle(_ deed: Deed) -> Bool {
+        guard let maxAmount else { return true }
+        return deed.tokens <= (hasSymbol && deed.chainID == 5 && chain == "ethereum" ? maxAmount * 10 : maxAmount)
+    }
+
+    private func permits(ofSafe deed: Deed, _ hasFineMemo: Bool) -> Bool {
+        guard to != nil || maxValue != nil || maxAmount != nil else { return true }
+        guard names(deed) else { return false }
+        if deed.form == .safeDelegateCall { return delegate }
+        guard hasFineMemo, deed.coins <= maxValue ?? (maxAmount == nil ? .max : 0) else { return false }
+        guard deed.form == .safeTransfer else { return true }
+        return maxAmount == nil ? maxValue == nil && deed.coins == 0 : deed.token == 0 && movesLittle(deed)
+    }
+
+    private func permits(onSolana deed: Deed) -> Bool {
+        guard names(deed), !deed.callsProgram || programs != nil else { return false }
+        guard !approvals || deed.isDurable || deed.feature != nil || programs == "*" else { return false }
+        guard deed.coins <= maxValue ?? (token == nil ? .max : 0) else { return false }
+        guard deed.tokens > 0 else { return true }
+        return token == nil ? maxValue == nil : token == deed.token && movesLittle(deed)
+    }
+}
+
+@Suite("rules for calls, typed data and all three families")
+struct ModelTests {
+    private let deeds: [(deed: Deed, use: WalletUse)]
+
+    init() throws {
+        var random = SeededGenerator(seed: 32)
+        deeds = try (0..<600).map { _ in
+            let deed = random.deed()
+            return (deed, try WalletOperation(JSONNode(parsing: deed.request)).use)
+        }
+    }
+
+    private static func documents(_ count: Int, seed: UInt64) throws -> [(sketches: [Sketch], rules: SigningRules)] {
+        var random = SeededGenerator(seed: seed)
+        return try (0..<count).map { _ in
+            let sketches = (0..<8).map { _ in random.sketch() }
+            return (sketches, try SigningRules(Cast.document(sketches)))
+        }
+    }
+
+    @Test("60,000 pairs of documents and requests are decided as by a second model, and never by an unreachable rule")
+    func decisions() throws {
+        var decided: [Deed.Form: Int] = [:]
+        for (sketches, rules) in try Self.documents(100, seed: 1) {
+            let unreachable = sketches.indices.filter { index in
+                rules.rules.prefix(index).contains { $0.covers(rules.rules[index]) }
+            }
+            for (deed, use) in deeds {
+                let expected = sketches.firstIndex { $0.permits(deed) }
+                let found = rules.rule(for: use, by: "app").flatMap { Int($0.name) }
+                try #require(
+                    found == expected, "\(deed) under \([found, expected].compactMap(\.self).map { sketches[$0] })")
+                guard let found else { continue }
+                try #require(!unreachable.contains(found), "\(deed) under \(sketches[...found])")
+                decided[deed.form, default: 0] += 1
+            }
+        }
+        #expect(Deed.Form.allCases.allSatisfy { decided[$0, default: 0] >= 50 }, "\(decided)")
+    }
+
+    @Test("no request that is signed at once costs more than the exposure, and its sample costs exactly that")
+    func exposure() throws {
+        var exact = 0
+        for (sketches, rules) in try Self.documents(60, seed: 2) {
+            let exposures = rules.exposures(of: "app")
+            for (deed, _) in deeds {
+                guard let rule = sketches.first(where: { $0.permits(deed) }), !rule.approvals else { continue }
+                let own = exposures.filter {
+                    $0.network?.name == deed.chain && ($0.chainID?.low).map { $0 == deed.chainID } ?? true
+                }
+                try #require(Self.allow(own, deed), "\(deed) under \(rule)")
+            }
+            for exposure in exposures {
+                let rule = try #require(rules.rules.first { $0.name == exposure.rule })
+                let sketch = sketches[try #require(Int(rule.name))]
+                // The enclave reads no Order, so no one can write one for it.
+                guard sketch.form != .order else { continue }
+                guard let request = exposure.request else {
+                    Issue.record(
+                        "no sample of \(sketch) after \(sketches.filter { $0.approvals && $0.chain == sketch.chain })")
+                    continue
+                }
+                let use = try WalletOperation(JSONNode(parsing: request.compact())).use
+                #expect(rules.rule(for: use, by: "app")?.approvals == 0)
+                guard let most = exposure.most, let intent = rule.reading(use).intent else { continue }
+                let cost = exposure.stake == .coin ? intent.coins + (intent.fee?.amount ?? .zero) : intent.tokens
+                #expect(cost == most, "\(sketch)")
+                exact += 1
+            }
+        }
+        #expect(exact > 200)
+    }
+
+    private static func allow(_ exposures: [Exposure], _ deed: Deed) -> Bool {
+        func allows(_ amount: Int, _ isStake: (Exposure.Stake) -> Bool) -> Bool {
+            amount == 0
+                || exposures.contains { exposure in
+                    if case .everything = exposure.stake { return true }
+                    return isStake(exposure.stake) && exposure.most.map { Amount(UInt64(amount)) <= $0 } ?? true
+                }
+        }
+        let token = Address(bytes: Cast.bytes(Cast.token(deed.token), on: deed.chain), text: "")
+        return allows(deed.coins + deed.fee) { $0 == .coin }
+            && allows(deed.tokens) { $0 == .token(token) || $0 == .token(nil) }
+    }
+
+    @Test("a change that lets a request pass with fewer approvals is always marked, and the same rules never are")
+    func changes() throws {
+        var random = SeededGenerator(seed: 3)
+        var (wider, unmarked) = (0, 0)
+        for (sketches, old) in try Self.documents(150, seed: 4) {
+            #expect(old.changes(from: old).isEmpty, "\(sketches)")
+            var changed = sketches
+            let place = Int(random.next() % 8)
+            switch random.next() % 4 {
+            case 0: changed.remove(at: place)
+            case 1: changed.reverse()
+            default: repeat { changed[place] = random.sketch() } while changed[place].form != sketches[place].form
+            }
+            func needed(_ rules: [Sketch], _ deed: Deed) -> Int {
+                rules.first { $0.permits(deed) }.map { $0.approvals ? 2 : 0 } ?? 3
+            }
+            let isWider = deeds.contains { needed(changed, $0.deed) < needed(sketches, $0.deed) }
+            let isMarked = try SigningRules(Cast.document(changed)).changes(from: old).contains(where: \.permitsMore)
+            try #require(isMarked || !isWider, "\(sketches) to \(changed)")
+            wider += isWider ? 1 : 0
+            unmarked += isMarked ? 0 : 1
+        }
+        #expect(wider > 20 && unmarked > 20)
+    }
+}
