@@ -392,7 +392,7 @@ var fuzzTargets: [Target] = [
     .executableTarget(
         name: "FuzzMemberAnswers",
         dependencies: [
-            "Attestation", "Client", "Contract", "FuzzKit", "Protocol", "Quorum", "TextFormats",
+            "Attestation", "Client", "Contract", "FuzzKit", "MemberCommands", "Protocol", "Quorum", "TextFormats",
             .product(name: "NIOCore", package: "swift-nio"),
         ]
     ),

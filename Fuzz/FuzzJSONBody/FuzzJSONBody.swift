@@ -13,9 +13,7 @@ import TextFormats
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = unsafe FuzzInput(start, count)
-    // Not at the start of its buffer, as bodies from the network are not.
-    var body = [UInt8(ascii: "{")] + input.rest
-    body.moveReaderIndex(forwardBy: 1)
+    let body = Array(input.rest)
     check { () throws(RequestError) in
         let request = try SeedRequest(body)
         let again = try? SeedRequest(request.json)

@@ -9,6 +9,7 @@ import TextFormats
 
 @testable import Contract
 @testable import Client
+@testable import MemberCommands
 
 /// Reads what reaches a member: a quorum file, a line from a chat, a genesis, a request for one, a manifest, answers
 /// about shares, attestation documents, and what gateways say of their enclaves.
@@ -72,7 +73,8 @@ private func checkFile(_ file: QuorumFile) throws(CommandFailure) {
 }
 
 private func checkMessage(_ message: MemberMessage) throws(CommandFailure) {
-    precondition(try MemberMessage(line: message.line).line == message.line, "a line is read as another")
+    let again = try MemberMessage(line: message.line)
+    precondition(again.line == message.line, "a line is read as another")
 }
 
 // MARK: A request

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import FuzzKit
+import Networks
 
 @testable import Wallets
 

@@ -28,7 +28,7 @@ func checkAttestation(_ request: AttestationRequest, _ body: [UInt8]) {
     precondition(request.registers.allSatisfy { $0.isEmpty || $0.count == Limits.registerBytes }, "half a register")
     precondition(Limits.attestationNonceBytes.contains(request.nonce?.count ?? 0), "a long nonce")
     let plain = request.manifestHash == nil && request.registers.isEmpty && request.nonce == nil
-    precondition(plain || body.readableBytes > 2, "something is expected that nobody said")
+    precondition(plain || body.count > 2, "something is expected that nobody said")
 }
 
 func checkExport(_ request: ExportKeyRequest) {

@@ -16,9 +16,7 @@ import TextFormats
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     var input = unsafe FuzzInput(start, count)
     let choice = input.byte() % 8
-    // Not at the start of its buffer, as bodies from the network are not.
-    var body = [UInt8(ascii: "{")] + input.rest
-    body.moveReaderIndex(forwardBy: 1)
+    let body = Array(input.rest)
     do throws(RequestError) {
         switch choice {
         case 0: checkGenesis(try GenesisBody(body))

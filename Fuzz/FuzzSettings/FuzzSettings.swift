@@ -46,7 +46,6 @@ private func checkReader(_ values: [String: String]) {
     do throws(SettingsError) {
         _ = try LogLevelSetting.read(from: reader)
         _ = try reader.optionalValue(LogFormat.setting)
-        _ = try reader.optionalValue(SharedSettings.socket)
         _ = try reader.optionalValue(SharedSettings.maximumBodyBytes)
     } catch {
         checkError(error, lines: 0)
