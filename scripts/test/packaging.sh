@@ -70,7 +70,8 @@ test_refusals() {
     local -x DESTDIR=$folder/other
     echo 'of another enclave' >"$folder/old.json"
     RENCLAVE_POLICY=$folder/old.json scripts/package/install.sh
-    clean "measurements of another enclave are not installed" "$(find "$DESTDIR" -name old.json -o -name '*.policy.json')"
+    clean "measurements of another enclave are not installed" \
+        "$(find "$DESTDIR" -name old.json -o -name '*.policy.json')"
     DESTDIR=$folder/none
     equal "without executables make install says so" \
         "install: $folder/renclave does not exist; run \"make build\" first" \
