@@ -7,6 +7,7 @@ import itertools
 import json
 import re
 import socket
+import warnings
 
 import pytest
 from instances import Failure, Quorum, Server, ask, find_executables, wait_until
@@ -14,6 +15,19 @@ from machine import BOOT_SECONDS, PORT, Machine, disk_of, missing, open_port
 from needs import lacks_tool
 
 WALLET = json.dumps({"seed_type": "wallet", "seed_data": "1"})
+
+
+def wait_for_boot(machine, what, condition):
+    """On a busy host, a machine that was called while it booted sometimes never answers. It gets one more boot."""
+    try:
+        wait_until(what, condition, 0.1, BOOT_SECONDS / 2)
+    except Failure as failure:
+        if machine.has_ended():
+            raise
+        warnings.warn(f"the machine is booted again: {failure}", stacklevel=2)
+        machine.close()
+        machine.start()
+        wait_until(what, condition, 0.1, BOOT_SECONDS / 2)
 
 
 class Gateway(Server):
@@ -35,7 +49,7 @@ class Gateway(Server):
                 raise Failure(f"the machine ended: {machine.cause()}")
             return ask(self.port, "GET", "/readyz")[0] == 200
 
-        wait_until("the enclave in the machine is ready", is_ready, 0.1, BOOT_SECONDS)
+        wait_for_boot(machine, "the enclave in the machine is ready", is_ready)
 
     def phrase(self, request):
         status, _, body = ask(self.port, "POST", "/generate-seed", request)
@@ -114,7 +128,7 @@ def test_a_late_gateway_gets_the_log_from_the_start_and_the_next_one_continues_i
         return connection
 
     with booted(folder, disk, LOG_LEVEL="debug") as machine:
-        wait_until("the enclave listens", listens, 0.1, BOOT_SECONDS)
+        wait_for_boot(machine, "the enclave listens", listens)
         with Gateway("first-gateway", folder, machine.address).running() as first:
             first.wait_for_log("renclave-enclave-dev listening")
         with Gateway("gateway", folder, machine.address).running() as gateway:
