@@ -86,7 +86,7 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
         return Amount(bytes: product)
     }
 
-    /// Reads a number in a larger unit, such as `1.5`; nil if it is none, or has more digits after its point.
+    /// Reads a number in a larger unit, such as `1.5`; nil if it is invalid, or has too many decimals.
     package init?(_ text: String, decimals: Int) {
         let parts = text.utf8.split(separator: UInt8(ascii: "."), maxSplits: 1, omittingEmptySubsequences: false)
         guard parts.allSatisfy({ !$0.isEmpty && $0.allSatisfy { $0 &- 0x30 < 10 } }) else { return nil }

@@ -82,7 +82,7 @@ struct PSBT: Sendable {
         transaction = try VersionTwo.transaction(global: global, inputs: inputs, outputs: outputs)
     }
 
-    /// Says that inputs and outputs can no longer be added, as a signer must (BIP370).
+    /// Marks inputs and outputs as final, as a signer must (BIP370).
     mutating func close() {
         global = global.map { entry in
             guard entry.type == VersionTwo.modifiableKey, entry.key.isEmpty else { return entry }
