@@ -75,7 +75,7 @@ package struct EnclaveMeeting: Sendable {
 
     /// Gives the enclave a manifest, or the approvals that it lacks.
     package func load(_ manifest: ApprovedManifest, commitments: [UInt8]) async throws(CommandFailure) {
-        let answer = try await client.boot(manifest.envelope, commitments: commitments)
+        let answer = try await ManifestBoot(manifest, commitments: commitments).send(with: client)
         guard answer.status != 200 else {
             _ = try BootAnswer(answer, from: client.address, to: manifest.checked)
             return

@@ -43,15 +43,6 @@ package struct QuorumUnlocking: Sendable {
         package let received: Int
     }
 
-    /// The answer to shares.
-    package struct Result: Sendable {
-        package let received: Int
-        /// Why shares were not accepted, a sentence for each.
-        package let refusals: [String]
-        /// nil while shares are missing.
-        package let report: EnclaveKeyReport?
-    }
-
     /// Boots the enclave if it is empty, adds approvals that it lacks, and verifies it.
     package func prepare(_ quorum: QuorumFile) async throws -> Need {
         try await withClient { client in
@@ -125,26 +116,8 @@ package struct QuorumUnlocking: Sendable {
     }
 
     /// Sends shares to the enclave.
-    package func give(_ shares: [ShareSealing], at place: Place) async throws -> Result {
-        let namespace = place.manifest.checked.manifest.namespace
-        return try await withClient { client in
-            let answer = try await client.inject(
-                shares.map(\.element), namespace: namespace.name, nonce: namespace.nonce)
-            let refusals = ShareInjection.verdicts(in: answer).compactMap { verdict in
-                verdict.reason.map { reason in
-                    "The share of \(verdict.alias.quoted) was not accepted: \(reason.quoted)"
-                        + (reason == "bad_approval"
-                            ? ". If the enclave restarted, this member must run unlock again" : "")
-                }
-            }
-            if answer.status == 422, !refusals.isEmpty {
-                return Result(received: place.received, refusals: refusals, report: nil)
-            }
-            let injection = try ShareInjection(
-                answer, from: client.address, expecting: place.manifest.checked.quorumKey)
-            let report = injection.quorumKey == nil ? nil : try await EnclaveKeyReport.ask(client)
-            return Result(received: Int(injection.received), refusals: refusals, report: report)
-        }
+    package func give(_ shares: [ShareSealing], at place: Place) async throws -> ShareDelivery {
+        try await withClient { try await ShareDelivery(shares, under: place.manifest.checked, with: $0) }
     }
 
     private func withClient<Value: Sendable>(

@@ -7,6 +7,7 @@ package import TextFormats
 /// A gateway's answer to a genesis, unchanged, and what it says.
 package struct StoredGenesis: Sendable {
     package let json: JSONValue
+    let fields: CeremonyAnswer
     package let record: GenesisRecord
     package let manifest: CheckedManifest
     /// The share commitments, read and unchanged.
@@ -14,14 +15,19 @@ package struct StoredGenesis: Sendable {
 
     /// - Throws: ``CommandFailure`` for anything but a complete and consistent answer.
     package init(_ bytes: [UInt8]) throws(CommandFailure) {
-        guard let json = try? JSONValue(parsing: bytes) else { throw .noQuorumFile }
-        let answer = try CeremonyAnswer(bytes)
-        record = try GenesisRecord(answer)
-        guard let manifest = record.manifest, let commitments = answer.commitments, let text = answer.commitmentsText
-        else { throw .noQuorumFile }
+        try self.init(bytes, otherwise: .noQuorumFile)
+    }
+
+    /// - Parameter failure: for bytes that are no genesis at all.
+    init(_ bytes: [UInt8], otherwise failure: CommandFailure) throws(CommandFailure) {
+        guard let json = try? JSONValue(parsing: bytes) else { throw failure }
+        fields = try CeremonyAnswer(bytes)
+        record = try GenesisRecord(fields)
+        guard let manifest = record.manifest, let commitments = fields.commitments, let text = fields.commitmentsText
+        else { throw failure }
         self.json = json
         self.manifest = manifest
-        self.answer = (commitments, text)
+        answer = (commitments, text)
     }
 
     /// The recovery key, which opens the whole quorum key; nil if the ceremony had no such key.

@@ -95,11 +95,11 @@ struct BootGenesisCommand: MemberCommand {
         let answer = try await client.createKey(body)
         // A genesis runs only once, so its answer is saved even if it is wrong.
         let path = try BootAnswerFile.keeping(answer, on: steps.output) { try save(answer.body, steps.output) }
-        let (born, evidence) = try await BootAnswerFile.judging(answer, savedAs: path, on: steps.output) {
-            let born = try Birth(answer.body, asked: asked)
-            return (born, try await GenesisEvidence.of(born.record, by: vouching, asked: asked, isKept: false))
+        let genesis = try await BootAnswerFile.judging(answer, savedAs: path, on: steps.output) {
+            try await NewGenesis(answer, to: asked, by: vouching)
         }
-        try steps.tell("Genesis: quorum key \(Hex.encode(born.manifest.quorumKey.fingerprint))", born.facts)
+        let (manifest, evidence) = (genesis.stored.manifest, genesis.evidence)
+        try steps.tell("Genesis: quorum key \(Hex.encode(manifest.quorumKey.fingerprint))", genesis.facts)
         try steps.tell("Compared: the genesis matches the request and is consistent")
         steps.output.remarkGaps(after: asked, evidence)
         if vouching != nil, asked.nonce == nil {
@@ -110,15 +110,14 @@ struct BootGenesisCommand: MemberCommand {
         steps.output.remark(evidence)
         if savesDirectory, let output = target.output {
             try CeremonyDirectory(path: output).save(
-                born.envelope, commitments: born.commitments, force: target.force, remarkingOn: steps.output)
+                genesis.envelope, commitments: genesis.stored.answer.text, force: target.force,
+                remarkingOn: steps.output)
         }
         try tellSaved(&steps)
         if let keys, let output = target.output {
-            try await steps.verify(born.ephemeralKey, under: born.manifest, by: vouching, with: client)
-            let trial = TrialCeremony(
-                record: born.record, manifest: born.manifest, ephemeralKey: born.ephemeralKey, keys: keys,
-                session: steps.session)
-            let report = try await trial.hold(with: client, telling: &steps)
+            try await steps.verify(genesis.ephemeralKey, under: manifest, by: vouching, with: client)
+            let report = try await steps.giveShares(
+                of: keys, from: genesis.stored.record, under: manifest, to: genesis.ephemeralKey, with: client)
             try CeremonyDirectory(path: output).save(report, remarkingOn: steps.output)
         }
         try steps.finish()
@@ -169,34 +168,13 @@ extension BootGenesisCommand {
     }
 }
 
-/// The answer to a genesis, after it was compared with the request.
-private struct Birth {
-    let record: GenesisRecord
-    let manifest: CheckedManifest
-    let envelope: ManifestEnvelope
-    let commitments: [UInt8]
-    let ephemeralKey: QuorumPublicKey
-
-    init(_ bytes: [UInt8], asked: GenesisBootRequest) throws(CommandFailure) {
-        record = try GenesisRecord(reading: bytes)
-        let answer = try OfferedManifest(bytes)
-        guard let manifest = record.manifest, let ephemeralKey = answer.answer?.ephemeralKey,
-            let commitments = answer.answer?.commitmentsText
-        else { throw .failed("The gateway's answer to the genesis is incomplete.") }
-        let found = record.differences(from: asked)
-        guard found.isEmpty else { throw .differing("The genesis does not match the request.", found) }
-        self.manifest = manifest
-        envelope = answer.envelope
-        self.commitments = commitments
-        self.ephemeralKey = ephemeralKey
-    }
-
-    var facts: KeyValuePairs<String, JSONValue> {
+extension NewGenesis {
+    fileprivate var facts: KeyValuePairs<String, JSONValue> {
         [
-            "quorum_key_fingerprint": JSONValue.hex(manifest.quorumKey.fingerprint),
-            "manifest_hash": JSONValue.hex(manifest.hash),
+            "quorum_key_fingerprint": JSONValue.hex(stored.manifest.quorumKey.fingerprint),
+            "manifest_hash": JSONValue.hex(stored.manifest.hash),
             "ephemeral_key_fingerprint": JSONValue.hex(ephemeralKey.fingerprint),
-            "threshold": .number(manifest.shareSet.threshold),
+            "threshold": .number(stored.manifest.shareSet.threshold),
         ]
     }
 }

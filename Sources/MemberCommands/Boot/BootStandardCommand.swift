@@ -81,105 +81,67 @@ struct BootStandardCommand: MemberCommand {
         let address = try gateway.address(in: session)
         try target.checkFree()
         if let output = target.output { try BootAnswerFile.demandWritable(output) }
-        let plan = try plan(in: session)
-        if plan.commitments == nil {
+        let contents = try directory.map { (path) throws(CommandFailure) in
+            try CeremonyDirectory(path: path).read(in: session)
+        }
+        let boot = try boot(from: contents, in: session)
+        if boot.commitments == nil {
             session.output.remark(
                 "Note: Without the share commitments, one wrong share forces all members to send theirs "
                     + "again. Add them with --answer or --commitments.")
         }
         let vouching = try trial.accepted.vouching(in: session)
-        let keys = try plan.record.flatMap { (record) throws(CommandFailure) in
-            try trial.read(for: record.shareSet, in: session)
+        let keys = try contents.flatMap { (contents) throws(CommandFailure) in
+            try trial.read(for: contents.record.shareSet, in: session)
         }
-        if keys != nil { try nonces.trialMemory(in: session)?.check(plan.manifest, in: session) }
+        if keys != nil { try nonces.trialMemory(in: session)?.check(boot.manifest, in: session) }
         let saved = try directory.flatMap { (path) throws(CommandFailure) in
             try CeremonyDirectory(path: path).key(in: session)
         }
-        let steps = CeremonySteps(in: session, json: json)
+
         try await GatewayClient.withClient(of: address, in: session) { client in
-            try await hold(plan, Holding(keys: keys, saved: saved, vouching: vouching), client, steps)
+            var steps = CeremonySteps(in: session, json: json)
+            let key = try await send(boot, with: client, telling: &steps)
+            try await steps.verify(key, under: boot.manifest, by: vouching, with: client)
+            if let keys, let contents {
+                let report = try await steps.giveShares(
+                    of: keys, from: contents.record, under: boot.manifest, to: key, with: client)
+                try steps.compare(report, with: saved)
+            }
+            try steps.finish()
         }
         return .done
     }
 
-    private func hold(
-        _ plan: Plan,
-        _ holding: Holding,
-        _ client: GatewayClient,
-        _ before: CeremonySteps
-    ) async throws {
-        var steps = before
-        let answer = try await client.boot(plan.envelope, commitments: plan.commitments?.json.compact())
+    /// - Returns: the ephemeral key, as the gateway gives it.
+    private func send(
+        _ boot: ManifestBoot, with client: GatewayClient, telling steps: inout CeremonySteps
+    ) async throws -> QuorumPublicKey {
+        let answer = try await boot.send(with: client)
         guard answer.status == 200 else { throw answer.refusal(from: client.address) }
-        let path = try BootAnswerFile.keeping(answer, on: steps.output) {
-            try target.write(answer.body, telling: steps.output)
-        }
-        let booted = try await BootAnswerFile.judging(answer, savedAs: path, on: steps.output) {
-            try BootAnswer(answer, from: client.address, to: plan.manifest)
+        let output = steps.output
+        let path = try BootAnswerFile.keeping(answer, on: output) { try target.write(answer.body, telling: output) }
+        let booted = try await BootAnswerFile.judging(answer, savedAs: path, on: output) {
+            try BootAnswer(answer, from: client.address, to: boot.manifest)
         }
         try steps.tell(booted.line, booted.facts)
-        let needed = plan.manifest.manifest.manifestSet.threshold
-        if holding.keys == nil, booted.approvals < needed {
-            steps.output.remark(
+        let needed = boot.manifest.manifest.manifestSet.threshold
+        if trial.keys == nil, booted.approvals < needed {
+            output.remark(
                 "Note: The manifest has \(booted.approvals) of \(needed) approvals. In production, the enclave refuses "
                     + "shares until it has all.")
         }
         if let path { try steps.tell("Saved: \(path)", ["output": .string(path)]) }
-        try await steps.verify(booted.ephemeralKey, under: plan.manifest, by: holding.vouching, with: client)
-        if let keys = holding.keys, let record = plan.record {
-            let trial = TrialCeremony(
-                record: record, manifest: plan.manifest, ephemeralKey: booted.ephemeralKey, keys: keys,
-                session: steps.session
-            )
-            let report = try await trial.hold(with: client, telling: &steps)
-            try Self.compare(report, with: holding.saved, telling: &steps)
-        }
-        try steps.finish()
+        return booted.ephemeralKey
     }
 
-    private static func compare(
-        _ report: EnclaveKeyReport,
-        with saved: JSONValue?,
-        telling steps: inout CeremonySteps
-    ) throws {
-        guard let saved else {
-            return try steps.tell("Not compared: no key check was saved after the genesis", ["same_key": .null])
-        }
-        guard report.isAbout(saved) else {
-            throw CommandFailure.failed("The key check differs from the saved one: this is a different key.")
-        }
-        try steps.tell("Compared: the key check matches the saved one", ["same_key": .bool(true)])
-    }
-}
-
-// MARK: - What is sent
-
-extension BootStandardCommand {
-    private struct Plan {
-        let envelope: ManifestEnvelope
-        let manifest: CheckedManifest
-        let commitments: ShareCommitments?
-        /// Present with --directory.
-        let record: GenesisRecord?
-    }
-
-    /// What the boot needs besides the request.
-    private struct Holding {
-        /// Present if this process acts for the members.
-        let keys: [OwnKey]?
-        /// The key check that was saved after the genesis.
-        let saved: JSONValue?
-        let vouching: EnclaveVouching?
-    }
-
-    private func plan(in session: CommandSession) throws(CommandFailure) -> Plan {
-        if let directory {
-            let contents = try CeremonyDirectory(path: directory).read(in: session)
-            return try Self.plan(contents.manifest, contents.commitments, contents.record)
-        }
+    private func boot(
+        from contents: CeremonyDirectory.Contents?, in session: CommandSession
+    ) throws(CommandFailure) -> ManifestBoot {
+        if let contents { return try ManifestBoot(contents.manifest, commitments: contents.commitments) }
         guard let manifest else { throw .misuse("Name either --manifest or --directory.") }
         let offered = try OfferedManifest.read(manifest, in: session)
-        return try Self.plan(offered, try givenCommitments(in: session) ?? offered.answer?.commitmentsText, nil)
+        return try ManifestBoot(offered, commitments: givenCommitments(in: session) ?? offered.answer?.commitmentsText)
     }
 
     private func givenCommitments(in session: CommandSession) throws(CommandFailure) -> [UInt8]? {
@@ -190,31 +152,6 @@ extension BootStandardCommand {
             throw .failed("The answer contains no share_commitments.")
         }
         return commitments
-    }
-
-    /// Finds all errors that can be found before the enclave is asked.
-    private static func plan(
-        _ offered: OfferedManifest,
-        _ commitments: [UInt8]?,
-        _ record: GenesisRecord?
-    ) throws(CommandFailure) -> Plan {
-        let manifest = try offered.checked()
-        let commitments = try commitments.map { (text) throws(CommandFailure) in try read(text, for: manifest) }
-        return Plan(envelope: offered.envelope, manifest: manifest, commitments: commitments, record: record)
-    }
-
-    private static func read(
-        _ text: [UInt8], for manifest: CheckedManifest
-    ) throws(CommandFailure) -> ShareCommitments {
-        do {
-            let commitments = try ShareCommitments.decode(text)
-            try commitments.check(against: manifest)
-            return commitments
-        } catch let flaw as CommitmentsFlaw {
-            throw .failed("The share commitments cannot be read: \(flaw.words).")
-        } catch {
-            throw .failed("The share commitments do not belong to this manifest's quorum key.")
-        }
     }
 }
 

@@ -161,11 +161,8 @@ extension CeremonyStartCommand {
     private func create(
         _ request: GenesisBootRequest, with client: GatewayClient, _ vouching: EnclaveVouching
     ) async throws -> QuorumFile {
-        let answer = try await client.createKey(request.json)
-        let genesis = try StoredGenesis(answer.body)
-        try genesis.record.compare(with: request)
-        _ = try await vouching.verify(genesis.record, nonce: request.nonce, isKept: false)
-        let file = try QuorumFile(genesis, [])
+        let genesis = try await NewGenesis(client.createKey(request.json), to: request, by: vouching)
+        let file = try QuorumFile(genesis.stored, [])
         try StagedFile(file.text.span, for: path, mode: 0o644).publish(replacing: false)
         return file
     }

@@ -105,14 +105,15 @@ struct UnlockCommand: MemberCommand {
     }
 
     private func tell(
-        _ result: QuorumUnlocking.Result?, at place: QuorumUnlocking.Place, to output: CommandOutput
+        _ result: ShareDelivery?, at place: QuorumUnlocking.Place, to output: CommandOutput
     ) throws -> CommandStatus {
         if let report = result?.report {
             try say(report, to: output)
             return .done
         }
         for refusal in result?.refusals ?? [] { output.remark(refusal) }
-        let (received, threshold) = (result?.received ?? place.received, place.manifest.checked.shareSet.threshold)
+        let received = (try? result?.injection.get()).map { Int($0.received) } ?? place.received
+        let threshold = place.manifest.checked.shareSet.threshold
         if json {
             try output.json(
                 JSONValue.fields([
