@@ -135,11 +135,16 @@ def test_sol_is_wrapped_and_unwrapped(cluster):
 
 def test_only_listed_programs_pass_unread(cluster):
     table = Pubkey.from_string("AddressLookupTab1e1111111111111111111111111")
-    unknown = Instruction(table, b"\4\0\0\0", [writable(ANN), readable(cluster.payer, True)])
+    # An active table of the wallet, and the instruction that deactivates it.
+    own = Pubkey(b"\7" * 32)
+    cluster.svm.set_account(own, Account(SOL, b"\1\0\0\0" + b"\xff" * 8 + bytes(9) + b"\1" + bytes(cluster.payer)
+                                         + bytes(2), table))
+    unknown = Instruction(table, b"\3\0\0\0", [writable(own), readable(cluster.payer, True)])
     cluster.load(LIMITS)
     assert f"cannot read instructions[1], of the program {table}" in cluster.refusal(cluster.pay(1), unknown)
     cluster.load(LIMITS | {"programs": [str(table)]})
-    cluster.wallet.call("/sign", **cluster.request([cluster.pay(1), unknown]))
+    assert cluster.run(cluster.pay(SOL), unknown) == SOL + 5000
+    assert cluster.svm.get_account(own).data[4:12] != b"\xff" * 8
     assert "fails: programs" in cluster.refusal(Instruction(THIEF, b"", []))
     assert "in instructions[0]" in cluster.refusal(cluster.pay(1, THIEF), unknown)
 

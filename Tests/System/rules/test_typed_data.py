@@ -3,6 +3,8 @@
 """Typed data is judged by what it does. Permits, authorizations and a real Safe are executed on py-evm."""
 
 import pytest
+from eth_account import Account
+from eth_account.messages import encode_typed_data
 from evm import DOLLAR, ETHER, NOBODY, parts, typed
 
 TYPED = {"allows": ["typed_data"]}
@@ -21,6 +23,14 @@ def domain(chain):
 def permit(chain, spender, amount):
     return typed("Permit", PERMIT, domain(chain), owner=chain.owner, spender=spender, value=amount, nonce=0,
                  deadline=NEVER)
+
+
+def signs(treasury, data):
+    """For a contract that is not on the chain: another library finds the signer. Return the intent."""
+    intent, signed = treasury.sign(typed_data=data)
+    message = encode_typed_data(data["domain"], data["types"], data["message"])
+    assert Account.recover_message(message, signature=bytes.fromhex(signed["signature"])) == treasury.chain.owner
+    return intent
 
 
 def test_a_permit_is_an_allowance(treasury):
@@ -47,7 +57,7 @@ def test_a_type_is_known_by_all_of_its_fields_and_not_by_its_name(treasury):
     of_dai = typed("Permit", "address holder,address spender,uint256 nonce,uint256 expiry,bool allowed", domain(chain),
                    holder=chain.owner, spender=treasury.ANN, nonce=0, expiry=0, allowed=True)
     assert "UNLIMITED" in treasury.refusal(typed_data=of_dai)
-    treasury.sign(typed_data=of_dai | {"message": of_dai["message"] | {"allowed": False}})
+    signs(treasury, of_dai | {"message": of_dai["message"] | {"allowed": False}})
 
 
 def test_an_authorization_of_a_transfer_is_a_payment(treasury):
@@ -84,10 +94,10 @@ def test_permit2_names_its_tokens_in_the_message(treasury):
     batch = "PermitBatchTransferFrom", "TokenPermissions[]" + rest
     witnessed = "PermitWitnessTransferFrom", "TokenPermissions" + rest + ",bytes32 witness"
     treasury.load(rule | {"primary_type": batch[0]}, rule | {"primary_type": witnessed[0]})
-    treasury.sign(typed_data=permit2(*batch, [dollars(4), dollars(6)]))
+    signs(treasury, permit2(*batch, [dollars(4), dollars(6)]))
     assert "This moves 11 USD" in treasury.refusal(typed_data=permit2(*batch, [dollars(5), dollars(6)]))
     assert "does not permit the token" in treasury.refusal(typed_data=permit2(*batch, [dollars(1, treasury.THIEF)]))
-    intent = treasury.sign(typed_data=permit2(*witnessed, dollars(10), witness="0x" + "00" * 32))[0]
+    intent = signs(treasury, permit2(*witnessed, dollars(10), witness="0x" + "00" * 32))
     assert [action["action"] for action in intent["actions"]] == ["allow", "unread"]
 
 
@@ -96,7 +106,7 @@ def test_a_domain_without_a_chain_id_is_matched_whole(treasury):
     salted = {"name": "Dollar", "verifyingContract": chain.token.address, "salt": "0x" + "89".zfill(64)}
     treasury.load(TYPED | {"primary_type": "Permit", "domain": salted, "max_amount": "1 USD"})
     data = permit(chain, treasury.ANN, DOLLAR)
-    treasury.sign(typed_data=data | {"domain": salted})
+    signs(treasury, data | {"domain": salted})
     for other in salted | {"salt": "0x" + "00" * 32}, salted | {"version": "2"}:
         assert "fails: domain" in treasury.refusal(typed_data=data | {"domain": other})
 
@@ -105,7 +115,7 @@ def test_every_field_of_unknown_typed_data_needs_an_entry(treasury):
     treasury.load(TYPED | {"contract": "USD", "primary_type": "Vote", "arguments": {
         "voter": {"in": ["self"]}, "choice": {"in": ["yes", "no"]}}})
     fields, vote = "address voter,string choice", {"voter": treasury.chain.owner, "choice": "no"}
-    treasury.sign(typed_data=typed("Vote", fields, domain(treasury.chain), **vote))
+    signs(treasury, typed("Vote", fields, domain(treasury.chain), **vote))
     assert "choice is a text of 5 bytes" in treasury.refusal(
         typed_data=typed("Vote", fields, domain(treasury.chain), **vote | {"choice": "maybe"}))
     assert '"tip" has no entry' in treasury.refusal(
@@ -183,7 +193,9 @@ def test_members_approve_a_change_of_owners_and_are_warned_of_a_delegate_call(tr
 
 def test_a_rule_without_limits_still_permits_a_delegate_call_and_the_check_warns(treasury, safe):
     treasury.load(safe.rule)
-    treasury.sign(typed_data=safe.data(treasury.ANN, operation=1))
+    # The token's code runs as the Safe, and so writes to the Safe's storage.
+    safe.run(safe.call(treasury.chain.token, "mint", treasury.ANN, 1, operation=1))
+    assert treasury.chain.token.functions.balanceOf(treasury.ANN).call() == 0
     assert "DELEGATE CALL" in treasury.trial.run("", "renclave rules check rules.json").stderr
 
 
