@@ -52,10 +52,7 @@ package enum Family: Sendable {
     /// only with approvals.
     package var corePrograms: [String]? {
         guard case .solana = self else { return nil }
-        return [
-            "11111111111111111111111111111111", "TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA",
-            "TokenzQdBNbLqP5VEhdkAS6EPFLC1PHnBqCXEpPxuEb",
-        ]
+        return [SolanaProgram.system, .token, .token2022].map(\.rawValue)
     }
 
     /// Whether one network stands for many chains, each with its id and its own coin.
@@ -74,6 +71,17 @@ package enum Feature: String, CaseIterable, Sendable {
     case accounts
     /// Bitcoin's inputs that another wallet signs.
     case foreignInputs = "foreign_inputs"
+}
+
+/// The programs of Solana whose instructions the enclave reads, by their addresses.
+package enum SolanaProgram: String, Sendable {
+    case system = "11111111111111111111111111111111"
+    case token = "TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA"
+    case token2022 = "TokenzQdBNbLqP5VEhdkAS6EPFLC1PHnBqCXEpPxuEb"
+    case tokenAccounts = "ATokenGPvbdGVxr1b2hvZbsiqW5xWH25efTNsLJA8knL"
+    case memo = "MemoSq4gqABAXKb96qnH8TysNcWxMyWCqXgDLGmfcHr"
+    case firstMemo = "Memo1UhkJRfHyvLMcVucJwxXeuD728EqVDDwQDxFMNo"
+    case budget = "ComputeBudget111111111111111111111111111111"
 }
 
 /// The curves of wallets' keys.

@@ -60,7 +60,7 @@ package struct SigningRules: Sendable {
         // Every JSON library reads numbers of this size exactly.
         version = UInt64(try object.required("version").number(in: 1...(1 << 53)))
         let end = try object.required("valid_until").string()
-        guard let moment = Moment(end.contains("T") ? end : "\(end)T00:00:00Z") else {
+        guard let moment = Moment(dayOrTime: end) else {
             throw RequestError(
                 .badRules, "valid_until", "must be a day such as 2027-06-30, or a time such as 2027-06-30T12:00:00Z")
         }

@@ -131,3 +131,11 @@ extension [UInt8] {
         append(UInt8(ascii: sign))
     }
 }
+
+extension Moment {
+    /// Reads a time in RFC 3339, or a day such as `2027-06-30`, which stands for its start.
+    package init?(dayOrTime text: String) {
+        guard let moment = Moment(text) ?? Moment("\(text)T00:00:00Z") else { return nil }
+        self = moment
+    }
+}

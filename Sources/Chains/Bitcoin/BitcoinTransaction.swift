@@ -156,6 +156,6 @@ extension [UInt8] {
         return count <= 0xFFFF ? [0xFD] + UInt16(count).littleEndianBytes : [0xFE] + UInt32(count).littleEndianBytes
     }
 
-    /// The bytes after their length.
-    var sized: [UInt8] { Self.size(count) + self }
+    /// The bytes after their length, as Bitcoin writes it.
+    package var sized: [UInt8] { Self.size(count) + self }
 }

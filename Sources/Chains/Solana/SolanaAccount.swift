@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import Networks
 import Primitives
 
 /// An account in a message.
@@ -10,13 +11,13 @@ enum SolanaAccount: Hashable, Sendable, CustomStringConvertible {
     /// Only the network knows its address.
     case entry(UInt8, table: [UInt8])
 
-    static let system = program("11111111111111111111111111111111")
-    static let token = program("TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA")
-    static let token2022 = program("TokenzQdBNbLqP5VEhdkAS6EPFLC1PHnBqCXEpPxuEb")
-    static let tokenAccounts = program("ATokenGPvbdGVxr1b2hvZbsiqW5xWH25efTNsLJA8knL")
-    static let memo = program("MemoSq4gqABAXKb96qnH8TysNcWxMyWCqXgDLGmfcHr")
-    static let firstMemo = program("Memo1UhkJRfHyvLMcVucJwxXeuD728EqVDDwQDxFMNo")
-    static let budget = program("ComputeBudget111111111111111111111111111111")
+    static let system = program(SolanaProgram.system.rawValue)
+    static let token = program(SolanaProgram.token.rawValue)
+    static let token2022 = program(SolanaProgram.token2022.rawValue)
+    static let tokenAccounts = program(SolanaProgram.tokenAccounts.rawValue)
+    static let memo = program(SolanaProgram.memo.rawValue)
+    static let firstMemo = program(SolanaProgram.firstMemo.rawValue)
+    static let budget = program(SolanaProgram.budget.rawValue)
 
     /// The mint of wrapped SOL.
     static let nativeMint = program("So11111111111111111111111111111111111111112")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Chains
 import Intent
 import Networks
 import Primitives
@@ -22,22 +23,22 @@ enum BitcoinSample {
         else { return nil }
         let payees = part.samplePayees?.prefix(100)
         let scripts = payees?.map(\.address.bytes) ?? [[0, 20] + Array(repeating: 0xEE, count: 20)]
-        let memos = [part.sampleMemo].compactMap(\.self).map { ($0.count > 75 ? [0x6A, 0x4C] : [0x6A]) + sized($0) }
-        let outputs = (scripts + memos).enumerated().map { ($0 == 0 ? value : 0).littleEndianBytes + sized($1) }
+        let memos = [part.sampleMemo].compactMap(\.self).map { ($0.count > 75 ? [0x6A, 0x4C] : [0x6A]) + $0.sized }
+        let outputs = (scripts + memos).enumerated().map { ($0 == 0 ? value : 0).littleEndianBytes + $1.sized }
         // Another wallet's coin is empty, so that it changes no amount.
         let coins = (part.features.contains(.foreignInputs) ? [sum, 0] : [sum]).map { amount in
             transaction(
                 spending: [Array(repeating: 0xAB, count: 32)],
-                [amount.littleEndianBytes + sized([0, 20] + ChainHash.hash160(key))])
+                [amount.littleEndianBytes + ([0, 20] + ChainHash.hash160(key)).sized])
         }
         let hardened: UInt32 = 1 << 31
         let origin = [0, 84 + hardened, network.coinType + hardened, hardened, 0, 0].flatMap(\.littleEndianBytes)
         var bytes =
             Array("psbt".utf8) + [0xFF, 1, 0]
-            + sized(transaction(spending: coins.map { ChainHash.hash256($0) }, outputs)) + [0]
+            + transaction(spending: coins.map { ChainHash.hash256($0) }, outputs).sized + [0]
         for (index, coin) in coins.enumerated() {
-            bytes += [1, 0] + sized(coin)
-            if index == 0 { bytes += sized([6] + key) + sized(origin) }
+            bytes += [1, 0] + coin.sized
+            if index == 0 { bytes += ([6] + key).sized + origin.sized }
             bytes.append(0)
         }
         return bytes + [UInt8](repeating: 0, count: outputs.count)
@@ -50,9 +51,5 @@ enum BitcoinSample {
             [[2, 0, 0, 0, UInt8(inputs.count)]], inputs, [[UInt8(outputs.count)]], outputs, [[0, 0, 0, 0]],
         ]
         return parts.joined().flatMap(\.self)
-    }
-
-    private static func sized(_ bytes: [UInt8]) -> [UInt8] {
-        (bytes.count < 0xFD ? [UInt8(bytes.count)] : [0xFD] + UInt16(clamping: bytes.count).littleEndianBytes) + bytes
     }
 }

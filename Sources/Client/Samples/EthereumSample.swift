@@ -102,33 +102,32 @@ struct EthereumSample {
             }
             return .list(Array(repeating: value, count: count ?? 1))
         case .unsigned, .signed:
+            if let negative = bound?.negativeNumber(on: part.chainID) { return .number(negative) }
             let wanted = hints[path]?.asAmount ?? (bound?.spends.isEmpty == false ? tokens : nil)
             guard let highest = [wanted, part.highest(at: path)].compactMap(\.self).min() else {
                 return .number(bound?.lowest?.value(on: part.chainID) ?? Integer(.zero))
             }
             return .number(Integer(highest))
-        case .address where bound?.choices?.contains(.payer) == true:
+        case .address where bound?.choices?.contains(.payer) == true && listed(bound, type) == nil:
             return .address(part.scope.isForSafe ? part.contract ?? Self.payer : Self.payer)
-        case .address: return listed(bound) ?? hints[path] ?? .address(Self.thief)
-        case .bool: return listed(bound) ?? .truth(true)
-        case .bytes(let count): return listed(bound) ?? hints[path] ?? .bytes(Array(repeating: 0, count: count ?? 0))
-        case .string: return listed(bound) ?? .text([])
+        case .address: return listed(bound, type) ?? hints[path] ?? .address(Self.thief)
+        case .bool: return listed(bound, type) ?? .truth(true)
+        case .bytes(let count):
+            return listed(bound, type) ?? hints[path] ?? .bytes(Array(repeating: 0, count: count ?? 0))
+        case .string: return listed(bound, type) ?? .text([])
         }
     }
 
-    private func listed(_ bound: ArgumentBound?) -> Value? {
-        let values = bound?.choices?.compactMap { choice -> Value? in
-            if case .value(let value) = choice { value } else { nil }
-        }
+    private func listed(_ bound: ArgumentBound?, _ type: ABIType) -> Value? {
+        let values = bound?.listedValues.filter { $0.isOfKind(type) }
         return values?.min { Self.json($0).compact().lexicographicallyPrecedes(Self.json($1).compact()) }
     }
 
     // MARK: Typed data
 
-    /// A type that the enclave does not read gets one made-up field.
     var typedData: JSONValue? {
         guard let name = part.scope.primaryType else { return nil }
-        let text = TypedMessage.knownTypes.last { $0.hasPrefix("\(name)(") } ?? "\(name)(bool anything)"
+        let text = TypedMessage.knownTypes.last { $0.hasPrefix("\(name)(") } ?? MadeUpType(name, for: part).text
         let structs = Self.structs(in: text)
         guard let type = Self.type(name[...], among: structs), let hints, let message = value(of: type, at: [], hints)
         else { return nil }

@@ -10,11 +10,6 @@ import Rules
 
 /// A message of one made-up signer.
 struct SolanaSample {
-    private static let system = "11111111111111111111111111111111"
-    private static let token = "TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA"
-    private static let budget = "ComputeBudget111111111111111111111111111111"
-    private static let memo = "MemoSq4gqABAXKb96qnH8TysNcWxMyWCqXgDLGmfcHr"
-
     private var accounts: [[UInt8]] = [made(1)]
     private var instructions: [[UInt8]] = []
 
@@ -30,24 +25,28 @@ struct SolanaSample {
         let payee = part.samplePayees?.first
         let receiver = payee?.address.bytes ?? made(0xEE)
         // With a million units, each millionth of a lamport in the price is a lamport in the fee.
-        sample.add(budget, [], [2] + UInt32(1_000_000).littleEndianBytes)
-        sample.add(budget, [], [3] + (fee - signature).littleEndianBytes)
-        sample.add(system, [made(1), receiver], [2, 0, 0, 0] + coins.littleEndianBytes)
+        sample.add(.budget, [], [2] + UInt32(1_000_000).littleEndianBytes)
+        sample.add(.budget, [], [3] + (fee - signature).littleEndianBytes)
+        sample.add(.system, [made(1), receiver], [2, 0, 0, 0] + coins.littleEndianBytes)
         if part.scope.movesTokens {
             let decimals = UInt8(clamping: part.tokenLimit?.entries.first?.asset.decimals ?? 0)
             sample.add(
-                token, [made(2), part.token?.bytes ?? made(3), receiver, made(1)],
+                .token, [made(2), part.token?.bytes ?? made(3), receiver, made(1)],
                 [12] + tokens.littleEndianBytes + [decimals])
         }
-        if let text = payee?.memo, text.count < 128 { sample.add(memo, [], text) }
-        if part.features.contains(.accounts) { sample.add(token, [made(5), made(1), made(1)], [9]) }
-        if let program = part.programs?.first { sample.add(program.description, [made(1), receiver], [0]) }
+        if let text = payee?.memo, text.count < 128 { sample.add(.memo, [], text) }
+        if part.features.contains(.accounts) { sample.add(.token, [made(5), made(1), made(1)], [9]) }
+        if let program = part.programs?.first { sample.add(program.bytes, [made(1), receiver], [0]) }
         let head: [[UInt8]] = [[1, 0, 0, UInt8(sample.accounts.count)]] + sample.accounts
         return (head + [made(4), [UInt8(sample.instructions.count)]] + sample.instructions).flatMap(\.self)
     }
 
-    private mutating func add(_ program: String, _ accounts: [[UInt8]], _ data: [UInt8]) {
-        let places = ([Base58.usual.decode(program) ?? []] + accounts).map { place(of: $0) }
+    private mutating func add(_ program: SolanaProgram, _ accounts: [[UInt8]], _ data: [UInt8]) {
+        add(Base58.usual.decode(program.rawValue) ?? [], accounts, data)
+    }
+
+    private mutating func add(_ program: [UInt8], _ accounts: [[UInt8]], _ data: [UInt8]) {
+        let places = ([program] + accounts).map { place(of: $0) }
         instructions.append([places[0], UInt8(accounts.count)] + places.dropFirst() + [UInt8(data.count)] + data)
     }
 

@@ -111,7 +111,7 @@ struct AuditFilter: ParsableArguments {
 extension Moment: ExpressibleByArgument {
     /// A day such as `2027-06-30`, which means its start, or a time such as `2027-06-30T12:00:00Z`.
     package init?(argument: String) {
-        guard let moment = Moment(argument) ?? Moment("\(argument)T00:00:00Z") else { return nil }
+        guard let moment = Moment(dayOrTime: argument) else { return nil }
         self = moment
     }
 }

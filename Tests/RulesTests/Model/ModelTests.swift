@@ -122,8 +122,6 @@ struct ModelTests {
             for exposure in exposures {
                 let rule = try #require(rules.rules.first { $0.name == exposure.rule })
                 let sketch = sketches[try #require(Int(rule.name))]
-                // The enclave reads no Order, so no one can write one for it.
-                guard sketch.form != .order else { continue }
                 guard let request = exposure.request else {
                     Issue.record(
                         "no sample of \(sketch) after \(sketches.filter { $0.approvals && $0.chain == sketch.chain })")
