@@ -76,6 +76,14 @@ if [[ -n $machine ]]; then
     ready_seconds=300
 fi
 
+# "make trial-key" runs in another terminal, and takes what the budgets have spent from this log.
+last_log=$(dirname "$0")/../.build/last-audit-log
+if [[ -n ${AUDIT_FILE:-} ]]; then
+    ln -sfn "$(realpath -m "$AUDIT_FILE")" "$last_log"
+else
+    rm -f "$last_log"
+fi 2>/dev/null
+
 exec 3> >(prefix enclave 35)
 enclave_prefix=$!
 exec 4> >(prefix gateway 36)

@@ -3,12 +3,14 @@
 # Copyright (c) the renclave authors
 #
 # Gives the instance of `make run` a quorum key for trying wallets. All three members are on this machine, and have no
-# passphrases. After a restart of the same build, it loads the same key again.
+# passphrases. After a restart of the same build, it loads the same key again, with its rules and the grant for their
+# budgets. What those have spent comes from the audit log in AUDIT_FILE, or else from that of the last `make run`.
 #
 #   scripts/trial-key.sh TOOL FOLDER
 set -euo pipefail
 
 tool=$(realpath "$1")
+log=$(realpath -m "${AUDIT_FILE:-$2/../last-audit-log}")
 mkdir -p "$2"
 cd "$2"
 export XDG_DATA_HOME=$PWD/keys XDG_STATE_HOME=$PWD/state
@@ -26,7 +28,11 @@ if [[ ! -f trial.quorum ]]; then
     words=$(run ceremony start trial --need 2 --trial --json alice.pub bob.pub carol.pub | grep -oP '"words":"\K[^"]+')
     for name in alice bob; do run approve trial.quorum --as "$name" --words "$words" >/dev/null; done
 fi
-for name in alice bob; do run unlock trial.quorum --as "$name" >/dev/null; done
+# A trial has one instance, and this is its restart.
+grant=(--machines-gone)
+[[ ! -s $log ]] || grant+=(--spent "$log")
+for name in alice bob; do run unlock trial.quorum --as "$name" "${grant[@]}" >/dev/null; done
+grep -i 'grant' remarks | tail -n 2 || true
 printf 'The trial key is loaded. To use the tool as its members in this terminal:\n'
 printf '  export PATH=%q:$PATH RENCLAVE_QUORUM=%q XDG_DATA_HOME=%q XDG_STATE_HOME=%q\n' \
     "$(dirname "$tool")" "$PWD/trial.quorum" "$XDG_DATA_HOME" "$XDG_STATE_HOME"

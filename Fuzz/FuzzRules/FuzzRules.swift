@@ -25,6 +25,12 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         precondition(again?.hash(quorumKey: key) == operation.hash(quorumKey: key))
         precondition(Screen.rows(of: operation.use).allSatisfy { ($0.label + $0.text).utf8.allSatisfy { $0 >= 0x20 } })
     }
+    if let terms = try? GrantTerms(text: bytes) { precondition((try? GrantTerms(text: terms.text)) == terms) }
+    if let order = try? FreezeOrder(text: bytes) {
+        precondition((try? FreezeOrder(text: order.text))?.version == order.version)
+    }
+    if let status = try? RunStatus(text: bytes) { precondition((try? RunStatus(text: status.text)) == status) }
+    if let signed = try? SignedText(json: bytes) { precondition((try? SignedText(json: signed.json)) == signed) }
     if let entry = AuditEntry(line: bytes) { precondition(!entry.words.isEmpty) }
     if let claim = CallSignature(String(decoding: bytes, as: UTF8.self)) { precondition(claim.signature.count == 64) }
     return 0

@@ -20,6 +20,8 @@ package struct AuditFacts: Equatable, Sendable {
     package let note: String?
     /// The id on the chain.
     package var transaction: String?
+    /// What a signature took of each budget.
+    package var charged: JSONValue?
 
     package init(wallet: [UInt8]?, intent: JSONValue?, note: String?, transaction: String? = nil) {
         self.wallet = wallet
@@ -35,7 +37,7 @@ package struct AuditEvent: Equatable, Sendable {
     package enum Kind: String, Sendable {
         /// Begins a run, with the attestation document of its live key.
         case start
-        case state, rules, approval, signature, export, refusal
+        case state, rules, grant, freeze, approval, signature, export, refusal
         /// The first actions of the signature that follows.
         case actions
         /// The number of calls that have no entries of their own.
@@ -70,7 +72,7 @@ package struct AuditEvent: Equatable, Sendable {
             "caller": decision.caller.map(JSONValue.string), "rule": decision.rule.map(JSONValue.string),
             "operation": decision.operation.map(JSONValue.hex), "text": .string(text),
             "wallet_id": facts.wallet.map(JSONValue.hex), "transaction_id": facts.transaction.map(JSONValue.string),
-            "intent": facts.intent, "note": facts.note.map(JSONValue.string),
+            "intent": facts.intent, "charged": facts.charged, "note": facts.note.map(JSONValue.string),
             "document": document.map { .string(Base64.encode($0)) }, "previous": .hex(previous),
         ]).compact()
     }
@@ -113,9 +115,10 @@ package struct AuditEntry: Sendable {
             text("caller"), text("rule"), text("operation").flatMap(Hex.decode)
         )
         let digits = Array((text("document") ?? "").utf8)
-        let facts = AuditFacts(
+        var facts = AuditFacts(
             wallet: text("wallet_id").flatMap(Hex.decode), intent: value.member("intent"), note: text("note"),
             transaction: text("transaction_id"))
+        facts.charged = value.member("charged")
         let event = AuditEvent(
             kind, at: Int64(clamping: time.magnitude), text("text") ?? "", decision, facts: facts,
             document: digits.isEmpty ? nil : Base64.decode(digits.span))
@@ -155,5 +158,5 @@ extension Receipt {
 
 extension QuorumPublicKey {
     /// The name of the run that has this live key.
-    fileprivate var run: [UInt8] { Array(fingerprint.prefix(16)) }
+    package var run: [UInt8] { Array(fingerprint.prefix(16)) }
 }

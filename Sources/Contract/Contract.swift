@@ -29,6 +29,8 @@ package enum Contract {
         GenerateSeed.call, ValidateSeed.call,
         WalletCalls.create, WalletCalls.export, WalletCalls.address, WalletCalls.account, WalletCalls.sign,
         RulesCalls.load, RulesCalls.held, RulesCalls.offer, RulesCalls.offered, RulesCalls.head,
+        BudgetCalls.show, BudgetCalls.grant, BudgetCalls.offer, BudgetCalls.offered, BudgetCalls.challenge,
+        BudgetCalls.handover, BudgetCalls.freeze,
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,
         ChangeMembers.call, PresentMembers.call, PresentMembers.tell,

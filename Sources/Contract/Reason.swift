@@ -82,6 +82,17 @@ package enum Reason: String, CaseIterable, Sendable {
     case rulesExpired = "rules_expired"
     case olderRules = "older_rules"
     case badRules = "bad_rules"
+    case overBudget = "over_budget"
+    case noGrant = "no_grant"
+    case frozen
+    case otherRun = "other_run"
+    case grantUsed = "grant_used"
+    case grantEnded = "grant_ended"
+    case grantInForce = "grant_in_force"
+    case handoverUsed = "handover_used"
+    case handoverLate = "handover_late"
+    case handoverForOtherRun = "handover_for_other_run"
+    case clockWentBack = "clock_went_back"
     case rateLimited = "rate_limited"
     case auditUnavailable = "audit_unavailable"
     case headersTooLarge = "headers_too_large"
@@ -102,10 +113,12 @@ package enum Reason: String, CaseIterable, Sendable {
             .badChainID, .badTypedData:
             400
         case .tokenRequired, .badToken, .callerRequired, .badCaller: 401
-        case .badOrigin, .rulesRequired, .wrongRole, .notPermitted, .rulesExpired: 403
+        case .badOrigin, .rulesRequired, .wrongRole, .notPermitted, .rulesExpired, .overBudget, .noGrant, .frozen: 403
         case .notFound, .noManifest, .noGenesis: 404
         case .methodNotAllowed: 405
-        case .wrongState, .manifestNotApproved, .olderRules: 409
+        case .wrongState, .manifestNotApproved, .olderRules, .otherRun, .grantUsed, .grantEnded, .grantInForce,
+            .handoverUsed, .handoverLate, .handoverForOtherRun:
+            409
         case .bodyTooLarge: 413
         case .unsupportedMediaType: 415
         case .namespaceMismatch, .unknownMember, .badShare, .shareStillEncrypted, .sealedShareRequired,
@@ -119,7 +132,7 @@ package enum Reason: String, CaseIterable, Sendable {
         case .rateLimited: 429
         case .headersTooLarge: 431
         case .internal: 500
-        case .auditUnavailable, .enclaveUnavailable, .busy, .entropyFailed, .outOfSecureMemory: 503
+        case .auditUnavailable, .enclaveUnavailable, .busy, .entropyFailed, .outOfSecureMemory, .clockWentBack: 503
         case .enclaveTimeout, .requestTimeout: 504
         }
     }

@@ -51,7 +51,8 @@ extension Enclave {
         return exported
     }
 
-    private func export(
+    /// Encrypts the key to a receiver that has passed the checks.
+    func export(
         _ pair: QuorumKeyPair, with holdings: Holdings, to key: QuorumPublicKey
     ) throws(EnclaveError) -> ExportedKey {
         do throws(QuorumError) {

@@ -57,6 +57,7 @@ package final class Enclave: Sendable {
     let callRates = Mutex<[String: RateLimit]>([:])
     let challenges: ExportChallenges
     private let now: @Sendable () -> Int64
+    private let uptime: @Sendable () -> Int64
     private let state: Mutex<State>
 
     /// Held during a change, however long its work takes, so that what it read from the state stays true. Reads do not
@@ -84,6 +85,7 @@ package final class Enclave: Sendable {
         self.entropy = entropy
         self.library = library
         self.now = now
+        self.uptime = uptime
         challenges = ExportChallenges(uptime: uptime)
         state = Mutex(State(machine: EnclaveStateMachine(startedAt: now())))
     }
@@ -148,6 +150,25 @@ package final class Enclave: Sendable {
             }
         }
     }
+
+    /// Raises the floor of versions, and drops rules below it. An unknown floor stays unknown.
+    ///
+    /// - Returns: whether it rose.
+    @discardableResult
+    func raiseFloor(to floor: RulesFloor) -> Bool {
+        change.withLock { _ in
+            state.withLock { state in
+                guard let own = state.holdings.floor, own < floor else { return false }
+                state.holdings.floor = floor
+                if !floor.isFrozen, state.holdings.rules.map({ floor.admits($0.rules) }) == false {
+                    state.holdings.rules = nil
+                }
+                return true
+            }
+        }
+    }
+
+    func clocks() -> Clocks { Clocks(wall: now(), uptime: uptime()) }
 
     /// Milliseconds since 1970, UTC: by the host's clock, and in production by the security module's.
     var wallMilliseconds: Int64 { now() }

@@ -41,9 +41,11 @@ package enum Gateway {
         let lock = try GatewayLock(settings.lock, logger: logger)
         let audit = file.map { AuditWriter($0, enclave: own, registry: registry, logger: logger) }
         let peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
+        let budgets = BudgetServices(
+            enclave: own, peers: peers, file: file?.freeze, settings: settings)
         let table = routes(
             settings, networkRoutes(settings, network, eventLoopGroup.next(), registry, logger), registry,
-            enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports))
+            enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports), budgets)
         registry.gauge(
             "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without authentication: 1 or 0."
         ) {
@@ -56,9 +58,11 @@ package enum Gateway {
                 address: settings.address, port: port, url: "\(scheme)://\(settings.shownAddress):\(port)",
                 gateway: gateway, eventLoopGroup: eventLoopGroup)
         }
-        let services: [any Service] = [network, reports, lock, enclave] + (audit.map { [$0] } ?? []) + listeners
+        let services: [any Service] =
+            [network, reports, lock, enclave] + (audit.map { [$0] } ?? []) + budgets.behindListeners + listeners
         guard let joining, let peers else { return services + [drain] }
-        return services + fleetServices(settings, own, peers, registry, joining) + [drain]
+        return services + fleetServices(settings, own, peers, registry, joining, budgets.freeze) + [drain]
+            + budgets.first
     }
 
     private static func readiness(
@@ -100,14 +104,15 @@ package enum Gateway {
         _ enclave: OwnEnclave,
         _ peers: Peers,
         _ registry: PrometheusRegistry,
-        _ status: JoinStatus
+        _ status: JoinStatus,
+        _ freeze: FreezeKeeper
     ) -> [any Service] {
         [
             JoiningService(
                 directory: peers.directory, expectedKey: settings.expectedKey, enclave: enclave,
                 eventLoopGroup: peers.eventLoopGroup, manner: .init(patience: peers.patience), status: status,
                 metrics: JoinMetrics(registry: registry), logger: peers.logger),
-            FleetFollower(peers: peers, enclave: enclave),
+            FleetFollower(peers: peers, enclave: enclave, freeze: freeze),
         ]
     }
 
@@ -119,7 +124,8 @@ package enum Gateway {
         _ joining: JoinStatus?,
         _ peers: Peers?,
         _ drain: Drain,
-        _ readiness: Readiness
+        _ readiness: Readiness,
+        _ budgets: BudgetServices
     ) -> RouteTable {
         let timeout = TimeAmount.milliseconds(settings.enclaveTimeout)
         let service = ServiceCalls(
@@ -129,6 +135,7 @@ package enum Gateway {
             enclaveMetrics: enclaveMetrics,
             startedAt: .now,
             isUnprotected: settings.isUnprotected,
+            budgets: BudgetMetrics(registry: registry),
             joining: joining,
             drain: drain,
             lastNetworkTest: { network.test.last }
@@ -136,8 +143,9 @@ package enum Gateway {
         var members = MemberCalls(timeout: timeout)
         if let peers { members.announce = { await peers.announce($0) } }
         return RouteTable(
-            service.routes + SeedCalls(timeout: timeout).routes + WalletRoutes(timeout: timeout).routes
-                + RulesOffers().routes + GenesisCalls(timeout: timeout).routes + members.routes
+            service.routes + SeedCalls(timeout: timeout).routes
+                + WalletRoutes(timeout: timeout, holder: budgets.holder, freeze: budgets.freeze).routes
+                + RulesOffers().routes + budgets.routes.routes + GenesisCalls(timeout: timeout).routes + members.routes
                 + [SharesCall(timeout: timeout).route] + ForwardingCalls(timeout: timeout).routes + network.routes
         )
     }

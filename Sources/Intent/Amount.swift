@@ -110,6 +110,19 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
         return Amount(bytes: sum)
     }
 
+    /// What remains after another number is taken away; zero if that is larger.
+    package func reduced(by other: Amount) -> Amount {
+        guard other < self else { return .zero }
+        var rest = bytes
+        var borrowed = 0
+        for offset in 1...rest.count {
+            let digit = byte(fromEnd: offset) - other.byte(fromEnd: offset) - borrowed
+            rest[rest.count - offset] = UInt8(truncatingIfNeeded: digit)
+            borrowed = digit < 0 ? 1 : 0
+        }
+        return Amount(bytes: rest)
+    }
+
     /// The quotient, rounded down, and what remains.
     package func divided(by divisor: UInt32) -> (quotient: Amount, remainder: UInt64) {
         var remainder: UInt64 = 0

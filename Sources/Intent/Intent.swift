@@ -10,11 +10,20 @@ package import Networks
 package struct Intent: Sendable {
     /// What is signed.
     package enum Subject: Sendable {
-        case transaction(Fee, Lifetime)
+        case transaction(Fee, Lifetime, Claim)
         case message
         case typedData(TypedMessage)
         case digest
         case authorization
+    }
+
+    /// What a transaction uses up. Of all transactions with the same claim, the chain executes at most one.
+    package enum Claim: Sendable {
+        /// Of the account that pays.
+        case nonce(Amount)
+        /// An unspent output.
+        case coin([UInt8])
+        case none
     }
 
     /// How long a signed transaction can wait.
@@ -121,7 +130,20 @@ extension Intent {
 
     /// nil unless it is a transaction.
     package var fee: Fee? {
-        if case .transaction(let fee, _) = subject { fee } else { nil }
+        if case .transaction(let fee, _, _) = subject { fee } else { nil }
+    }
+
+    /// Equal exactly for transactions that replace each other; nil if nothing can replace this.
+    package var replacementKey: [UInt8]? {
+        guard case .transaction(_, _, let claim) = subject else { return nil }
+        let place = Array(network.name.utf8) + [0]
+        switch claim {
+        case .nonce(let nonce):
+            guard let payer, let chainID else { return nil }
+            return place + [UInt8(clamping: chainID.bytes.count)] + chainID.bytes + payer.bytes + nonce.bytes
+        case .coin(let output): return place + output
+        case .none: return nil
+        }
     }
 
     /// nil unless it is typed data.

@@ -23,7 +23,8 @@ package struct RenclaveCommand: ParsableCommand {
         version: Version.product,
         subcommands: [
             JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
-            DrillCommand.self, RecoverCommand.self, WalletCommand.self, RulesCommand.self, CallerCommand.self,
+            DrillCommand.self, RecoverCommand.self, WalletCommand.self, RulesCommand.self, BudgetCommand.self,
+            FreezeCommand.self, CallerCommand.self,
             AuditCommand.self, TokenCommand.self, KeyCommand.self, BootCommand.self,
             ManifestCommand.self,
             ShareCommand.self, ForwardCommand.self,
@@ -56,6 +57,13 @@ struct RulesCommand: ParsableCommand {
             RulesLoadCommand.self, RulesShowCommand.self,
             RulesForgetCommand.self,
         ])
+}
+
+/// `renclave budget …`
+struct BudgetCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "budget", abstract: "Show what the limits over time have left, and give an enclave their grant.",
+        subcommands: [BudgetShowCommand.self, BudgetGrantCommand.self])
 }
 
 /// `renclave caller …`

@@ -58,12 +58,14 @@ extension Decision: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         (caller, rule, chain) = try (fields.readOptionalText(), fields.readOptionalText(), fields.readOptionalText())
         (operation, receipt) = try (fields.readOptionalBytes(), fields.readOptionalFlat())
+        lacksGrant = try fields.readPresence() ? fields.readBool() : nil
     }
 
     package func write(fields: BinaryEncoder) throws {
         for text in [caller, rule, chain] { fields.append(optional: text) { fields.append($0) } }
         fields.append(optional: operation) { fields.append($0) }
         try fields.append(optional: receipt, fields.write(flat:))
+        fields.append(optional: lacksGrant) { fields.append(presence: $0) }
     }
 }
 

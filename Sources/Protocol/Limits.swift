@@ -65,6 +65,12 @@ package enum Limits {
     /// Bytes of a document of rules.
     package static let rulesBytes = 262_144
 
+    /// Budgets in a document of rules.
+    package static let budgets = 32
+
+    /// Milliseconds in which a handover must answer its challenge.
+    package static let handoverMilliseconds: Int64 = 60_000
+
     /// Bytes of the nonce in a head of the audit log.
     package static let headNonceBytes = 16...64
 

@@ -179,6 +179,11 @@ extension EnclaveOperation {
     package static var learnMembers: EnclaveOperation<BootStandardRequest, HeldManifest> {
         .init("learnMembers", 23, resultTag: 9, in: [.applicationReady], on: .ceremony)
     }
+
+    /// Tell the status of this run, move the grant for the budgets, or freeze.
+    package static var run: EnclaveOperation<RunRequest, WalletResult> {
+        .init("run", 24, resultTag: 17, in: [.applicationReady], on: .general)
+    }
 }
 
 /// The list of all operations.
@@ -190,6 +195,6 @@ package enum Operations {
         Named.info, Named.generateSeed, Named.deriveSeed, Named.validateSeed, Named.genesisBoot, Named.genesisAnswer,
         Named.injectShares, Named.bootStandard, Named.manifest, Named.shareManifest, Named.generateAttestation,
         Named.exportChallenge, Named.exportKey, Named.injectKey, Named.sealSeed, Named.changeMembers, Named.wallet,
-        Named.loadRules, Named.rules, Named.entries, Named.head, Named.members, Named.learnMembers,
+        Named.loadRules, Named.rules, Named.entries, Named.head, Named.members, Named.learnMembers, Named.run,
     ]
 }

@@ -30,6 +30,8 @@ package struct Decision: Codable, Equatable, Sendable {
     /// The hash of the operation.
     package var operation: [UInt8]?
     package var receipt: Receipt?
+    /// Set if budgets would have decided, but another run may hold their grant.
+    package var lacksGrant: Bool?
 
     package init() {}
 }
@@ -75,6 +77,8 @@ package struct RulesStatus: Codable, Equatable, Sendable {
     package let validUntil: Int64?
     /// Why this build cannot use the rules that came with the key.
     package let problem: String?
+    /// The text of the run's status; nil without budgets, a grant or a freeze.
+    package var run: [UInt8]?
 
     package init(
         signs: Signing, lowestVersion: UInt64?, version: UInt64?, validUntil: Int64?, problem: String? = nil

@@ -59,6 +59,7 @@ package struct RefusalMessage: Codable, Equatable, Sendable {
     package let field: String?
     package let hint: String?
     package let wanted: WantedOperation?
+    package var budget: ShortBudget?
 
     package init(reason: String, message: String, field: String?, hint: String?, wanted: WantedOperation?) {
         self.reason = reason

@@ -12,6 +12,11 @@ package enum Quantity: Hashable, Sendable {
     package struct Entry: Hashable, Sendable {
         package let asset: Names.KnownAsset
         package let amount: Amount
+
+        package init(_ amount: Amount, of asset: Names.KnownAsset) {
+            self.asset = asset
+            self.amount = amount
+        }
     }
 
     case units(Amount)
@@ -40,7 +45,7 @@ package enum Quantity: Hashable, Sendable {
                         "must be a number with at most \(asset.decimals) digits after its point, as \(asset.symbol) has"
                     )
                 }
-                return Entry(asset: asset, amount: amount)
+                return Entry(amount, of: asset)
             })
     }
 
@@ -83,9 +88,12 @@ package enum Quantity: Hashable, Sendable {
 }
 
 extension RuleScope {
+    /// What members see in place of a limit.
+    var withoutLimit: String { budgets.isEmpty ? "ANY amount" : "as much as its budgets have left" }
+
     /// A limit of coins, for members.
     func coins(upTo limit: Quantity?) -> String {
-        guard let limit, let coin = network?.coin else { return "ANY amount" }
+        guard let limit, let coin = network?.coin else { return withoutLimit }
         guard case .units(let amount) = limit else { return "at most \(limit.text)" }
         let text = "at most \(amount.text(decimals: coin.decimals)) \(coin.symbol)"
         return hasChainIDs ? "\(text), or the chain's coin" : text

@@ -15,7 +15,7 @@ package struct Rule: Sendable {
     /// What may be done there. Conditions are judged in their order, and a refusal names the first that fails.
     private static let effectConditions: [any ContentCondition.Type] = [
         Delegations.self, Method.self, Understood.self, Programs.self, Features.self, Arguments.self, Memos.self,
-        Receivers.self, CoinLimit.self, TokenLimit.self, FeeLimit.self, CanWait.self,
+        Receivers.self, CoinLimit.self, TokenLimit.self, FeeLimit.self, Budgets.self, CanWait.self,
     ]
     private static let contentConditions = placeConditions + effectConditions
 
@@ -29,6 +29,16 @@ package struct Rule: Sendable {
 
     /// How many members must approve each operation.
     package var approvals: Int { scope.approvals }
+
+    /// What counts its signatures; empty if nothing does.
+    package var budgets: [Budget] { scope.budgets }
+
+    /// The operation as this rule reads it; nil unless every condition holds.
+    func match(_ use: WalletUse, by caller: String) -> WalletUse? {
+        guard Self.firstFailure(of: places, after: 0, use, caller) == nil else { return nil }
+        let read = reading(use)
+        return Self.firstFailure(of: effects, after: places.count, read, caller) == nil ? read : nil
+    }
 
     /// A condition that does not hold.
     package struct Failure: Sendable {
@@ -110,11 +120,10 @@ extension Rule {
             object, kinds: Allowed.kinds(object[Allowed.name]),
             approvals: object["approvals"]?.number(in: 1...Limits.members) ?? 0, vocabulary: vocabulary)
         try Self.requireSoundKinds(object, scope)
+        try Budgets.requireCountable(object, scope)
         try Self.requireFittingFields(object, scope)
         self.scope = scope
-        func read(_ type: any ContentCondition.Type) throws -> any Condition {
-            try type.init(type.field.flatMap { object[$0] }, in: scope)
-        }
+        func read(_ type: any ContentCondition.Type) throws -> any Condition { try scope.condition(type) }
         let subjects: [any Condition] = [callers, wallets, Allowed(in: scope), OnNetwork(network: scope.network)]
         places = try subjects + Self.placeConditions.map(read)
         effects = try Self.effectConditions.map(read)
@@ -147,7 +156,9 @@ extension Rule {
                 fitting.insert(OnNetwork.name)
             }
             for name in fields(.required, for: subject, in: scope) { _ = try object.required(name) }
-            if subject.isTransaction, scope.approvals == 0 { try requireLimits(for: subject, object, scope) }
+            if subject.isTransaction, scope.approvals == 0, scope.budgets.isEmpty {
+                try requireLimits(for: subject, object, scope)
+            }
             fitting.formUnion(fields(.required, for: subject, in: scope) + fields(.optional, for: subject, in: scope))
         }
         guard let useless = object.names.first(where: { !fitting.contains($0) }) else { return }

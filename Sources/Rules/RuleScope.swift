@@ -80,6 +80,8 @@ package struct RuleScope: Sendable {
     package let primaryType: String?
     /// Whether `programs` has `"*"`.
     package let permitsAnyProgram: Bool
+    /// Empty for a rule without budgets.
+    package let budgets: [Budget]
     /// The fields that the rule has.
     let fields: Set<String>
     let vocabulary: Vocabulary
@@ -96,6 +98,7 @@ package struct RuleScope: Sendable {
         method = try object[Method.name].map(NamedMethod.init)
         primaryType = try object[PrimaryType.name]?.string()
         permitsAnyProgram = try object[Programs.name]?.set { try $0.string() }.contains("*") ?? false
+        budgets = try object[Budgets.name].map(vocabulary.budgets(namedBy:)) ?? []
         self.object = object
     }
 
@@ -138,13 +141,13 @@ package struct RuleScope: Sendable {
         switch tokens {
         case .unknown: false
         case .byMethod: method != nil
-        case .byInstruction: isForTokens || !has(CoinLimit.self)
+        case .byInstruction: isForTokens || !has(CoinLimit.self) && budgets.isEmpty
         }
     }
 
     /// Whether it limits who is paid, or how much.
     package var hasLimits: Bool {
-        has(Receivers.self) || has(CoinLimit.self) || has(TokenLimit.self) || has(FeeLimit.self)
+        has(Receivers.self) || has(CoinLimit.self) || has(TokenLimit.self) || has(FeeLimit.self) || !budgets.isEmpty
     }
 
     /// Whether typed data must be read to match, because the rule judges what it does.
@@ -153,6 +156,16 @@ package struct RuleScope: Sendable {
     /// Whether it says nothing about the content of typed data, and so even permits a Safe's delegate call.
     package var permitsAnyTypedData: Bool {
         kinds.contains(.sign(.typedData)) && !judgesEffectsOfTypedData && !has(Arguments.self) && !has(Domain.self)
+    }
+
+    /// One of the rule's conditions, for another that depends on it.
+    func condition<Kind: ContentCondition>(_: Kind.Type) throws -> Kind {
+        try Kind(Kind.field.flatMap { object[$0] }, in: self)
+    }
+
+    /// Whether a budget of the rule is for a coin of its network.
+    var hasBudgetForCoins: Bool {
+        budgets.contains { $0.assets.contains { $0.contract == nil && $0.network == network?.name } }
     }
 
     /// The rule's `contract`.

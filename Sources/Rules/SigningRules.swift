@@ -28,7 +28,10 @@ package struct SigningRules: Sendable {
 
     /// The symbols and names that members vouch for.
     package var names: Names { vocabulary.names }
-    /// The same for people.
+    /// The limits over time.
+    package var budgets: [Budget] { vocabulary.budgets }
+
+    /// The symbols and names for people.
     package var vocabularyStatements: [Statement] { vocabulary.statements }
 
     /// - Throws: ``RequestError`` with the reason `badRules`.
@@ -47,7 +50,8 @@ package struct SigningRules: Sendable {
 
     private init(_ bytes: [UInt8], _ node: JSONNode, _ addresses: AddressFormats) throws {
         let object = try node.object([
-            "format", "quorum_key", "namespace", "version", "valid_until", "callers", "assets", "addresses", "rules",
+            "format", "quorum_key", "namespace", "version", "valid_until", "callers", "assets", "addresses", "budgets",
+            "rules",
             "$schema",
         ])
         guard try object.required("format").string() == Self.format else {
@@ -105,7 +109,34 @@ package struct SigningRules: Sendable {
 
     /// The first rule of which every condition holds.
     package func rule(for use: WalletUse, by caller: String) -> Rule? {
-        rules.first { $0.firstFailure(for: use, by: caller) == nil }
+        match(use, by: caller)?.rule
+    }
+
+    /// A rule of which every condition holds.
+    package struct Match: Sendable {
+        package let rule: Rule
+        /// The operation as the rule reads it.
+        package let use: WalletUse
+        fileprivate let place: Int
+    }
+
+    /// The first rule that matches.
+    ///
+    /// - Parameter short: a match whose budgets have too little left. Only a later rule with approvals or with budgets
+    ///   can take its place.
+    package func match(_ use: WalletUse, by caller: String, after short: Match? = nil) -> Match? {
+        for place in (short.map { $0.place + 1 } ?? 0)..<rules.count {
+            guard short == nil || rules[place].approvals > 0 || !rules[place].budgets.isEmpty else { continue }
+            if let read = rules[place].match(use, by: caller) {
+                return Match(rule: rules[place], use: read, place: place)
+            }
+        }
+        return nil
+    }
+
+    /// A match, and all that can decide in its place. Only the last one can be without budgets.
+    package func fallbacks(from first: Match, _ use: WalletUse, by caller: String) -> some Sequence<Match> {
+        sequence(first: first) { $0.rule.budgets.isEmpty ? nil : match(use, by: caller, after: $0) }
     }
 
     /// Of the caller's rules for this chain, the one that gets furthest; nil if it has no such rule.
@@ -161,6 +192,7 @@ package struct SigningRules: Sendable {
             ("Quorum key", Hex.encode(quorumKey)), ("SHA-256", Hex.encode(hash)),
         ]
         return head + callers.map(\.words) + vocabularyStatements
+            + budgets.map { ("Budget", "\"\($0.name)\": at most \($0.words)") }
             + rules.enumerated().flatMap { index, rule in
                 [("Rule \(index + 1)", rule.name)] + rule.statements.map { ("  \($0.label)", $0.text) }
             }

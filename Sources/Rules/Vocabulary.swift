@@ -4,13 +4,15 @@
 import Contract
 import Intent
 import Networks
+import Protocol
 import TextFormats
 
-/// The `assets` and `addresses` of a document, with which its rules are read.
+/// The `assets`, `addresses` and `budgets` of a document, with which its rules are read.
 struct Vocabulary: Sendable {
     private static let mostEntries = 1024
 
     let names: Names
+    let budgets: [Budget]
     let formats: AddressFormats
 
     init(_ document: JSONBody, formats: AddressFormats) throws {
@@ -31,8 +33,25 @@ struct Vocabulary: Sendable {
             }
             addresses.append(new)
         }
-        names = Names(assets: assets, addresses: addresses)
+        let names = Names(assets: assets, addresses: addresses)
+        budgets = try document["budgets"]?.elements(atMost: Limits.budgets).map { try Budget($0, names: names) } ?? []
+        guard Set(budgets.map(\.name)).count == budgets.count else {
+            throw RequestError(.badRules, "budgets", "has a name twice")
+        }
+        self.names = names
         self.formats = formats
+    }
+
+    /// The budgets in a rule's list, in the order of the document.
+    func budgets(namedBy node: JSONNode) throws -> [Budget] {
+        let names = try node.set { entry in
+            let name = try entry.string()
+            guard budgets.contains(where: { $0.name == name }) else {
+                throw entry.refusal(.badRules, "is not in the list \"budgets\"")
+            }
+            return name
+        }
+        return budgets.filter { names.contains($0.name) }
     }
 
     private static func asset(_ node: JSONNode, _ formats: AddressFormats) throws -> Names.KnownAsset {
@@ -128,12 +147,12 @@ extension RuleScope {
         return payee.address
     }
 
-    /// The assets with a symbol on the rule's chains. `BTC` also stands for `test BTC`.
+    /// The assets with a symbol on the rule's chains.
     func assets(named symbol: String) -> [Names.KnownAsset] {
         guard let network else { return [] }
         return vocabulary.names.assets(on: network).filter { asset in
             let isOnChain = asset.chainID.flatMap { chainIDs?.contains($0) } ?? true
-            return isOnChain && (asset.symbol == symbol || asset.symbol.hasSuffix(" \(symbol)"))
+            return isOnChain && asset.isCalled(symbol)
         }
     }
 

@@ -131,7 +131,7 @@ extension Intent {
     fileprivate var facts: [String] {
         let subject =
             switch subject {
-            case .transaction(let fee, let lifetime): "transaction, fee \(fee.amount), valid \(lifetime)"
+            case .transaction(let fee, let lifetime, _): "transaction, fee \(fee.amount), valid \(lifetime)"
             case .typedData(let message):
                 "typed_data \(message.primaryType) of \(message.contract?.description ?? "no contract")"
             case .message, .digest, .authorization: kind.rawValue

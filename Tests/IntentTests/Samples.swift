@@ -29,7 +29,7 @@ extension Intent {
         self.init(
             network: Network.all.filter { $0.name == network }[0], chainID: chainID.map(Amount.init), path: nil,
             payer: nil,
-            subject: .transaction(Fee(Amount(5000), isExact: false, remark: ""), .untilUsed), actions: actions,
+            subject: .transaction(Fee(Amount(5000), isExact: false, remark: ""), .untilUsed, .none), actions: actions,
             features: [], order: [],
             details: details)
     }

@@ -26,7 +26,8 @@ struct ConditionTests {
         let intent = Intent(
             network: Network.all.filter { $0.name == network }[0], chainID: chainID.map(Amount.init), path: nil,
             payer: nil,
-            subject: subject ?? .transaction(Fee(Amount(fee), isExact: true, remark: ""), lifetime), actions: actions,
+            subject: subject ?? .transaction(Fee(Amount(fee), isExact: true, remark: ""), lifetime, .none),
+            actions: actions,
             features: [], order: [], details: [])
         return WalletUse(origin: WalletOrigin(type: seedType, data: "", strength: 256), walletID: nil, .sign(intent))
     }

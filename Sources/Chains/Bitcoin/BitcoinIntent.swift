@@ -23,10 +23,11 @@ struct SignablePSBT: Signable {
         let foreign = request.foreignInputs == .refused ? [] : psbt.foreignInputs
         let spending = try BitcoinSpending(psbt, foreignInputs: Set(foreign), on: request.network)
         let transaction = original.transaction
+        let lowest = transaction.inputs.map(\.outpoint).min { $0.lexicographicallyPrecedes($1) }
         let fee = Fee(Amount(spending.fee), isExact: true, remark: " (\(spending.fee) satoshis)")
         intent = Intent(
             network: request.network, chainID: nil, path: nil, payer: format.neutral(spending.coins[0].output.script),
-            subject: .transaction(fee, .untilUsed),
+            subject: .transaction(fee, .untilUsed, lowest.map(Intent.Claim.coin) ?? .none),
             actions: spending.outputs.enumerated().flatMap { $1.actions(format, place: "outputs[\($0)]") },
             features: spending.foreignCoins.isEmpty ? [] : [.foreignInputs],
             order: [Detail("Lock time", "\(transaction.lockTime); version \(transaction.version)")],

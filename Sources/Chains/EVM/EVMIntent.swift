@@ -18,7 +18,8 @@ struct SignableEthereumTransaction: Signable {
         let transaction = try EthereumTransaction(request.content)
         intent = Intent(
             network: request.network, chainID: transaction.chainID, path: "\(request.path)",
-            payer: transaction.sender?.neutral, subject: .transaction(transaction.fee, .untilUsed),
+            payer: transaction.sender?.neutral,
+            subject: .transaction(transaction.fee, .untilUsed, .nonce(transaction.nonce)),
             actions: transaction.actions, features: transaction.features,
             order: [Detail("Nonce", "\(transaction.nonce)")], details: transaction.details)
         self.transaction = transaction

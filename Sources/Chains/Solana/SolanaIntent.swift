@@ -23,7 +23,7 @@ struct SignableSolanaTransaction: Signable {
         intent = Intent(
             network: request.network, chainID: nil, path: "\(request.path)", payer: nil,
             subject: .transaction(
-                message.fee(rent: effects.rent), message.hasDurableNonce ? .untilUsed : .aboutAMinute),
+                message.fee(rent: effects.rent), message.hasDurableNonce ? .untilUsed : .aboutAMinute, .none),
             actions: effects.actions, features: effects.handlesAccounts ? [.accounts] : [],
             order: [Detail("Blockhash", "\(SolanaAccount.key(message.blockhash))")],
             details: message.details + effects.details)

@@ -33,6 +33,8 @@ package struct Exposure: Sendable {
     package let request: JSONValue?
     /// A method whose own effects the enclave does not know, and so does not count.
     package let method: String?
+    /// The budgets that count it; empty if requests can be repeated without limit.
+    package let budgets: [Budget]
 }
 
 extension SigningRules {
@@ -41,19 +43,22 @@ extension SigningRules {
         let shapes = rules.map(RuleShape.init)
         var all: [Exposure] = []
         for (index, rule) in rules.enumerated() where rule.approvals == 0 && shapes[index].callers.contains(caller) {
-            let guards = shapes[..<index].filter { $0.scope.approvals > 0 }
-            let parts = shapes[index].parts(for: caller).map { whole in
+            let guards = shapes[..<index].filter {
+                $0.scope.approvals > 0 || !$0.budgets.isEmpty && rule.budgets.isEmpty
+            }
+            let parts = shapes[index].parts(for: caller).flatMap(\.withinBudgets).map { whole in
                 (whole, whole.singleCases.lazy.filter { part in !guards.contains { $0.covers(part) } })
             }
             for (whole, open) in parts where !open.isEmpty {
                 let request = open.prefix(Self.mostTries).lazy.flatMap(SampleRequest.variants)
-                    .first { isSigned($0, for: caller) }
+                    .first { isSigned($0, for: caller, like: rule) }
                 for (stake, most) in whole.stakes where most != .zero {
                     all.add(
                         Exposure(
                             network: whole.subject == .export ? nil : rule.scope.network, chainID: whole.chainID,
                             stake: stake, most: most,
-                            rule: rule.name, request: request, method: whole.unknownMethod))
+                            rule: rule.name, request: request, method: whole.unknownMethod,
+                            budgets: whole.budgets(counting: stake)))
                 }
             }
         }
@@ -62,9 +67,12 @@ extension SigningRules {
 
     private static let mostTries = 64
 
-    private func isSigned(_ body: JSONValue, for caller: String) -> Bool {
+    private func isSigned(_ body: JSONValue, for caller: String, like rule: Rule) -> Bool {
         guard let use = try? WalletOperation(JSONNode(parsing: body.compact())).use else { return false }
-        return rule(for: use, by: caller)?.approvals == 0
+        guard let first = match(use, by: caller) else { return false }
+        return fallbacks(from: first, use, by: caller).contains {
+            $0.rule.name == rule.name || $0.rule.approvals == 0 && $0.rule.budgets.isEmpty
+        }
     }
 }
 
@@ -73,6 +81,7 @@ extension [Exposure] {
     fileprivate mutating func add(_ new: Exposure) {
         let same = firstIndex {
             ($0.network, $0.chainID, $0.stake, $0.method) == (new.network, new.chainID, new.stake, new.method)
+                && $0.budgets.map(\.name) == new.budgets.map(\.name)
         }
         guard let same else { return append(new) }
         guard let known = self[same].most else { return }
@@ -147,7 +156,7 @@ extension RuleShape {
 // MARK: What a part can cost
 
 extension RuleShape {
-    fileprivate var stakes: [(Exposure.Stake, Amount?)] {
+    var stakes: [(Exposure.Stake, Amount?)] {
         switch subject {
         case .export: return [(.everything("the export of the phrase"), nil)]
         case .sign(.message): return [(.everything("a message, which can move a smart account's money"), nil)]

@@ -19,8 +19,8 @@ extension Rule {
         return !wallets.seedTypes.isEmpty || !wallets.identifiers.isEmpty
     }
 
-    /// Whether this rule matches all that another one does. If in doubt, it does not.
-    package func covers(_ other: Rule) -> Bool { RuleShape(self).covers(RuleShape(other)) }
+    /// Whether this rule leaves nothing for a later one to decide. If in doubt, it does not.
+    package func covers(_ other: Rule) -> Bool { RuleShape(self).hides(RuleShape(other)) }
 
     /// What its author may not expect; each completes "The rule …".
     package var warnings: [String] {
@@ -67,6 +67,23 @@ extension Rule {
 }
 
 extension SigningRules {
+    /// Where budgets limit less than they seem to; each is a sentence without a full stop.
+    var budgetWarnings: [String] {
+        let counted = rules.filter { !$0.budgets.isEmpty }.map(RuleShape.init)
+        let unused = budgets.filter { budget in !counted.contains { $0.budgets.contains(budget.identity) } }
+        let outside = rules.filter { rule in
+            let shape = RuleShape(rule)
+            return !shape.isFallback
+                && counted.contains {
+                    !$0.seedTypes.isDisjoint(with: shape.seedTypes) || !$0.wallets.isDisjoint(with: shape.wallets)
+                }
+        }
+        return unused.map { "No rule names the budget \($0.name.quoted), so it limits nothing" }
+            + outside.map {
+                "The rule \($0.name.quoted) reaches a wallet with budgets, without approvals, and no budget counts it"
+            }
+    }
+
     /// The screen of an operation, with the methods, symbols and names of these rules.
     package func screen(of use: WalletUse, isWhole: Bool = false) -> [Statement] {
         Screen.rows(of: explained(use), names: names, isWhole: isWhole)

@@ -29,7 +29,8 @@ extension SigningRules {
             let (before, after) = (Moment(milliseconds: old.validUntil).text, Moment(milliseconds: validUntil).text)
             time = [RuleChange("The rules end at \(after), not at \(before)", permitsMore: validUntil > old.validUntil)]
         }
-        return time + callerChanges(from: old) + nameChanges(from: old) + ruleChanges(from: old)
+        return time + callerChanges(from: old) + nameChanges(from: old) + budgetChanges(from: old)
+            + ruleChanges(from: old)
     }
 
     private func callerChanges(from old: SigningRules) -> [RuleChange] {
@@ -68,6 +69,22 @@ extension SigningRules {
         ]
     }
 
+    private func budgetChanges(from old: SigningRules) -> [RuleChange] {
+        let gone = old.budgets.filter { budget in !budgets.contains { $0.name == budget.name } }
+        return gone.map { RuleChange("The budget \($0.name.quoted) is removed", permitsMore: false) }
+            + budgets.compactMap { budget in
+                let name = "The budget \(budget.name.quoted)"
+                guard let same = old.budgets.first(where: { $0.identity == budget.identity }) else {
+                    // A first budget for a rule only limits it, and the rule's own change says so.
+                    return RuleChange(
+                        "\(name) STARTS FROM ZERO, with \(budget.words)", permitsMore: !old.budgets.isEmpty)
+                }
+                guard same.limit != budget.limit else { return nil }
+                return RuleChange(
+                    "\(name) changes from \(same.words) to \(budget.words)", permitsMore: budget.limit > same.limit)
+            }
+    }
+
     private func ruleChanges(from old: SigningRules) -> [RuleChange] {
         let gone = old.rules.filter { rule in !rules.contains { $0.name == rule.name } }
         var changes = gone.map { RuleChange("The rule \($0.name.quoted) is removed", permitsMore: false) }
@@ -100,10 +117,14 @@ extension SigningRules {
     ) -> Bool {
         let approvals = rule.scope.approvals
         return old.indices.contains { place in
-            guard old[place].scope.approvals <= approvals, old[place].covers(rule) else { return false }
+            guard old[place].scope.approvals <= approvals, old[place].covers(rule),
+                old[place].budgets.isSubset(of: rule.budgets)
+            else { return false }
             return old[..<place].allSatisfy { guarding in
-                guarding.scope.approvals <= approvals || !guarding.meets(rule)
-                    || earlier.contains { $0.covers(guarding) }
+                let isStricter =
+                    guarding.scope.approvals > approvals || !guarding.budgets.isEmpty && !old[place].isFallback
+                return !isStricter || !guarding.meets(rule)
+                    || earlier.contains { $0.covers(guarding) && ($0.budgets.isEmpty || !rule.isFallback) }
             }
         }
     }

@@ -23,9 +23,9 @@ struct RuleShape {
     var permitsMemos: Bool
     var features: Set<Feature>
     let programs: Set<Address>?
-    let coinLimit: Quantity?
-    let tokenLimit: Quantity?
-    let feeLimit: Quantity?
+    var coinLimit: Quantity?
+    var tokenLimit: Quantity?
+    var feeLimit: Quantity?
 
     init(_ rule: Rule) {
         scope = rule.scope
@@ -73,6 +73,19 @@ extension RuleShape {
         }
     }
 
+    private var symbols: Set<String> { Set(scope.budgets.map(\.identity.symbol)) }
+
+    var budgets: Set<Budget.Identity> { Set(scope.budgets.map(\.identity)) }
+
+    /// Whether another rule can take over when budgets are short.
+    var isFallback: Bool { scope.approvals > 0 || !scope.budgets.isEmpty }
+
+    /// Whether a later rule never decides, because this one comes first. If in doubt, it may decide.
+    func hides(_ later: RuleShape) -> Bool {
+        let isPassedOver = !later.isFallback || later.scope.approvals == 0 && later.budgets.isSuperset(of: budgets)
+        return (budgets.isEmpty || isPassedOver) && covers(later)
+    }
+
     /// A subject can be allowed as such, or only with a delegation, or both.
     private func allows(_ subject: OperationKind, asMuchAs other: RuleShape) -> Bool {
         func delegates(_ shape: RuleShape) -> Bool {
@@ -89,6 +102,11 @@ extension RuleShape {
         if scope.permitsAnyTypedData { return true }
         guard !other.scope.permitsAnyTypedData, coversArguments(of: other) else { return false }
         guard scope.judgesEffectsOfTypedData else { return true }
+        // Budgets say which tokens typed data may name.
+        guard
+            scope.budgets.isEmpty || tokenLimit != nil
+                || !other.scope.budgets.isEmpty && symbols.isSuperset(of: other.symbols)
+        else { return false }
         return other.scope.judgesEffectsOfTypedData && scope.method == other.scope.method
             && scope.toNamesContracts == other.scope.toNamesContracts && coversReceivers(of: other)
             && coversMemos(of: other)

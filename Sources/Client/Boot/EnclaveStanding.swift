@@ -27,6 +27,7 @@ package struct EnclaveStanding: Sendable {
     let lowestRulesVersion: Int64?
     /// Whether it signs without rules, as a development enclave does.
     let signsEverything: Bool
+    package let isFrozen: Bool
     /// Why it cannot use the rules that came with the key.
     let rulesProblem: String?
     private let fingerprint: [UInt8]?
@@ -43,6 +44,7 @@ package struct EnclaveStanding: Sendable {
         rulesVersion = try body[keys.rules]?[RulesCalls.Status.keys.version]
         lowestRulesVersion = try body[keys.rules]?[RulesCalls.Status.keys.lowestVersion]
         signsEverything = try body[keys.rules]?[RulesCalls.Status.keys.signs] ?? "everything" == "everything"
+        isFrozen = try body[keys.rules]?[RulesCalls.Status.keys.isFrozen] == true
         rulesProblem = try body[keys.rules]?[RulesCalls.Status.keys.problem]
         fingerprint = try body[keys.fingerprint]
         keyCheck = try body[keys.keyCheck]

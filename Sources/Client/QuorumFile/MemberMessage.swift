@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
+package import Contract
 package import Protocol
 package import Quorum
 import TextFormats
@@ -14,6 +14,9 @@ package enum MemberMessage: Sendable {
     case drill(DrillAnswer)
     /// Approvals of a change of members.
     case change([ChangeMembersRequest.Approval])
+
+    /// An approval of a grant for the budgets.
+    case grant(GrantOffer)
 
     private static let prefix = "renclave:"
 
@@ -43,6 +46,8 @@ package enum MemberMessage: Sendable {
             self = .approval(try Approval.decode(approval.compact()))
         } else if let share = json.member("share") {
             self = .share(try RemoteShare(share))
+        } else if let offer = json.member("grant").flatMap({ try? GrantOffer(json: $0.compact()) }) {
+            self = .grant(offer)
         } else if let approvals = json.member("change") {
             self = .change(
                 try approvals.elements().map { (approval) throws(QuorumError) in
@@ -58,6 +63,7 @@ package enum MemberMessage: Sendable {
         case .approval(let approval): .fields(["approval": approval.json])
         case .share(let share): .fields(["share": share.json])
 
+        case .grant(let offer): .fields(["grant": offer.json])
         case .drill(let answer): .fields(["drill": answer.json])
         case .change(let approvals): .fields(["change": .array(approvals.map(\.json))])
         }
@@ -71,6 +77,8 @@ package struct RemoteShare: Sendable {
     package let manifestHash: [UInt8]
     /// The rules whose version the share names. The enclave accepts no older ones.
     package let rules: ApprovedRules?
+    /// The member's approval of a grant for that enclave.
+    package var grant: SignedText?
 
     package init(sealing: ShareSealing, manifestHash: [UInt8], rules: ApprovedRules?) {
         self.sealing = sealing
@@ -88,6 +96,7 @@ extension RemoteShare {
         manifestHash = try json.required("manifest_hash").hexBytes(count: 32)
         // Rules that this version cannot read must not stop the share.
         rules = json.member("rules").flatMap { try? ApprovedRules(JSONBody($0.compact(), RulesCalls.load.request)) }
+        grant = json.member("grant").flatMap { try? SignedText(json: $0.compact()) }
     }
 
     fileprivate var json: JSONValue {
@@ -95,6 +104,7 @@ extension RemoteShare {
             "member_alias": .string(sealing.alias), "sealed_share": .hex(sealing.envelope),
             "signature": .hex(sealing.signature), "manifest_hash": .hex(manifestHash),
             "rules": rules.flatMap { try? JSONValue(parsing: $0.json) },
+            "grant": grant.flatMap { try? JSONValue(parsing: $0.json) },
         ])
     }
 }

@@ -34,7 +34,7 @@ package struct FirstRules {
               "format": "renclave/rules/v1",
               "quorum_key": "\(Hex.encode(fingerprint))",
               "namespace": \(JSONValue.string(manifest.manifest.namespace.name).line),
-              "version": \(RulesMemory(quorumKey: fingerprint, in: session).highest + 1),
+              "version": \(RulesMemory(quorumKey: fingerprint, in: session).nextVersion(in: session)),
               "valid_until": "\(end)",
               "callers": [\(caller.line)],
               "assets": [\(coin)],

@@ -45,9 +45,10 @@ package struct RulesFile: Sendable {
         for rule in all {
             for warning in rule.warnings { output.remark("Warning: The rule \(rule.name.quoted) \(warning).") }
         }
+        for warning in rules.budgetWarnings { output.remark("Warning: \(warning).") }
         let shapes = all.map(RuleShape.init)
         for (index, rule) in all.enumerated() {
-            let cover = (0..<index).first { shapes[$0].covers(shapes[index]) }.map {
+            let cover = (0..<index).first { shapes[$0].hides(shapes[index]) }.map {
                 "\(all[$0].name.quoted) comes first and matches all that it does"
             }
             if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
@@ -59,6 +60,17 @@ package struct RulesFile: Sendable {
             }
         }
         return isSound
+    }
+
+    /// Says so if the grant for the budgets needs more members than the rules do.
+    package func remarkOnGrant(under manifest: CheckedManifest?, to output: CommandOutput) {
+        guard !rules.budgets.isEmpty, let set = manifest?.manifestSet, set.neededForGrant > set.threshold else {
+            return
+        }
+        output.remark(
+            "Note: Budgets need a grant by more than half of the members, "
+                + "so \(set.neededForGrant) of them must run renclave rules approve."
+        )
     }
 
     /// All approvals in the file, also those of earlier versions.
@@ -80,15 +92,52 @@ package struct RulesFile: Sendable {
             + "Use the original, and keep git from changing it: echo '*.json -text' >>.gitattributes"
     }
 
+    /// The approvals of grants that stand beside those of these rules.
+    package func grantOffers(
+        under manifest: CheckedManifest, in session: CommandSession
+    ) throws(CommandFailure) -> [GrantOffer] {
+        let valid = rules.valid(try approvals(in: session), under: manifest)
+        return try lines(in: session).filter { valid.contains($0.approval) }.compactMap(\.grant)
+    }
+
+    private func lines(in session: CommandSession) throws(CommandFailure) -> [ApprovalLine] {
+        MemberFiles.exists(approvalsPath) ? try ApprovalLine.all(in: approvalsPath, in: session) : []
+    }
+
     /// Adds an approval, in place of the member's earlier ones.
-    package func add(_ approval: OperationApproval, in session: CommandSession) throws(CommandFailure) {
+    package func add(
+        _ approval: OperationApproval, grant: GrantOffer?, in session: CommandSession
+    ) throws(CommandFailure) {
         let lock = try FileLock(directoryOf: approvalsPath)
         defer { lock.release() }
-        let others = try approvals(in: session).filter { $0.memberAlias != approval.memberAlias }
-        let text: [UInt8] = (others + [approval]).flatMap {
-            $0.file + [0x0A]
-        }
+        let others = try lines(in: session).filter { $0.approval.memberAlias != approval.memberAlias }
+        let text: [UInt8] = (others + [ApprovalLine(approval: approval, grant: grant)]).flatMap { $0.json + [0x0A] }
         try StagedFile(text.span, for: approvalsPath, mode: 0o644).publish(replacing: MemberFiles.exists(approvalsPath))
+    }
+}
+
+/// A line of a file with approvals.
+private struct ApprovalLine {
+    let approval: OperationApproval
+    let grant: GrantOffer?
+
+    var json: [UInt8] {
+        guard let grant, case .object(let members) = approval.json else { return approval.file }
+        return JSONValue.object(members + [JSONMember(name: RulesCalls.grantBesideApproval.name, value: grant.json)])
+            .compact()
+    }
+
+    static func all(in file: String, in session: CommandSession) throws(CommandFailure) -> [ApprovalLine] {
+        let lines = try MemberFiles.read(file, "approval", in: session).split(separator: 0x0A).map(Array.init)
+        do {
+            return try lines.filter { !$0.withoutLayout.isEmpty }.map { line in
+                let body = try JSONBody(line, RulesCalls.approvalFields)
+                return try ApprovalLine(
+                    approval: OperationApproval(body), grant: body[RulesCalls.grantBesideApproval].map(GrantOffer.init))
+            }
+        } catch {
+            throw .failed("\(file) has a line that is not an approval.")
+        }
     }
 }
 
@@ -98,15 +147,7 @@ extension OperationApproval {
         in files: [String], in session: CommandSession
     ) throws(CommandFailure) -> [OperationApproval] {
         var approvals: [OperationApproval] = []
-        for file in files {
-            for line in try MemberFiles.read(file, "approval", in: session).split(separator: 0x0A).map(Array.init)
-            where !line.withoutLayout.isEmpty {
-                guard let approval = try? OperationApproval(file: line) else {
-                    throw .failed("\(file) has a line that is not an approval.")
-                }
-                approvals.append(approval)
-            }
-        }
+        for file in files { approvals += try ApprovalLine.all(in: file, in: session).map(\.approval) }
         return approvals
     }
 }

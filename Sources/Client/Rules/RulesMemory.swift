@@ -16,7 +16,7 @@ package struct RulesMemory: Sendable {
     /// More than a date or the seconds since 1970 need as a version, and a millionth of all versions.
     private static let largestStep: UInt64 = 10_000_000_000
 
-    private let directory: String?
+    let directory: String?
 
     package init(quorumKey: [UInt8], in session: CommandSession) {
         directory = session.stateDirectory.map {
@@ -40,6 +40,11 @@ package struct RulesMemory: Sendable {
 
     /// Refuses rules that would undo newer ones, or stand beside others with the same version.
     package func demandNewest(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
+        if let void = freeze(in: session)?.status.rulesVersion, rules.version <= void {
+            throw .failed(
+                "A member has frozen version \(void) of the rules, and all before it.",
+                hint: "Give these a higher version.")
+        }
         guard rules.version > highest || read("\(highest)", in: session) == Array(Hex.encode(rules.hash).utf8) else {
             throw .failed(
                 "These rules have version \(rules.version), but you have seen other rules with version \(highest).",
@@ -107,6 +112,30 @@ package struct RulesMemory: Sendable {
         try remember(approved, in: session)
         guard let path = markOfForce(approved.rules.version) else { return }
         try StagedFile(Span(), for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+    }
+
+    /// The signed status of a frozen run, the newest that this user has seen.
+    func freeze(in session: CommandSession) -> ProvenRun? {
+        read("freeze.json", in: session).flatMap { try? ProvenRun(SignedText(json: $0), by: nil) }
+    }
+
+    /// The lowest version that an enclave may take from this user's share: their highest, unless that is frozen.
+    func lowestAllowed(in session: CommandSession) -> UInt64 {
+        max(highest, freeze(in: session).map { UInt64($0.status.rulesVersion) + 1 } ?? 0)
+    }
+
+    /// The version for new rules.
+    func nextVersion(in session: CommandSession) -> UInt64 { max(highest + 1, lowestAllowed(in: session)) }
+
+    /// Records a freeze among verified runs.
+    package func rememberFreeze(among runs: [ProvenRun], in session: CommandSession) throws(CommandFailure) {
+        guard let directory,
+            let frozen = runs.filter(\.status.isFrozen).max(by: { $0.status.rulesVersion < $1.status.rulesVersion }),
+            frozen.status.rulesVersion > freeze(in: session)?.status.rulesVersion ?? -1
+        else { return }
+        try Directory.make(directory)
+        let path = Directory.path(of: "freeze.json", in: directory)
+        try StagedFile(frozen.signed.json.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
     }
 
     /// Removes a version from the record.

@@ -3,7 +3,7 @@
 
 import Contract
 package import Quorum
-import Rules
+package import Rules
 import TextFormats
 
 /// Brings the rules back into an enclave that members unlock. The key is loaded in any case, so what goes wrong here is
@@ -19,6 +19,16 @@ package struct RulesRestoring: Sendable {
 
     /// The rules that this member has approved or seen last.
     package func own(under manifest: CheckedManifest) -> ApprovedRules? { memory(of: manifest).newest(in: session) }
+
+    /// The newest rules that this member knows, or that enough members have approved and left with the gateway.
+    package func newest(under manifest: CheckedManifest) async -> SigningRules? {
+        let offered = try? await GatewayClient.withClient(of: address, in: session) { await offers(of: $0) }
+        let complete = (offered ?? []).filter {
+            $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.isComplete(under: manifest)
+        }
+        let newest = (complete + [own(under: manifest)].compactMap(\.self)).map(\.rules).max { $0.version < $1.version }
+        return newest.flatMap { $0.version >= memory(of: manifest).lowestAllowed(in: session) ? $0 : nil }
+    }
 
     /// Leaves rules with the gateway, for the member who completes the key and may know fewer approvals.
     ///
@@ -46,7 +56,16 @@ package struct RulesRestoring: Sendable {
     }
 
     private func load(under manifest: CheckedManifest, with client: GatewayClient) async throws(CommandFailure) {
-        let (memory, standing) = (memory(of: manifest), try await EnclaveStanding.ask(client))
+        let memory = memory(of: manifest)
+        if let frozen = memory.freeze(in: session) {
+            _ = try await client.freeze(by: nil, evidence: [frozen.signed], of: manifest.quorumKey)
+        }
+        let standing = try await EnclaveStanding.ask(client)
+        if standing.isFrozen, memory.highest < UInt64(clamping: standing.lowestRulesVersion ?? 0) {
+            try memory.rememberFreeze(among: await client.runs(of: manifest.quorumKey), in: session)
+            return session.output.remark(
+                "Note: The enclave is frozen. It signs nothing until the members approve higher rules.")
+        }
         // Offers outlive the enclave, and anyone may have left one. So they never decide the version.
         let version = max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))
         guard version > UInt64(clamping: standing.rulesVersion ?? 0) else {

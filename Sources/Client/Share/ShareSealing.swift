@@ -37,7 +37,7 @@ package struct ShareSealing: Sendable {
         manifest: CheckedManifest,
         in session: CommandSession
     ) throws(CommandFailure) {
-        let version = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest
+        let version = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).lowestAllowed(in: session)
         let envelope: [UInt8]
         let signature: [UInt8]
         do {

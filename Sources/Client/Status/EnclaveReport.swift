@@ -30,6 +30,10 @@ package struct EnclaveReport: Sendable {
     package let memberChanges: UInt32
     /// What it signs, in words.
     package let rules: String?
+    /// Whether it has budgets, a grant or a freeze to tell of.
+    let hasRunToTell: Bool
+    package let holdsGrant: Bool
+    package let isFrozen: Bool
 
     init(_ body: JSONBody) throws(RequestError) {
         let keys = EnclaveInformation.keys
@@ -49,6 +53,10 @@ package struct EnclaveReport: Sendable {
         sharesReceived = try body[keys.received]
         memberChanges = try body[keys.memberChanges] ?? 0
         rules = try body[keys.rules].map(Self.rules)
+        let custody = try body[keys.rules]?[RulesCalls.Status.keys.grant]
+        isFrozen = try body[keys.rules]?[RulesCalls.Status.keys.isFrozen] == true
+        holdsGrant = custody == RunStatus.Custody.held.rawValue
+        hasRunToTell = custody != nil || isFrozen
         let entry = EnclaveInformation.Entry.keys
         let last = try body[keys.history].last
         since = try last?[entry.state.reading(Text())] == state ? last?[entry.time.reading(Text())] : nil
@@ -78,6 +86,9 @@ extension EnclaveReport {
     private static func rules(_ body: JSONBody) throws(RequestError) -> String {
         let keys = RulesCalls.Status.keys
         let signs = try body[keys.signs]
+        if try body[keys.isFrozen] == true {
+            return "FROZEN by a member; approve and load version \(try body[keys.lowestVersion] ?? 1) or later"
+        }
         guard let version = try body[keys.version], let end = try body[keys.validUntil] else {
             if let problem = try body[keys.problem] { return "none. \(problem) Approve a higher version" }
             guard let lowest = try body[keys.lowestVersion] else {

@@ -13,6 +13,8 @@ package struct GatewayStatus: Sendable {
     package let enclave: EnclaveReport?
     /// Set if the enclave has the user's quorum key with other members.
     package let memberDifference: CommandFailure?
+    /// The runs of its fleet; empty without budgets or a freeze. They are verified if the user names their manifest.
+    package let runs: [ProvenRun]
     /// The unchanged answers to `/health` and `/enclave/info`, each on one line.
     private let healthJSON: String
     private let enclaveJSON: String?
@@ -40,6 +42,7 @@ package struct GatewayStatus: Sendable {
             health: healthReport,
             enclave: enclaveReport,
             memberDifference: try await difference(of: enclaveReport, from: own, client),
+            runs: enclaveReport?.hasRunToTell == true ? (try? await client.runs(of: own?.quorumKey)) ?? [] : [],
             healthJSON: healthJSON,
             enclaveJSON: enclaveReport == nil ? nil : enclave?.json
         )

@@ -44,6 +44,11 @@ package struct ErrorAnswer: FieldSet {
     package let validUntil = Field(
         "valid_until_ms", Whole<Int64>().optional,
         "Until when their approvals are valid, in milliseconds since 1970. Send it with `approvals`.")
+    package let budget = Field("budget", Text().optional, "For `over_budget`: the budget's name.")
+    package let left = Field("left", Text().optional, "What that budget has left, such as `0.5 ETH`.")
+    package let retryAfter = Field(
+        "retry_after_ms", Whole<Int64>().optional,
+        "Milliseconds until that budget has enough. It is absent if its whole limit is too little.")
     package let receipt = RulesCalls.receipt
     package let hint = Field("hint", Text().optional, "What to do next, if known.")
 

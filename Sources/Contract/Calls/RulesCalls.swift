@@ -8,9 +8,16 @@ package enum RulesCalls {
     /// The rules as a text, because approvals cover its exact bytes.
     package static let document = Field(
         "document", Text(1...Limits.rulesBytes), "The file of the rules, as one string.")
+    /// A line of `FILE.approvals`.
+    package static let approvalFields = Fields(Fields(SealedSeed.Approval.keys).all + [grantBesideApproval])
+
+    /// `rules approve` puts a member's approval of the grant beside that of the rules.
+    package static let grantBesideApproval = Field(
+        "grant", Sealed().optional, "Ignored here. `renclave rules load` sends it to `POST /budgets/grant`.")
+
     /// The approvals of the rules.
     package static let approvals = Field(
-        "approvals", List(Object(SealedSeed.Approval.keys), 1...Limits.members),
+        "approvals", List(Object(approvalFields), 1...Limits.members),
         "The approvals of members of the manifest set.")
     /// The proof of an entry.
     package static let receipt = Field(
@@ -93,6 +100,10 @@ package enum RulesCalls {
             "lowest_version", Whole<Int64>().optional, "No older rules are accepted. If it is absent, no rules are.")
         package let problem = Field(
             "problem", Text().optional, "Why this build cannot use the rules that came with the key.")
+        package let isFrozen = Field("frozen", Truth().optional, "Present if a member has stopped all signing.")
+        package let grant = Field(
+            "grant", Word(of: RunStatus.Custody.self).optional,
+            "With budgets: whether this enclave holds their grant, or expects it from a peer.")
     }
 }
 
@@ -102,6 +113,6 @@ extension [Reason] {
 
     /// The further reasons of calls that a rule must permit.
     static let anyOperation: [Reason] = [
-        .rulesRequired, .notPermitted, .approvalRequired, .unknownMember, .badApproval,
+        .rulesRequired, .frozen, .notPermitted, .approvalRequired, .unknownMember, .badApproval,
     ]
 }

@@ -193,6 +193,7 @@ package enum WalletCalls {
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,
             .missingUTXO, .wrongUTXO, .foreignKey, .badSighash, .messageIsTransaction, .entropyFailed,
+            .overBudget, .noGrant, .clockWentBack,
         ] + .anyOperation,
         roles: [.seed], needsEntry: true)
 }

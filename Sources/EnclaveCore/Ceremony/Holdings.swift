@@ -88,10 +88,13 @@ struct BootKeys: Sendable {
     private(set) var setup: QuorumKeyPair?
     /// The key in the attestation documents of a provisioned enclave.
     let live: QuorumKeyPair
+    /// The live key names the run, so its part in the grant begins and ends with that key.
+    let custody: LockedCustody
 
     init(setup: QuorumKeyPair, live: QuorumKeyPair) {
         self.setup = setup
         self.live = live
+        custody = LockedCustody(setupKey: setup.publicKey)
     }
 
     /// The same without the setup key, to which nothing may be encrypted any more.
@@ -151,7 +154,10 @@ struct Holdings: Sendable {
     var members: AdoptedManifest? { successor ?? manifest }
 
     /// Whether members may have approved rules for this key. An unknown floor could hide some.
-    var hasHadRules: Bool { floor?.version != 0 }
+    var hasHadRules: Bool { floor?.version != 0 || isFrozen }
+
+    /// Whether a member has voided the rules. They stay only to tell the callers.
+    var isFrozen: Bool { floor?.isFrozen == true }
 
     /// The quorum's part of the enclave's information.
     var status: EnclaveInfo.QuorumStatus? {

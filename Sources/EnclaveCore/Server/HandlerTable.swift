@@ -68,6 +68,9 @@ struct HandlerTable: Sendable {
         add(.loadRules, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
             try WalletResult { try enclave.loadRules(request) }
         }
+        add(.run, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
+            try WalletResult { try enclave.perform(request) }
+        }
         add(.head, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
             try WalletResult { try enclave.head(request) }
         }

@@ -23,7 +23,7 @@ extension SigningPipeline {
     func rehearse(_ operation: WalletOperation, approvals: BroughtApprovals) throws -> DryRun {
         var refusal: RefusalMessage?
         do {
-            _ = try decide(operation, approvals: approvals, withoutRules: .asPolicySays)
+            _ = try decide(operation, approvals: approvals, withoutRules: .asPolicySays, spends: false)
             _ = try lastEntry()
         } catch {
             guard let message = RefusalMessage(error) else { throw error }

@@ -33,22 +33,6 @@ final class HeldRules: Sendable {
     }
 }
 
-/// The oldest rules that an enclave accepts.
-struct RulesFloor: Sendable {
-    var version: UInt64 = 0
-    /// Zeros if only the version is known.
-    var hash = [UInt8](repeating: 0, count: SHA256.byteCount)
-
-    /// What the quorum key signs for one receiver, so that no older floor can be replayed.
-    func message(for setupKey: QuorumPublicKey) -> [UInt8] {
-        Array("renclave/rules-floor/v1\0".utf8) + setupKey.fingerprint + version.littleEndianBytes + hash
-    }
-
-    func admits(_ rules: SigningRules) -> Bool {
-        rules.version > version || rules.version == version && (hash == rules.hash || hash == RulesFloor().hash)
-    }
-}
-
 extension Enclave {
     /// Takes rules that the manifest set has approved. The same rules again change nothing.
     func loadRules(_ request: RulesText) throws -> WalletResult {
@@ -56,7 +40,7 @@ extension Enclave {
         let rules = held.rules
         var decision = Decision()
         try changeRules { holdings in
-            guard holdings.rules?.rules.hash != rules.hash else { return nil }
+            guard holdings.rules?.rules.hash != rules.hash || holdings.isFrozen else { return nil }
             let approvers = try judge(held, holdings)
             let text = "loaded version \(rules.version) of the rules, approved by \(approvers.joined(separator: ", "))"
             decision.operation = rules.hash
@@ -87,7 +71,9 @@ extension Enclave {
         }
         guard floor.admits(rules) else {
             throw RequestError(
-                .olderRules, "version", "is not above \(floor.version), which the enclave or its members have seen",
+                .olderRules, "version",
+                "is not above \(floor.version), which "
+                    + (floor.isFrozen ? "a member has frozen" : "the enclave or its members have seen"),
                 hint: "load the newest rules, or approve these with a higher version")
         }
         try rules.requireValid(at: wallMilliseconds)
@@ -109,12 +95,16 @@ extension Enclave {
     func rulesStatus(of holdings: Holdings) -> RulesStatus {
         let rules = holdings.rules?.rules
         let signs: RulesStatus.Signing =
-            rules.map { wallMilliseconds < $0.validUntil ? .byRules : .nothing }
+            rules.map { wallMilliseconds < $0.validUntil && !holdings.isFrozen ? .byRules : .nothing }
             ?? (signsEverything(holdings) ? .everything : .nothing)
-        return RulesStatus(
-            signs: signs, lowestVersion: holdings.floor?.version, version: rules?.version,
+        var result = RulesStatus(
+            signs: signs, lowestVersion: holdings.floor?.lowestVersion, version: rules?.version,
             validUntil: rules?.validUntil,
             problem: holdings.rulesProblem)
+        if let run = status(of: holdings), run.isFrozen || run.custody != .none || !run.budgets.isEmpty {
+            result.run = run.text
+        }
+        return result
     }
 
     /// Only in development, and only for a key that has never had rules.
@@ -131,7 +121,8 @@ extension Enclave {
             ("version", .number(floor.version)), ("hash", .hex(floor.hash)),
             ("signature", .hex(try key.pair.sign(floor.message(for: setupKey)))),
         ]
-        return JSONValue.object(signed.map(JSONMember.init) + (holdings.rules?.members ?? [])).compact()
+        return JSONValue.object(signed.map(JSONMember.init) + (floor.isFrozen ? [] : holdings.rules?.members ?? []))
+            .compact()
     }
 
     /// Reads what ``forwardedRules(of:to:)`` wrote. The quorum key vouches for the rules, so they outlast the members

@@ -20,6 +20,34 @@ enum WithoutRules {
     case manifestSet
 }
 
+/// What lets an operation go on.
+struct Permission {
+    let approvers: [String]
+    /// nil if no budget counts it.
+    var reservation: HeldReservation?
+}
+
+/// What budgets have counted for a signature that is being made.
+struct HeldReservation: Sendable {
+    let amounts: Ledger.Reservation
+    let custody: LockedCustody
+    /// Changes with each grant that the run takes, whose counts are other ones.
+    let ticket: [UInt8]
+
+    /// For a signature that was not made after all.
+    func release(_ clocks: () -> Clocks) {
+        custody.with(clocks) { custody, _ in
+            if custody.ticket == ticket { custody.grant?.ledger.release(amounts) }
+        }
+    }
+}
+
+extension RequestError {
+    static let frozen = RequestError(
+        .frozen, message: "A member has frozen the enclave, so it signs and exports nothing.",
+        hint: "raise \"version\" in the rules, then run renclave rules approve and renclave rules load")
+}
+
 /// Members must approve an operation first.
 struct ApprovalsNeeded: Error {
     let operation: WalletOperation
@@ -38,44 +66,112 @@ struct ApprovalsNeeded: Error {
 extension SigningPipeline {
     /// Applies the rules as they are now, which may be after a wait for a worker.
     ///
-    /// - Returns: the members who have approved.
+    /// - Parameter spends: false for a dry run, which only looks at the budgets.
     func decide(
-        _ operation: WalletOperation, approvals: BroughtApprovals, withoutRules: WithoutRules
-    ) throws -> [String] {
+        _ operation: WalletOperation, approvals: BroughtApprovals, withoutRules: WithoutRules, spends: Bool
+    ) throws -> Permission {
         let holdings = try enclave.read { $0.holdings }
+        guard !holdings.isFrozen else { throw RequestError.frozen }
         if withoutRules == .manifestSet, !holdings.hasHadRules {
             guard let members = holdings.members?.checked else { throw EnclaveError(.internalFailure) }
             let needed = enclave.identity.policy.rules.requiresExportApprovals ? members.manifestSet.threshold : 0
-            return try approvers(of: operation, approvals, needed: needed, among: members, rule: nil)
+            return Permission(
+                approvers: try approvers(of: operation, approvals, needed: needed, among: members, rule: nil))
         }
-        guard !enclave.signsEverything(holdings) else { return [] }
+        guard !enclave.signsEverything(holdings) else { return Permission(approvers: []) }
         guard let rules = holdings.rules?.rules, let members = holdings.members?.checked else {
             throw Self.rulesRequired(problem: holdings.rulesProblem)
         }
-        let rule = try rule(for: operation, among: rules)
-        guard rule.approvals > 0 || !approvals.list.isEmpty else { return [] }
-        return try approvers(of: operation, approvals, needed: rule.approvals, among: members, rule: rule.name)
+        let (first, caller) = try firstMatch(for: operation, among: rules)
+        let candidates = rules.fallbacks(from: first, operation.use, by: caller)
+
+        // Approved operations count against no budget, also if the budget has enough again.
+        var given: [String] = []
+        if !approvals.list.isEmpty {
+            given = try approvers(of: operation, approvals, needed: 0, among: members, rule: first.rule.name)
+            if let approved = candidates.first(where: { $0.rule.approvals > 0 }), given.count >= approved.rule.approvals
+            {
+                note(approved, operation, rules)
+                return Permission(approvers: given)
+            }
+        }
+        var shortage: (any Error)?
+        for match in candidates {
+            let rule = match.rule
+            if shortage != nil { note(match, operation, rules) }
+            guard !rule.budgets.isEmpty else {
+                guard rule.approvals > 0 else { return Permission(approvers: given) }
+                return Permission(
+                    approvers: try approvers(
+                        of: operation, approvals, needed: rule.approvals, among: members, rule: rule.name))
+            }
+            do {
+                return Permission(approvers: given, reservation: try reserve(match, rules, holdings, spends: spends))
+            } catch let short where short is OverBudget || short is NoGrant {
+                shortage = shortage ?? short
+            }
+        }
+        note(first, operation, rules)
+        throw shortage ?? EnclaveError(.internalFailure)
     }
 
-    private func rule(for operation: WalletOperation, among rules: SigningRules) throws -> Rule {
+    private func firstMatch(
+        for operation: WalletOperation, among rules: SigningRules
+    ) throws -> (match: SigningRules.Match, caller: String) {
         // The rules may have changed since the caller was found. Its next call is authenticated by the new ones.
         guard let caller = progress.withLock({ $0.caller }), rules.callers.contains(caller) else {
             throw EnclaveError(.busy)
         }
         try rules.requireValid(at: enclave.wallMilliseconds)
-        let deciding = rules.rule(for: operation.use, by: caller.name)
-        let nearest = deciding == nil ? rules.nearest(to: operation.use, by: caller.name) : nil
-        let rule = deciding ?? nearest?.rule
-        let read = deciding?.scope.method == .any ? nil : deciding?.reading(operation.use)
-        let use = read ?? rules.explained(operation.use)
         progress.withLock { progress in
             progress.decision.operation = operation.hash(quorumKey: rules.quorumKey)
-            progress.decision.rule = rule?.name
-            progress.use = use
             progress.names = rules.names
         }
-        guard let deciding else { throw Self.notPermitted(operation.use, nearest, rules) }
-        return deciding
+        guard let match = rules.match(operation.use, by: caller.name) else {
+            let nearest = rules.nearest(to: operation.use, by: caller.name)
+            note(rule: nearest?.rule, rules.explained(operation.use))
+            throw Self.notPermitted(operation.use, nearest, rules)
+        }
+        note(match, operation, rules)
+        return (match, caller.name)
+    }
+
+    /// A rule for any call data reads none, so another rule may tell what the call does.
+    private func note(_ match: SigningRules.Match, _ operation: WalletOperation, _ rules: SigningRules) {
+        note(rule: match.rule, match.rule.scope.method == .any ? rules.explained(operation.use) : match.use)
+    }
+
+    private func note(rule: Rule?, _ use: WalletUse) {
+        progress.withLock { progress in
+            progress.decision.rule = rule?.name
+            progress.use = use
+        }
+    }
+
+    /// Checks the rule's budgets and counts the operation, in one step under one lock.
+    private func reserve(
+        _ match: SigningRules.Match, _ rules: SigningRules, _ holdings: Holdings, spends: Bool
+    ) throws -> HeldReservation? {
+        guard let intent = match.use.intent, let custody = holdings.bootKeys?.custody,
+            let key = intent.replacementKey ?? progress.withLock({ $0.decision.operation })
+        else { throw EnclaveError(.internalFailure) }
+        let costs = match.rule.budgets.map { (budget: $0, amount: $0.cost(of: intent)) }
+        do {
+            return try custody.with(enclave.clocks) { held, now in
+                let ticket = held.ticket
+                return try held.withLedger(underVersion: rules.version, now) { ledger in
+                    guard spends else {
+                        try ledger.requireRoom(for: costs, operation: key, at: now.uptime)
+                        return nil
+                    }
+                    return HeldReservation(
+                        amounts: try ledger.reserve(costs, for: key, at: now.uptime), custody: custody, ticket: ticket)
+                }
+            }
+        } catch let error as NoGrant {
+            progress.withLock { $0.decision.lacksGrant = true }
+            throw error
+        }
     }
 
     /// Checks all approvals, also beyond those that are needed.

@@ -8,6 +8,7 @@ import Intent
 import Networks
 import Protocol
 import Quorum
+import Rules
 import Synchronization
 import TextFormats
 
@@ -16,7 +17,7 @@ extension SigningPipeline {
     ///
     /// - Parameter transaction: its id on the chain.
     func record(
-        _ operation: WalletOperation, walletID: [UInt8], approvedBy approvers: [String], transaction: String?
+        _ operation: WalletOperation, walletID: [UInt8], _ permission: Permission, transaction: String?
     ) throws {
         progress.withLock { $0.decision.chain = operation.use.intent?.network.name }
         guard let last = try lastEntry() else { return }
@@ -29,7 +30,10 @@ extension SigningPipeline {
         let text = Self.deed(operation.use, walletID: walletID, transaction: transaction)
         var facts = facts(walletID: walletID)
         facts[facts.count - 1].transaction = transaction
-        let approvals = approvers.map { AuditEvent(.approval, at: now, "\($0) approved", decision) }
+        facts[facts.count - 1].charged = permission.reservation.map { reservation in
+            .array(reservation.amounts.charges.map { Charge($0.amount, to: $0.budget).json })
+        }
+        let approvals = permission.approvers.map { AuditEvent(.approval, at: now, "\($0) approved", decision) }
         let earlier = facts.dropLast().map {
             AuditEvent(.actions, at: now, "a part of the next signature", decision, facts: $0)
         }
@@ -59,14 +63,16 @@ extension SigningPipeline {
         }
     }
 
-    /// Enters the refusal of a known caller. Others are only counted, so that strangers cannot fill the disk.
+    /// Enters the refusal of a known caller. Others are only counted, so that strangers cannot fill the disk. So
+    /// is a refusal for lack of the grant, because the gateway then asks the peer that has it.
     func recordRefusal(_ reason: Reason) {
         guard let last = context?.lastEntry else { return }
         let decision = progress.withLock { $0.decision }
         let facts = facts(walletID: progress.withLock { $0.use?.walletID })[0]
         let event = AuditEvent(
             .refusal, at: enclave.wallMilliseconds, "was refused: \(reason.rawValue)", decision, facts: facts)
-        guard decision.caller != nil, reason != .rateLimited, let receipt = try? enclave.enter([event], after: last)
+        guard decision.caller != nil, reason != .rateLimited, decision.lacksGrant == nil,
+            let receipt = try? enclave.enter([event], after: last)
         else {
             return enclave.audit.countRefusal()
         }

@@ -43,6 +43,7 @@ final class SigningPipeline: Sendable {
     func authenticate(_ call: Call, bodyDigest: [UInt8]) throws {
         guard let rules = try enclave.read({ $0.holdings.rules })?.rules else {
             guard context?.needsCaller == true else { return }
+            guard try !enclave.read({ $0.holdings.isFrozen }) else { throw RequestError.frozen }
             throw RequestError(
                 .badCaller, message: "The enclave holds no rules, so it knows no callers.",
                 hint: "run renclave rules load")
@@ -87,9 +88,14 @@ final class SigningPipeline: Sendable {
         _ act: () throws -> (product: Product, transaction: String?)
     ) throws -> Product {
         progress.withLock { $0.use = operation.use }
-        let approvers = try decide(operation, approvals: approvals, withoutRules: withoutRules)
-        let done = try act()
-        try record(operation, walletID: walletID, approvedBy: approvers, transaction: done.transaction)
-        return done.product
+        let permission = try decide(operation, approvals: approvals, withoutRules: withoutRules, spends: true)
+        do {
+            let done = try act()
+            try record(operation, walletID: walletID, permission, transaction: done.transaction)
+            return done.product
+        } catch {
+            permission.reservation?.release(enclave.clocks)
+            throw error
+        }
     }
 }

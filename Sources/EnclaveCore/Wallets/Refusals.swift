@@ -8,6 +8,7 @@ import Primitives
 import Protocol
 import Quorum
 import SecretMemory
+import TextFormats
 
 // How the errors of the enclave's modules cross the socket.
 
@@ -17,6 +18,8 @@ extension Reason {
         switch error {
         case let error as RequestError: self = error.reason
         case is ApprovalsNeeded: self = .approvalRequired
+        case is OverBudget: self = .overBudget
+        case is NoGrant: self = .noGrant
         default: self = EnclaveError(any: error).code.reason
         }
     }
@@ -43,6 +46,24 @@ extension RefusalMessage {
                     json: error.operation.json(quorumKey: error.quorumKey, names: error.names),
                     threshold: UInt32(error.needed),
                     validUntil: error.validUntil))
+        case let error as OverBudget:
+            self.init(
+                reason: Reason.overBudget.rawValue,
+                message:
+                    "The budget \"\(error.budget.name)\" has \(error.budget.left) left, "
+                    + "and this needs \(error.needed).",
+                field: nil,
+                hint: error.budget.wait == nil
+                    ? "that is more than its whole limit; pay in parts, or use a rule with approvals"
+                    : "ask again after retry_after_ms",
+                wanted: nil)
+            budget = error.budget
+        case let error as NoGrant:
+            self.init(
+                reason: Reason.noGrant.rawValue,
+                message: error.endedAt.map { "The grant for the budgets ended at \(Moment(milliseconds: $0).text)." }
+                    ?? "The rule has budgets, and the enclave holds no grant for them.",
+                field: nil, hint: "members run renclave budget grant", wanted: nil)
         default: return nil
         }
     }

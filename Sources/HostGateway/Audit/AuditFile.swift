@@ -25,6 +25,7 @@ package final class AuditFile: Sendable {
     private let size: Atomic<Int>
     /// The last entry when the file was opened.
     let last: Receipt?
+    let freeze: FreezeFile?
 
     /// nil if the gateway keeps no audit log.
     package init?(_ settings: GatewaySettings) throws(FileProblem) {
@@ -55,6 +56,7 @@ package final class AuditFile: Sendable {
         }
         (self.descriptor, self.last) = (descriptor, last)
         self.size = Atomic(size - torn.count)
+        freeze = FreezeFile(beside: path)
         // The name of a new file must reach the disk too.
         let directory = unsafe open(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_CLOEXEC)
         if directory >= 0 { _ = (fsync(directory), close(directory)) }

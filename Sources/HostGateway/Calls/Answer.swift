@@ -16,6 +16,10 @@ struct Answer: Sendable {
     var decision: Decision?
     /// Work that must end before the answer leaves.
     var prelude: (@Sendable () async -> Void)?
+    /// If set, this is no answer yet: the work gives the next step.
+    private(set) var sequel: (@Sendable () async -> Step)?
+    /// The `Retry-After` of a peer's answer.
+    var retryAfter: String?
 
     init(status: HTTPResponse.Status = .ok, contentType: String = "application/json", body: ByteBuffer) {
         self.status = status
@@ -25,6 +29,13 @@ struct Answer: Sendable {
 
     init(status: HTTPResponse.Status = .ok, contentType: String = "application/json", body: [UInt8]) {
         self.init(status: status, contentType: contentType, body: ByteBuffer(bytes: body))
+    }
+
+    /// Stands for the answer that further work leads to.
+    static func continued(by sequel: @escaping @Sendable () async -> Step) -> Answer {
+        var answer = Answer(status: .internalServerError, body: ByteBuffer())
+        answer.sequel = sequel
+        return answer
     }
 
     /// The same answer, marked as one that needed the quorum key.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Protocol
 
 /// Whether an enclave has its quorum key.
@@ -74,7 +75,7 @@ struct Readiness: Sendable {
         if let expectedKey { checks.append(Self.key(info, expectedKey)) }
         if let auditProblem {
             let problem = auditProblem()
-            checks.append(Self.rules(info?.rules))
+            checks.append(Self.rules(info?.rules, isFrozen: info?.run?.isFrozen == true))
             checks.append(Check(name: "audit", isPassed: problem == nil, finding: problem ?? "entries are written"))
         }
         return checks
@@ -84,7 +85,8 @@ struct Readiness: Sendable {
         "the enclave does not answer" + (lastWords().map { "; it last said: \($0)" } ?? "")
     }
 
-    private static func rules(_ status: RulesStatus?) -> Check {
+    private static func rules(_ status: RulesStatus?, isFrozen: Bool) -> Check {
+        guard !isFrozen else { return Check(name: "rules", isPassed: false, finding: "a member has frozen them") }
         guard let version = status?.version else {
             let finding = status?.problem ?? "the enclave holds no rules; renclave rules load FILE loads them"
             return Check(name: "rules", isPassed: false, finding: finding)

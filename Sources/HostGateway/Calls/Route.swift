@@ -15,6 +15,10 @@ struct Received: Sendable {
     let requestIdentifier: String
     /// nil if there is neither a caller's signature nor an audit log.
     var context: CallContext?
+    /// Whether a peer has passed it on.
+    var isPassed = false
+    /// The client's `Accept`.
+    var accept: String?
 }
 
 /// One call of the API, and how the gateway handles it.
@@ -56,6 +60,14 @@ enum Step: Sendable {
 }
 
 extension Step {
+    /// Answers with the result of several calls to the enclave or to peers.
+    static func task(_ work: @escaping @Sendable () async throws -> Answer) -> Step {
+        .wait { $0.makeFutureWithTask(work) }
+    }
+
+    /// Does other work first, which decides on the step.
+    static func after(_ work: @escaping @Sendable () async -> Step) -> Step { .answer(.continued(by: work)) }
+
     /// Calls the enclave, and answers with its result.
     ///
     /// - Parameter name: turns the enclave's name for an invalid field into the client's name.

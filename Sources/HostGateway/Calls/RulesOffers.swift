@@ -20,7 +20,10 @@ final class RulesOffers: Sendable {
 
     var routes: [Route] {
         [
-            Route(RulesCalls.offer) { [self] in .answer(try keep(JSONBody($0.body, RulesCalls.offer.request))) },
+            Route(RulesCalls.offer) { [self] received in
+                try RulesCalls.offer.check(received.body)
+                return .answer(try keep(JSONBody(received.body, RulesCalls.offer.request)))
+            },
             Route(RulesCalls.offered) { [self] _ in .answer(list()) },
         ]
     }

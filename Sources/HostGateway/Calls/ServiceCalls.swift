@@ -18,6 +18,7 @@ struct ServiceCalls: Sendable {
     let enclaveMetrics: EnclaveMetrics
     let startedAt: ContinuousClock.Instant
     var isUnprotected = false
+    var budgets: BudgetMetrics?
     /// Nil without peers.
     let joining: JoinStatus?
     let drain: Drain
@@ -76,7 +77,8 @@ struct ServiceCalls: Sendable {
         enclaveMetrics.key(info.map(KeyStanding.init))
         enclaveMetrics.rules(version: info?.rules?.version, validUntil: info?.rules?.validUntil)
         return Answer(
-            contentType: "text/plain; version=0.0.4; charset=utf-8", body: ByteBuffer(string: registry.exposition()))
+            contentType: "text/plain; version=0.0.4; charset=utf-8",
+            body: ByteBuffer(string: budgets?.exposition(with: info?.run) ?? registry.exposition()))
     }
 
     private static func isVerbose(_ query: Substring) -> Bool {
@@ -160,6 +162,9 @@ struct ServiceCalls: Sendable {
             object.write(keys.validUntil, rules.validUntil)
             object.write(keys.lowestVersion, rules.lowestVersion.map(Int64.init(clamping:)))
             object.write(keys.problem, rules.problem)
+            guard let run = info.run else { return }
+            object.write(keys.isFrozen, run.isFrozen ? true : nil)
+            object.write(keys.grant, run.budgets.isEmpty && run.custody == .none ? nil : run.custody.rawValue)
         }
     }
 }

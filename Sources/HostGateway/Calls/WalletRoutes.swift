@@ -11,30 +11,35 @@ import Protocol
 /// what the client wrote.
 struct WalletRoutes: Sendable {
     let timeout: TimeAmount
+    /// nil without peers.
+    var holder: GrantHolder?
+    var freeze: FreezeKeeper?
 
     var routes: [Route] {
         WalletRequest.Call.allCases.map { call in Route(call.declaration) { try pass($0, call) } } + [
             Route(RulesCalls.load) { received in
                 try RulesCalls.load.check(received.body)
                 let rules = RulesText(json: received.body, context: received.context)
-                return .ask(.loadRules, rules, within: timeout, Self.answer)
+                let step = Step.ask(.loadRules, rules, within: timeout, Self.answer)
+                // A restarted enclave must hear of a freeze before it gets the rules that are void.
+                guard let freeze, freeze.knowsFreeze else { return step }
+                return .after {
+                    await freeze.show()
+                    return step
+                }
             },
             Route(RulesCalls.held) { _ in
                 .ask(.rules, NoFields(), within: timeout) { Answer(body: $0.json) }
             },
             Route(RulesCalls.head) { received in
-                let digits = received.query.split(separator: "&").first { $0.hasPrefix("nonce=") }?.dropFirst(
-                    "nonce=".count)
-                guard let nonce = Hex.decode(String(digits ?? "")), Limits.headNonceBytes.contains(nonce.count) else {
-                    throw RequestError.outOfRange(
-                        "nonce", expected: "16 to 64 bytes in hexadecimal digits, in the query")
-                }
+                guard let nonce = try received.nonce() else { throw RequestError.badNonceInQuery }
                 return .ask(.head, HeadRequest(nonce: nonce, context: received.context), within: timeout, Self.answer)
             },
         ]
     }
 
-    private func pass(_ received: Received, _ call: WalletRequest.Call) throws -> Step {
+    /// - Parameter isRepeat: whether the enclave has had this call before.
+    private func pass(_ received: Received, _ call: WalletRequest.Call, isRepeat: Bool = false) throws -> Step {
         let body = received.body
         let isLarge = body.count > Limits.secretBodyBytes
         if isLarge { try Self.refuseSecrets(in: body, call) }
@@ -46,7 +51,9 @@ struct WalletRoutes: Sendable {
                 Payload(.wallet, request: request), secrets: isLarge ? [] : [RedactedText(body)], timeout: timeout
             ) { outcome in
                 do {
-                    return try Self.answer(outcome.get().result(of: .wallet))
+                    let result = try outcome.get().result(of: .wallet)
+                    guard result.decision?.lacksGrant == true else { return try Self.answer(result) }
+                    return try answerWithoutGrant(result, to: received, call, isRepeat: isRepeat)
                 } catch let error as EnclaveError where error.code == .badBody {
                     // The enclave has sent only a code. The same reader finds the same fault here.
                     throw Refusal(error) { () throws(RequestError) in try call.declaration.check(body) }
@@ -54,6 +61,26 @@ struct WalletRoutes: Sendable {
                     throw EnclaveCallError.olderEnclave
                 }
             })
+    }
+
+    /// Budgets would decide, so the peer with their grant must. If there is none, the enclave's own result stands.
+    private func answerWithoutGrant(
+        _ result: WalletResult, to received: Received, _ call: WalletRequest.Call, isRepeat: Bool
+    ) throws -> Answer {
+        // Members have approved it, and it is signed.
+        if result.refusal == nil, result.decision?.receipt != nil || result.decision?.chain != nil {
+            return try Self.answer(result)
+        }
+        guard !received.isPassed else { throw RequestError(.noGrant, message: "This peer does not hold the grant.") }
+        guard let holder else { return try Self.answer(result) }
+        return .continued {
+            switch await holder.pass(received, mayReturn: !isRepeat) {
+            case .answered(let answer): return .answer(answer)
+            case .isHere: if let step = try? pass(received, call, isRepeat: true) { return step }
+            case .nowhere: break
+            }
+            return .task { try Self.answer(result) }
+        }
     }
 
     /// A large body does not fit into the enclave's locked memory, so its secrets must not get there. This reads only
@@ -82,6 +109,8 @@ extension Refusal {
         let reason = Reason(rawValue: refusal.reason) ?? .internal
         self.init(RequestError(reason, field: refusal.field, message: refusal.message, hint: refusal.hint))
         (wanted, self.decision) = (refusal.wanted, decision)
+        budget = refusal.budget
+        if let wait = budget?.wait { retryAfter = Int((wait + 999) / 1000) }
         if wanted != nil { status = .forbidden }
     }
 }

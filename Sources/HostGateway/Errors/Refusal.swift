@@ -23,10 +23,11 @@ struct Refusal: Error, Sendable {
     var shares: [InjectSharesResult.Judgement]?
     /// What members must approve first.
     var wanted: WantedOperation?
+    var budget: ShortBudget?
     var decision: Decision?
     /// For 405: the methods of the path.
     var allow: String?
-    /// Seconds, for `busy`.
+    /// Seconds.
     var retryAfter: Int?
     /// Whether the connection cannot be used for another request.
     var closes = false
@@ -94,6 +95,9 @@ struct Refusal: Error, Sendable {
         object.write(keys.operation, wanted?.json)
         object.write(keys.approvalsNeeded, wanted?.threshold)
         object.write(keys.validUntil, wanted?.validUntil)
+        object.write(keys.budget, budget?.name)
+        object.write(keys.left, budget?.left)
+        object.write(keys.retryAfter, budget?.wait)
         object.write(keys.receipt, decision?.receipt?.json.compact())
         object.write(keys.hint, hint)
         return Answer(

@@ -8,18 +8,20 @@ import Protocol
 import ServiceLifecycle
 import Synchronization
 
-/// Brings changes of members and newer rules from peers to this enclave, which checks their signatures itself. So what
-/// one instance learns reaches the whole fleet.
+/// Brings changes of members, freezes and newer rules from peers to this enclave, which checks their signatures itself.
+/// So what one instance learns reaches the whole fleet.
 final class FleetFollower: ServiceLifecycle.Service {
     private static let interval = Duration.seconds(2)
     private static let identifier = "rules"
 
     let peers: Peers
     let enclave: any JoiningEnclave
+    let freeze: FreezeKeeper
     /// The faults of the last turn, so that one that lasts is logged once.
     private let reported = Mutex<Set<String>>([])
 
-    init(peers: Peers, enclave: any JoiningEnclave) {
+    init(peers: Peers, enclave: any JoiningEnclave, freeze: FreezeKeeper) {
+        self.freeze = freeze
         self.peers = peers
         self.enclave = enclave
     }
@@ -64,6 +66,9 @@ final class FleetFollower: ServiceLifecycle.Service {
         let theirs = try await peer.information()
         guard theirs.phase == .applicationReady, theirs.fingerprint == own.quorum?.fingerprint else { return }
         if theirs.memberChanges > own.memberChanges ?? 0 { try await takeMembers(from: peer) }
+        if theirs.isFrozen, own.run?.isFrozen != true || own.run?.rulesVersion ?? 0 < theirs.rulesVersion ?? 0 {
+            return await freeze.learn(from: try PeerAnswer.runs(await peer.ask(BudgetCalls.show), BudgetCalls.show))
+        }
         guard let lowest = own.rules?.lowestVersion, let version = theirs.rulesVersion,
             version >= lowest, version > own.rules?.version ?? 0
         else { return }

@@ -18,6 +18,8 @@ struct PeerInformation: Equatable, Sendable {
     /// How often the members have changed, as far as the peer knows.
     let memberChanges: UInt32
     let rulesVersion: Int64?
+    private(set) var isFrozen = false
+    private(set) var custody: RunStatus.Custody?
 
     /// Reads the answer of `GET /enclave/info`.
     ///
@@ -31,10 +33,14 @@ struct PeerInformation: Equatable, Sendable {
             } catch  where error.reason == .outOfRange {
                 phase = nil
             }
-            return Self(
+            let rules = try body[keys.rules]
+            var information = Self(
                 enclaveIdentifier: try body[keys.identifier], phase: phase, fingerprint: try body[keys.fingerprint],
                 memberChanges: try body[keys.memberChanges] ?? 0,
-                rulesVersion: try body[keys.rules]?[RulesCalls.Status.keys.version])
+                rulesVersion: try rules?[RulesCalls.Status.keys.version])
+            information.isFrozen = try rules?[RulesCalls.Status.keys.isFrozen] == true
+            information.custody = try rules?[RulesCalls.Status.keys.grant].flatMap(RunStatus.Custody.init)
+            return information
         }
     }
 
@@ -83,6 +89,11 @@ enum PeerAnswer {
                 (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte) || byte == UInt8(ascii: "_")
             }
         return isWord ? reason : nil
+    }
+
+    /// The statuses in an answer that lists runs.
+    static func runs(_ answer: [UInt8], _ call: Call) throws(JoinFailure.Cause) -> [SignedText] {
+        try read(answer, call) { body throws(RequestError) in try body.texts(BudgetCalls.runs) }
     }
 
     fileprivate static func read<Value>(

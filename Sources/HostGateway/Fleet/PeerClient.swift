@@ -67,7 +67,42 @@ struct PeerClient: Sendable {
         try await answer(to: request(call.path), within: patience.information)
     }
 
+    /// Makes a call that the peer answers for itself alone.
+    func ask(_ call: Call, query: Substring = "", body: [UInt8] = []) async throws(JoinFailure.Cause) -> [UInt8] {
+        try await answer(
+            to: passed(call, call.path + (query.isEmpty ? "" : "?\(query)"), body), within: patience.information)
+    }
+
+    /// Passes on a client's call, with the caller's own signature.
+    func pass(
+        _ received: Received, _ call: Call, within limit: Duration
+    ) async throws(JoinFailure.Cause) -> Reply {
+        var request = passed(call, call.path + (received.query.isEmpty ? "" : "?\(received.query)"), received.body)
+        if let signature = received.context?.authorization {
+            request.headers.add(name: "Authorization", value: signature)
+        }
+        if let accept = received.accept { request.headers.replaceOrAdd(name: "Accept", value: accept) }
+        return try await exchange(request, within: limit)
+    }
+
     // MARK: HTTP
+
+    /// An answer with any status.
+    struct Reply: Sendable {
+        let status: Int
+        let headers: HTTPHeaders
+        let body: [UInt8]
+    }
+
+    private func passed(_ call: Call, _ target: String, _ body: [UInt8]) -> HTTPClientRequest {
+        var request = request(target)
+        request.headers.add(name: "Renclave-Passed", value: "1")
+        guard call.method == .post else { return request }
+        request.method = .POST
+        request.headers.add(name: "Content-Type", value: "application/json")
+        request.body = .bytes(body)
+        return request
+    }
 
     private func request(_ path: String, posting body: some BodyOfCall) -> HTTPClientRequest {
         var request = request(path)
@@ -92,15 +127,15 @@ struct PeerClient: Sendable {
         to request: HTTPClientRequest,
         within limit: Duration
     ) async throws(JoinFailure.Cause) -> [UInt8] {
-        let (status, body) = try await exchange(request, within: limit)
-        guard status == 200 else { throw .refused(status: status, reason: PeerAnswer.reason(body)) }
-        return body
+        let reply = try await exchange(request, within: limit)
+        guard reply.status == 200 else { throw .refused(status: reply.status, reason: PeerAnswer.reason(reply.body)) }
+        return reply.body
     }
 
     private func exchange(
         _ request: HTTPClientRequest,
         within limit: Duration
-    ) async throws(JoinFailure.Cause) -> (status: Int, body: [UInt8]) {
+    ) async throws(JoinFailure.Cause) -> Reply {
         do {
             return try await withTimeLimit(limit, sleep: patience.sleep) { try await send(request) }
         } catch {
@@ -108,14 +143,18 @@ struct PeerClient: Sendable {
         }
     }
 
-    private func send(_ request: HTTPClientRequest) async throws -> (status: Int, body: [UInt8]) {
+    private func send(_ request: HTTPClientRequest) async throws -> Reply {
         let credentials = try patience.credentials()
-        @Sendable func send(with http: HTTPClient) async throws -> (Int, [UInt8]) {
+        @Sendable func send(with http: HTTPClient) async throws -> Reply {
             var request = request
-            if let token = credentials.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
+            if let token = credentials.token, !request.headers.contains(name: "Authorization") {
+                request.headers.add(name: "Authorization", value: "Bearer \(token)")
+            }
             // The caller's time limit also covers the body.
             let response = try await http.execute(request, deadline: .distantFuture)
-            return (Int(response.status.code), Array(buffer: try await response.body.collect(upTo: Self.answerLimit)))
+            return Reply(
+                status: Int(response.status.code), headers: response.headers,
+                body: Array(buffer: try await response.body.collect(upTo: Self.answerLimit)))
         }
         guard endpoint.peer.isSecure else { return try await send(with: http) }
         // A client knows one address for each name.

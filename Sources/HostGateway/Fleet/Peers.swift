@@ -21,22 +21,40 @@ struct Peers: Sendable {
         self.logger = logger
     }
 
-    /// Runs work for all instances at the same time. This one can be among them.
-    func withEach(requestIdentifier: String, _ work: @escaping @Sendable (PeerClient) async -> Void) async {
+    /// All instances, which may include this one.
+    func endpoints() async -> [PeerEndpoint] {
         var endpoints = directory.numbered
         for peers in directory.named { endpoints += await directory.endpoints(of: peers) }
+        return endpoints
+    }
+
+    /// Runs work with a client for each instance.
+    func withClients<Value: Sendable>(requestIdentifier: String, _ work: ([PeerClient]) async -> Value) async -> Value?
+    {
+        let endpoints = await endpoints()
+        var value: Value?
         // The client can only fail while it shuts down, when the work is done.
         try? await HTTPClient.withHTTPClient(
             eventLoopGroup: eventLoopGroup, configuration: PeerClient.configuration(patience)
-        ) { [endpoints] http in
-            await withDiscardingTaskGroup { group in
-                for endpoint in endpoints {
-                    let peer = PeerClient(
-                        endpoint: endpoint, requestIdentifier: requestIdentifier, patience: patience, http: http)
-                    group.addTask { await work(peer) }
-                }
-            }
+        ) { http in
+            value = await work(
+                endpoints.map {
+                    PeerClient(endpoint: $0, requestIdentifier: requestIdentifier, patience: patience, http: http)
+                })
         }
+        return value
+    }
+
+    /// Runs work for all instances at the same time, and collects the results.
+    func collect<Value: Sendable>(
+        requestIdentifier: String, _ work: @escaping @Sendable (PeerClient) async -> Value?
+    ) async -> [Value] {
+        await withClients(requestIdentifier: requestIdentifier) { await $0.collect(until: { _ in false }, work) } ?? []
+    }
+
+    /// The same for work without a result.
+    func withEach(requestIdentifier: String, _ work: @escaping @Sendable (PeerClient) async -> Void) async {
+        _ = await collect(requestIdentifier: requestIdentifier) { await work($0) }
     }
 
     /// Tells all instances of a change of members. One that misses it asks its own peers later.
@@ -49,6 +67,25 @@ struct Peers: Sendable {
                     "a peer has not taken the change of members",
                     metadata: ["peer": "\(peer.endpoint)", "cause": "\(error)"])
             }
+        }
+    }
+}
+
+extension [PeerClient] {
+    /// Runs work for all of them at the same time. The results are in the order in which they come.
+    ///
+    /// - Parameter isEnough: ends the wait for the others, which may be down.
+    func collect<Value: Sendable>(
+        until isEnough: (Value) -> Bool, _ work: @escaping @Sendable (PeerClient) async -> Value?
+    ) async -> [Value] {
+        await withTaskGroup(of: Value?.self) { group in
+            for peer in self { group.addTask { await work(peer) } }
+            var values: [Value] = []
+            for await case let value? in group {
+                values.append(value)
+                if isEnough(value) { group.cancelAll() }
+            }
+            return values
         }
     }
 }

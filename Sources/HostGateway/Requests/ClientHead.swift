@@ -103,6 +103,8 @@ extension ClientHead {
         private(set) var traceParent: String?
         private(set) var origins: [String] = []
         private(set) var isCrossSite = false
+        /// Whether a peer has passed the request on, so that it goes no further.
+        private(set) var isPassed = false
 
         init(_ headers: HTTPHeaders) {
             for (name, value) in headers { add(name.lowercased(), Self.trimmingEnd(value)) }
@@ -124,6 +126,7 @@ extension ClientHead {
             case "content-encoding": contentEncoding.join(value)
             case "expect": expect.join(value)
             case "origin": origins.append(value)
+            case "renclave-passed": isPassed = true
             case "sec-fetch-site": isCrossSite = isCrossSite || value.lowercased() == "cross-site"
             case "traceparent": traceParent.join(value)
             case "transfer-encoding": transferEncoding.join(value)

@@ -33,7 +33,7 @@ struct Conclusion {
 
     /// The additional headers of a refusal.
     var fields: [(name: String, value: String)] {
-        guard let refusal else { return [] }
+        guard let refusal else { return answer.retryAfter.map { [("Retry-After", $0)] } ?? [] }
         let scheme = refusal.status != .unauthorized ? nil : refusal.reason.contains("caller") ? "Renclave" : "Bearer"
         return [
             ("Allow", refusal.allow), ("WWW-Authenticate", scheme),

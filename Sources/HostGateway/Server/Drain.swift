@@ -8,7 +8,7 @@ import Synchronization
 /// The time between the signal to stop and the end. The gateway still serves, but is not ready, so that load balancers
 /// send new requests elsewhere before its ports close.
 ///
-/// It is the last service, and therefore the first to get the signal.
+/// Services stop in reverse order, and only the handover of the grant comes after this one in the list.
 final class Drain: Service {
     private let time: Duration
     private let logger: Logger

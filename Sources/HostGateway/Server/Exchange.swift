@@ -85,6 +85,11 @@ final class Exchange {
         body.discard()
         call?.abandon()
         call = nil
+        leave(admission)
+    }
+
+    /// Gives up its place among the calls to the enclave.
+    func leave(_ admission: Admission) {
         switch place {
         case .none: break
         case .admitted: admission.leave()

@@ -63,3 +63,30 @@ extension HTTPConversation {
         context.close(promise: nil)
     }
 }
+
+// MARK: Time limits
+
+extension HTTPConversation {
+    /// One timer for each connection instead of each request. When it fires, it checks the deadline and is set again if
+    /// needed.
+    func armTimer(_ context: ChannelHandlerContext) {
+        let due = exchange?.deadline ?? (lastActive + idleTime)
+        timer = context.eventLoop.assumeIsolated().scheduleTask(deadline: due) {
+            self.look(context)
+        }
+    }
+
+    /// A refused client has less time.
+    private var idleTime: TimeAmount { place == .served ? gateway.conventions.timeout : Self.lingerTime }
+
+    private func look(_ context: ChannelHandlerContext) {
+        guard !isDone else { return }
+        if let exchange {
+            guard exchange.deadline <= .now() else { return armTimer(context) }
+            return finish(context, .failure(exchange.isComplete ? Refusal.notAnswered : .notComplete), closes: true)
+        }
+        // Between requests: bytes of an unfinished head do not count as activity.
+        guard lastActive + idleTime <= .now() else { return armTimer(context) }
+        close(context)
+    }
+}

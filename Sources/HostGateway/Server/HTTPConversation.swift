@@ -28,7 +28,7 @@ final class HTTPConversation: ChannelDuplexHandler {
     }
 
     let gateway: GatewayContext
-    private let place: ConnectionLimit.Place
+    let place: ConnectionLimit.Place
     private let answers: AnswerBatch
     var exchange: Exchange?
     /// The decoder stops after a request for another protocol, so the reader must replace it.
@@ -233,12 +233,7 @@ final class HTTPConversation: ChannelDuplexHandler {
                     context: exchange.context(gateway.audit))
                 // The step has what it needs from the body. The part of the budget stays taken until the answer.
                 exchange.body.release()
-                switch step {
-                case .answer(let answer): finish(context, .success(answer))
-                case .call(let call) where route.isAdmitted: enter(context, call, for: exchange)
-                case .call(let call): start(context, call, for: exchange)
-                case .wait(let work): wait(context, work(context.eventLoop), for: exchange)
-                }
+                take(context, step, isAdmitted: route.isAdmitted, for: exchange)
             case .otherMethods(let routes):
                 start(context, gateway.dispatcher.wrongMethod(routes), for: exchange)
             case nil:
@@ -247,6 +242,26 @@ final class HTTPConversation: ChannelDuplexHandler {
         } catch {
             finish(context, .failure(error))
         }
+    }
+
+    private func take(_ context: ChannelHandlerContext, _ step: Step, isAdmitted: Bool, for exchange: Exchange) {
+        switch step {
+        case .answer(let answer): if !continues(context, answer, for: exchange) { finish(context, .success(answer)) }
+        case .call(let call) where isAdmitted: enter(context, call, for: exchange)
+        case .call(let call): start(context, call, for: exchange)
+        case .wait(let work): wait(context, work(context.eventLoop), for: exchange)
+        }
+    }
+
+    /// Starts the sequel of an answer, if it has one. The request leaves the queue meanwhile, or two gateways that wait
+    /// for each other could fill both queues.
+    private func continues(_ context: ChannelHandlerContext, _ answer: Answer, for exchange: Exchange) -> Bool {
+        guard let sequel = answer.sequel else { return false }
+        exchange.leave(gateway.admission)
+        context.eventLoop.makeFutureWithTask(sequel).assumeIsolated().whenSuccess { step in
+            if self.exchange === exchange { self.take(context, step, isAdmitted: true, for: exchange) }
+        }
+        return true
     }
 
     /// Calls the enclave when it is the request's turn.
@@ -292,6 +307,7 @@ final class HTTPConversation: ChannelDuplexHandler {
     private func finishWhenEntered(
         _ context: ChannelHandlerContext, _ outcome: Result<Answer, any Error>, for exchange: Exchange
     ) {
+        if case .success(let answer) = outcome, continues(context, answer, for: exchange) { return }
         if case .success(var answer) = outcome, let prelude = answer.prelude.take() {
             return context.eventLoop.makeFutureWithTask(prelude).assumeIsolated().whenComplete { _ in
                 if self.exchange === exchange { self.finishWhenEntered(context, .success(answer), for: exchange) }
@@ -316,7 +332,7 @@ final class HTTPConversation: ChannelDuplexHandler {
 
     // MARK: To the client
 
-    private func finish(
+    func finish(
         _ context: ChannelHandlerContext,
         _ outcome: Result<Answer, any Error>,
         closes: Bool = false
@@ -356,30 +372,5 @@ final class HTTPConversation: ChannelDuplexHandler {
             context.writeAndFlush(wrapOutboundOut(bytes), promise: nil)
             takeBacklog(context)
         }
-    }
-
-    // MARK: Time
-
-    /// One timer for each connection instead of each request. When it fires, it checks the deadline and is set again if
-    /// needed.
-    func armTimer(_ context: ChannelHandlerContext) {
-        let due = exchange?.deadline ?? (lastActive + idleTime)
-        timer = context.eventLoop.assumeIsolated().scheduleTask(deadline: due) {
-            self.look(context)
-        }
-    }
-
-    /// A refused client has less time.
-    private var idleTime: TimeAmount { place == .served ? gateway.conventions.timeout : Self.lingerTime }
-
-    private func look(_ context: ChannelHandlerContext) {
-        guard !isDone else { return }
-        if let exchange {
-            guard exchange.deadline <= .now() else { return armTimer(context) }
-            return finish(context, .failure(exchange.isComplete ? Refusal.notAnswered : .notComplete), closes: true)
-        }
-        // Between requests: bytes of an unfinished head do not count as activity.
-        guard lastActive + idleTime <= .now() else { return armTimer(context) }
-        close(context)
     }
 }

@@ -63,7 +63,9 @@ struct RequestDispatcher: Sendable {
         let query = head.query
         if !query.isEmpty { try checkQuery(query, of: route.call) }
         return try route.begin(
-            Received(query: query, body: Array(buffer: body), requestIdentifier: requestIdentifier, context: context))
+            Received(
+                query: query, body: Array(buffer: body), requestIdentifier: requestIdentifier, context: context,
+                isPassed: head.fields.isPassed, accept: head.fields.accept))
     }
 
     /// Refuses a field of the body in the URL, where it would be ignored and the call might do something else.

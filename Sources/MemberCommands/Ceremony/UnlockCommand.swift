@@ -21,7 +21,8 @@ struct UnlockCommand: MemberCommand {
             If you do not reach the gateway, ask a member who does to run the command first, and to send you their \
             copy of the file. The command then prints a line for that member, who adds it with --add.
 
-            Once the enclave has the key, the command loads the rules that you approved or saw last.
+            Once the enclave has the key, the command loads the rules that you approved or saw last. If they have \
+            budgets whose grant is lost, it asks two questions, and approves a new one.
             With --from, the key comes from another enclave that has it, and no member's share is needed.
             """
     )
@@ -32,6 +33,7 @@ struct UnlockCommand: MemberCommand {
     @OptionGroup var own: OwnKeyOptions
 
     @OptionGroup var additions: AdditionOptions
+    @OptionGroup var lost: LostGrantOptions
 
     @Option(help: ArgumentHelp("Get the key from the enclave of this gateway.", valueName: "url"))
     var from: String?
@@ -69,6 +71,9 @@ struct UnlockCommand: MemberCommand {
             return .done
         }
         let unlocking = QuorumUnlocking(address: address, nonces: nonces, accepted: accepted, session: session)
+        let grant = GrantAtUnlock(
+            exchange: GrantExchange(address: address, manifest: quorum.present.manifest.checked, session: session),
+            quorum: quorum, own: own, lost: lost, accepted: accepted)
         switch try await unlocking.prepare(quorum) {
         case .loaded(let report):
             try say(report, to: session.output)
@@ -76,25 +81,50 @@ struct UnlockCommand: MemberCommand {
                 await rules.offer(under: quorum.present.manifest.checked, with: added.compactMap(\.rules))
             }
             await rules.load(under: quorum.present.manifest.checked)
+            await grant.deliver(added.compactMap(\.grant) + [grant.approval(by: nil, setupKey: nil)].compactMap(\.self))
         case .waiting(let place):
-            let member = try own.find(for: place.manifest.checked.shareSet, in: session)
-            if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
-            let shares = try place.shares(of: member, beside: added, nonces, in: session)
-            await rules.offer(under: place.manifest.checked, with: added.compactMap(\.rules))
-            let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
-            try save(place.quorum, isLoaded: result?.report != nil, in: session)
-            let status = try tell(result, at: place, to: session.output)
-            if result?.report != nil { await rules.load(under: place.manifest.checked) }
-            return status
+            return try await give(at: place, beside: added, unlocking, rules, grant)
         case .remote(let place):
-            let member = try own.read(for: place.manifest.checked.shareSet, in: session)
-            guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { break }
-            session.output.remark("The gateway cannot be reached. Send this line to the member who sent you the file:")
-            let manifest = place.manifest.checked
-            let remote = RemoteShare(sealing: share, manifestHash: manifest.hash, rules: rules.own(under: manifest))
-            try session.output.lines([MemberMessage.share(remote).line])
+            try await send(for: place, rules, grant)
         }
         return .done
+    }
+
+    private func give(
+        at place: QuorumUnlocking.Place, beside added: [RemoteShare], _ unlocking: QuorumUnlocking,
+        _ rules: RulesRestoring,
+        _ grant: GrantAtUnlock
+    ) async throws -> CommandStatus {
+        let session = unlocking.session
+        let member = try own.find(for: place.manifest.checked.shareSet, in: session)
+        if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
+        let shares = try place.shares(of: member, beside: added, nonces, in: session)
+        await rules.offer(under: place.manifest.checked, with: added.compactMap(\.rules))
+        let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
+        try save(place.quorum, isLoaded: result?.report != nil, in: session)
+        let status = try tell(result, at: place, to: session.output)
+        let approvals =
+            added.compactMap(\.grant) + [await grant.approval(by: member, setupKey: place.key)].compactMap(\.self)
+        guard result?.report != nil else {
+            await grant.exchange.leave(approvals)
+            return status
+        }
+        await rules.load(under: place.manifest.checked)
+        await grant.deliver(approvals)
+        return status
+    }
+
+    /// Prints the line of a member who does not reach the gateway.
+    private func send(for place: QuorumUnlocking.Place, _ rules: RulesRestoring, _ grant: GrantAtUnlock) async throws {
+        let session = rules.session
+        let member = try own.read(for: place.manifest.checked.shareSet, in: session)
+        guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { return }
+        let approval = await grant.approval(by: member, setupKey: place.key)
+        session.output.remark("The gateway cannot be reached. Send this line to the member who sent you the file:")
+        let manifest = place.manifest.checked
+        var remote = RemoteShare(sealing: share, manifestHash: manifest.hash, rules: rules.own(under: manifest))
+        remote.grant = approval
+        try session.output.lines([MemberMessage.share(remote).line])
     }
 
     /// Saves new approvals, and the document of an enclave that still waits.

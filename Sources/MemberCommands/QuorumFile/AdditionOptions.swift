@@ -31,6 +31,7 @@ struct AdditionOptions: ParsableArguments {
             case .change(let approvals):
                 guard let change = file.change?.change else { continue }
                 file.add(ApprovedChange(change), approvals)
+            case .grant: throw .failed("This line approves a grant.", hint: "Give it to renclave budget grant --add.")
             case .share(let share): shares.append(share)
             }
         }

@@ -19,6 +19,23 @@ struct AuditOptions: ParsableArguments {
     @OptionGroup var own: QuorumOptions
     @OptionGroup var accepted: AttestationOptions
 
+    /// Checks each line, and passes it on.
+    func read(
+        expecting receipts: [Receipt] = [], follows: Bool = false, in session: CommandSession,
+        _ take: (AuditLine) throws -> Void
+    ) async throws -> AuditCheck {
+        try await AuditFiles(files: files, manifests: own.manifests(in: session), accepted: accepted)
+            .read(expecting: receipts, follows: follows, in: session, take)
+    }
+}
+
+/// Reads the files of an audit log.
+struct AuditFiles {
+    let files: [String]
+    /// All that the members have stood behind.
+    let manifests: [CheckedManifest]
+    let accepted: AttestationOptions
+
     private static let nameEarlier =
         "Name the earlier files of this instance first. If a line is damaged, use a copy that has it."
     private static let compare = "Keep the file as it is, and compare it with your copies."
@@ -30,7 +47,6 @@ struct AuditOptions: ParsableArguments {
         expecting receipts: [Receipt] = [], follows: Bool = false, in session: CommandSession,
         _ take: (AuditLine) throws -> Void
     ) async throws -> AuditCheck {
-        let manifests = try own.manifests(in: session)
         guard let newest = manifests.last else { throw QuorumOptions.missing }
         // Each manifest names its own build.
         let vouching = try ReleaseTrust(of: newest, accepted, in: session).remarked(on: session.output).anyBuild()

@@ -14,7 +14,8 @@ struct RulesApproveCommand: MemberCommand {
         discussion: """
             The approval goes into FILE.approvals. Ask the owner of each caller for its key, in person or by phone. \
             The command first shows what changes against the newest rules that you have seen, or that the gateway \
-            has. From now on, an enclave that you unlock accepts no older rules.
+            has. From now on, an enclave that you unlock accepts no older rules. If the rules have budgets, you \
+            also approve or renew their grant.
             """)
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
@@ -48,6 +49,7 @@ struct RulesApproveCommand: MemberCommand {
         let first = head.isEmpty ? ["You have seen no earlier version, so all of this is new."] : head
         for line in first + [""] + LabelledLines(rules.words).lines { session.output.remark(line) }
         _ = file.remarkOnOrder(to: session.output)
+        file.remarkOnGrant(under: manifest, to: session.output)
         if comparisons.contains(where: { $0.changes.contains(where: \.permitsMore) }) {
             session.output.remark("Warning: These rules permit MORE than before. The changes are marked at the top.")
         }
@@ -57,13 +59,31 @@ struct RulesApproveCommand: MemberCommand {
         let approval = try member.approval(of: rules.approvalMessage)
         let others = try manifest.map { rules.valid(try file.approvals(in: session), under: $0) } ?? []
         try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]), in: session)
-        try file.add(approval, in: session)
+        try file.add(approval, grant: await grant(for: file, by: member, at: address, in: session), in: session)
         let count = try manifest.map {
             " It has \(try rules.valid(file.approvals(in: session), under: $0).count) of "
                 + "\($0.manifestSet.threshold) approvals."
         }
         try session.output.lines(["Approved in \(file.approvalsPath).\(count ?? "")"])
         return .done
+    }
+
+    /// A first grant, or a renewal. One that is lost needs `budget grant`, with its questions.
+    private func grant(
+        for file: RulesFile, by member: OwnKey, at address: GatewayAddress?, in session: CommandSession
+    ) async throws -> GrantOffer? {
+        guard !file.rules.budgets.isEmpty else { return nil }
+        let manifests = try own.manifests(in: session)
+        guard let manifest = manifests.last, let address else {
+            return GrantApprover.Outcome.declined("that needs --quorum").remarked(on: session.output).map {
+                GrantOffer($0, run: nil)
+            }
+        }
+        let exchange = GrantExchange(address: address, manifest: manifest, session: session)
+        let situation = await exchange.situation(with: try file.grantOffers(under: manifest, in: session)).situation
+        let outcome = try await GrantApprover(member, under: manifest, after: manifests, in: session)
+            .approve(rulesVersion: file.rules.version, until: file.rules.validUntil, in: situation) { _ in nil }
+        return outcome.remarked(on: session.output).map { GrantOffer($0, run: situation.run(for: outcome)?.signed) }
     }
 
     private static func page(_ changes: [RuleChange], since before: (rules: SigningRules, isInForce: Bool)) -> [String]

@@ -37,6 +37,7 @@ struct RulesCheckCommand: MemberCommand {
         try file.check(against: own.manifest(in: session), in: session)
         guard let request else {
             try session.output.lines(LabelledLines(file.rules.words).lines)
+            file.remarkOnGrant(under: try own.manifest(in: session), to: session.output)
             return file.remarkOnOrder(to: session.output) ? .done : .failed
         }
         let node = try JSONNode(file: MemberFiles.read(request, "request", in: session), "request")
@@ -50,7 +51,10 @@ struct RulesCheckCommand: MemberCommand {
         var (rows, isPermitted) = (file.rules.screen(of: use), false)
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
             let deciding = file.rules.rule(for: use, by: name)
-            let verdict = deciding.map { $0.approvals == 0 ? "permitted" : "permitted with \($0.approvals) approvals" }
+            let verdict = deciding.map { rule in
+                guard rule.approvals == 0 else { return "permitted with \(rule.approvals) approvals" }
+                return rule.budgets.isEmpty ? "permitted" : "permitted while its budgets have enough left"
+            }
             rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))
             rows += file.rules.rules.map { rule in
                 guard let failure = rule.firstFailure(for: use, by: name) else {
@@ -84,7 +88,7 @@ struct RulesLoadCommand: MemberCommand {
         let (file, manifest, address) = try (
             RulesFile(file, in: session), own.manifest(in: session), gateway.address(in: session)
         )
-        let (answer, approved) = try await GatewayClient.withClients(of: [address], in: session) { clients in
+        let (answer, approved, members) = try await GatewayClient.withClients(of: [address], in: session) { clients in
             let members = try await clients[0].manifest(unless: manifest)
             try file.check(against: members, in: session)
             let approvals = file.rules.valid(try file.approvals(in: session), under: members)
@@ -98,7 +102,7 @@ struct RulesLoadCommand: MemberCommand {
                 )
             }
             let approved = ApprovedRules(file.rules, approvals: approvals)
-            return (try await clients[0].call(RulesCalls.load, approved.json), approved)
+            return (try await clients[0].call(RulesCalls.load, approved.json), approved, members)
         }
         let version = try answer.read(RulesCalls.load, from: address) { body throws(RequestError) in
             try body[RulesCalls.version]
@@ -109,6 +113,10 @@ struct RulesLoadCommand: MemberCommand {
         if manifest != nil {
             try RulesMemory(quorumKey: file.rules.quorumKey, in: session).rememberInForce(approved, in: session)
         }
+        guard !file.rules.budgets.isEmpty else { return .done }
+        let exchange = GrantExchange(address: address, manifest: members, session: session)
+        let approvals = try file.grantOffers(under: members, in: session).compactMap(\.approval)
+        session.output.remark(exchange.words(try await exchange.deliver(approvals, rules: approved)))
         return .done
     }
 }
@@ -152,6 +160,14 @@ struct RulesShowCommand: MemberCommand {
                 hint: "Approve a new version.")
         }
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
+        let runs = try? await GatewayClient.withClient(of: address, in: session) { client in
+            try await EnclaveStanding.ask(client).isFrozen ? client.runs(of: manifest.quorumKey) : []
+        }
+        if let runs, !runs.isEmpty {
+            session.output.remark(
+                "Warning: A member has frozen these rules. Nothing is signed until a higher version is loaded.")
+            try memory.rememberFreeze(among: runs, in: session)
+        }
         if memory.highest > rules.version {
             session.output.remark("Warning: You have seen version \(memory.highest), which is not in force here.")
         }

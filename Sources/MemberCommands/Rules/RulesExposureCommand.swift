@@ -30,7 +30,8 @@ struct RulesExposureCommand: MemberCommand {
         guard !json else {
             let callers = all.map { name, exposures in
                 JSONValue.fields([
-                    "name": .string(name), "total": exposures.isEmpty ? "0" : "no limit",
+                    "name": .string(name),
+                    "total": exposures.isEmpty ? "0" : .string(Self.total(of: exposures) ?? "no limit"),
                     "requests": .array(exposures.map(\.json)),
                 ])
             }
@@ -42,6 +43,13 @@ struct RulesExposureCommand: MemberCommand {
         return .done
     }
 
+    /// nil unless budgets count everything. The budgets of one rule all hold, and those of different rules add up.
+    private static func total(of exposures: [Exposure]) -> String? {
+        guard exposures.allSatisfy({ !$0.budgets.isEmpty }) else { return nil }
+        let limits = exposures.map { $0.budgets.map { "\($0.words) (\($0.name.quoted))" }.joined(separator: " and ") }
+        return "at most " + Set(limits).sorted().joined(separator: ", plus ")
+    }
+
     private static func rows(_ exposures: [Exposure], names: Names) -> [Statement] {
         guard !exposures.isEmpty else { return [("  In total", "nothing: all that costs money needs approvals")] }
         var rows: [Statement] = []
@@ -49,7 +57,16 @@ struct RulesExposureCommand: MemberCommand {
             rows.append(
                 (rows.isEmpty ? "  One request" : "", "\(exposure.words(names)), by the rule \(exposure.rule.quoted)"))
         }
-        rows.append(("  In total", "no limit, because a request can be repeated"))
+        let open = exposures.first { $0.budgets.isEmpty }.map { " under the rule \($0.rule.quoted)" }
+        let hasBudgets = exposures.contains { !$0.budgets.isEmpty }
+        rows.append(
+            (
+                "  In total",
+                total(of: exposures) ?? "no limit, because a request can be repeated\(hasBudgets ? open ?? "" : "")"
+            ))
+        if open != nil, let counted = total(of: exposures.filter { !$0.budgets.isEmpty }), hasBudgets {
+            rows.append(("", "under the rules with budgets, \(counted)"))
+        }
         var shown: Set<String> = []
         for exposure in exposures where shown.insert(exposure.rule).inserted {
             let request = exposure.request?.line ?? "none was found, so the amounts are only upper bounds"
@@ -63,14 +80,6 @@ struct RulesExposureCommand: MemberCommand {
 }
 
 extension Exposure {
-    private var asset: Asset? {
-        switch stake {
-        case .coin: .coin
-        case .token(let contract): .token(contract: contract, decimals: nil)
-        case .everything: nil
-        }
-    }
-
     fileprivate func words(_ names: Names) -> String {
         guard let network else { return "no limit, through the export of the phrase" }
         let chain =
@@ -82,7 +91,7 @@ extension Exposure {
         case (.coin, nil): return "no limit for the coin on \(chain)"
         case (.token(let token), nil): return "no limit for \(token.map(speller.text) ?? "any token") on \(chain)"
         case (.token(nil), let most?): return "at most \(most) of the smallest unit of any token on \(chain)"
-        case (_, let most?): return "at most \(speller.text(Money(most, asset ?? .coin))) on \(chain)"
+        case (_, let most?): return "at most \(speller.text(Money(most, stake.asset ?? .coin))) on \(chain)"
         }
     }
 
@@ -97,6 +106,7 @@ extension Exposure {
             "chain": network.map { .string($0.name) }, "chain_id": chainID.map { .string("\($0)") },
             "asset": .string(name),
             "most": .string(most?.description ?? "no limit"), "rule": .string(rule),
+            "budgets": budgets.isEmpty ? nil : .array(budgets.map { .string($0.name) }),
             "not_counted": method.map(JSONValue.string),
             "request": request,
         ])

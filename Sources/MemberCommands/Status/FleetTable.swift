@@ -28,7 +28,7 @@ struct FleetTable {
             let line = zip(row, widths).map { $0.padded(to: $1) }.joined(separator: "  ")
             return String(line.reversed().drop { $0 == " " }.reversed())
         }
-        return table + remarks
+        return table + remarks + budgets
     }
 
     private func cells(_ member: FleetStatus.Member) -> [String] {
@@ -78,6 +78,15 @@ struct FleetTable {
 
     private static func cut(_ text: String, to length: Int = widest) -> String {
         CommandOutput.printable(text).cut(toScalars: length)
+    }
+
+    /// Gateways of one fleet all tell the same, so this shows the first that knows the holder.
+    private var budgets: [String] {
+        let all = fleet.members.compactMap(\.status)
+        let rows = (all.first { $0.runs.holder != nil } ?? all.first { !$0.runs.isEmpty })?.runs.budgetRows ?? []
+        let holders = all.filter { $0.enclave?.holdsGrant == true }.map { ("Holder", $0.address.text) }
+        let frozen = all.filter { $0.enclave?.isFrozen == true }.map { ("Frozen", $0.address.text) }
+        return LabelledLines(rows.filter { $0.label != "Frozen" } + holders + frozen).lines
     }
 
     /// The lines below the table: why a gateway gave no answer, or is not ready.

@@ -81,8 +81,12 @@ struct StatusCommand: MemberCommand {
         _ expectation: FleetKey.Expectation,
         in session: CommandSession
     ) async throws -> CommandStatus {
-        let fleet = try await FleetStatus.ask(
-            addresses, expecting: expectation, under: manifest(in: session), in: session)
+        let manifest = try manifest(in: session)
+        let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: manifest, in: session)
+        if let key = manifest?.quorumKey {
+            try RulesMemory(quorumKey: key.fingerprint, in: session)
+                .rememberFreeze(among: fleet.members.flatMap { $0.status?.runs ?? [] }, in: session)
+        }
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {
             try show(member, expectation, to: session.output)

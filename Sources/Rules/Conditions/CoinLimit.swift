@@ -25,6 +25,7 @@ package struct CoinLimit: ContentCondition {
     /// Without `max_value`, a rule for tokens moves no coins. Nor does one for calls or deployments without approvals.
     private static func movesNoCoins(_ scope: RuleScope) -> Bool {
         if scope.isForTokens || scope.has(TokenLimit.self) { return true }
+        if scope.isForSafe, !scope.budgets.isEmpty, !scope.hasBudgetForCoins { return true }
         return scope.approvals == 0 && (scope.method != nil || scope.kinds.contains(.deploy))
     }
 

@@ -84,7 +84,8 @@ package struct CanWait: Safeguard {
     }
 
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard scope.approvals > 0, let intent = use.intent, case .transaction(_, .aboutAMinute) = intent.subject else {
+        guard scope.approvals > 0, let intent = use.intent, case .transaction(_, .aboutAMinute, _) = intent.subject
+        else {
             return nil
         }
         guard !intent.features.contains(.accounts), !scope.permitsAnyProgram else { return nil }

@@ -23,14 +23,15 @@ package struct TokenLimit: ContentCondition {
         guard scope.isForSafe, let method = scope.method else { return .optional }
         if scope.has(Arguments.self) { return .optional }
         guard method.isOfToken else { return .useless }
-        return scope.approvals == 0 ? .required : .optional
+        return scope.approvals == 0 && scope.budgets.isEmpty ? .required : .optional
     }
 
     init(_ node: JSONNode?, in scope: RuleScope) throws {
         self.scope = scope
         guard let node else {
             // A limit of coins would mean little if the same typed data could move any tokens instead.
-            let limitsOnlyCoins = scope.allowsTypedData && scope.has(CoinLimit.self) && scope.method == nil
+            let limitsOnlyCoins =
+                scope.allowsTypedData && scope.has(CoinLimit.self) && scope.method == nil && scope.budgets.isEmpty
             limit = limitsOnlyCoins ? .units(.zero) : nil
             return
         }
@@ -81,7 +82,7 @@ package struct TokenLimit: ContentCondition {
         let isForTypedData = scope.allowsTypedData && scope.judgesEffectsOfTypedData && !scope.toNamesContracts
         let isForTransactions = scope.allowsTransactions && scope.movesTokens && scope.method?.isOfToken != false
         guard isForTypedData || isForTransactions || scope.has(Self.self) else { return [] }
-        guard let limit else { return [("tokens", "ANY amount")] }
+        guard let limit else { return [("tokens", scope.withoutLimit)] }
         return [("tokens", "at most \(limit.text)\(limit.entries.isEmpty ? " of the smallest unit" : "")")]
     }
 }

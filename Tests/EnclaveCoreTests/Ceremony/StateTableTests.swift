@@ -48,6 +48,7 @@ struct StateTableTests {
         "head": "-----+-",
         "members": "-----+-",
         "learnMembers": "-----b-",
+        "run": "-----+-",
     ]
 
     private static let allowed: [String: [Phase]] = [
@@ -77,6 +78,7 @@ struct StateTableTests {
         "head": [.applicationReady],
         "members": [.applicationReady],
         "learnMembers": [.applicationReady],
+        "run": [.applicationReady],
     ]
 
     /// Operations that change the state.
@@ -150,6 +152,7 @@ struct StateTableTests {
         case "loadRules": return (Payload(.loadRules, request: RulesText(json: Array(#"{"document":"{}"}"#.utf8))), [])
         case "members": return (Payload(.members, request: NoFields()), [])
         case "learnMembers": return (Payload(.learnMembers, request: try KnownQuorum().boot()), [])
+        case "run": return (Payload(.run, request: RunRequest(.status, json: [])), [])
         case "rules": return (Payload(.rules, request: NoFields()), [])
         case "entries": return (Payload(.entries, request: EntriesRequest(written: nil)), [])
         case "head": return (Payload(.head, request: HeadRequest(nonce: Receipt.noEntry, context: nil)), [])
@@ -247,6 +250,7 @@ struct StateTableTests {
         case "wallet": try payload.result(of: .wallet).refusal == nil
         case "loadRules": try payload.result(of: .loadRules).refusal?.reason == "bad_rules"
         case "rules": try payload.result(of: .rules).json == Array("{}".utf8)
+        case "run": try payload.result(of: .run).refusal == nil
         case "entries": try payload.result(of: .entries).remaining == 0
         case "head": try payload.result(of: .head).refusal?.reason == "audit_unavailable"
         default: false

@@ -58,7 +58,8 @@ struct TestEnclave: Sendable {
         _ policy: EnclavePolicy = .development,
         module: any SecurityModule = RecordingModule(),
         applicationHash: [UInt8] = Samples.applicationHash,
-        entropy: EntropySource = EntropySource()
+        entropy: EntropySource = EntropySource(),
+        wall: TestClock = TestClock(1234)
     ) throws {
         arena = try SecretArena([
             .init(bytes: 64, slots: 600), .init(bytes: 1024, slots: 32), .init(bytes: 4096, slots: 8),
@@ -72,7 +73,7 @@ struct TestEnclave: Sendable {
             arena: arena,
             entropy: entropy,
             library: Samples.library,
-            now: { 1234 },
+            now: { wall.milliseconds },
             uptime: { uptime.milliseconds }
         )
     }

@@ -46,6 +46,7 @@ struct PhaseTableTests {
                 .....A. head
                 .....A. members
                 .....A. learnMembers
+                .....A. run
                 """
         )
     }

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+package import Intent
+import Protocol
+package import Quorum
+import Rules
+import TextFormats
+
+/// A status that the quorum key has signed.
+package struct ProvenRun: Sendable {
+    package let status: RunStatus
+    package let signed: SignedText
+
+    /// - Parameter quorumKey: nil to verify nothing.
+    package init(_ signed: SignedText, by quorumKey: QuorumPublicKey?) throws(RequestError) {
+        self.signed = signed
+        if let quorumKey {
+            status = try RunStatus(signed, by: quorumKey)
+        } else {
+            status = try RunStatus(text: signed.text)
+        }
+    }
+
+    /// Its name, and where the gateway says that it is.
+    package var words: String {
+        "the run \(status.name)" + (signed.peer.map { ", at \($0.cut(toScalars: 100).quoted)" } ?? "")
+    }
+}
+
+extension GatewayClient {
+    /// The fresh statuses of this instance and its peers; this instance is first.
+    ///
+    /// - Parameter quorumKey: runs with another key are left out; nil to verify nothing.
+    package func runs(of quorumKey: QuorumPublicKey?) async throws(CommandFailure) -> [ProvenRun] {
+        let nonce = try AttestationNonce.fresh()
+        let answer = try await call(BudgetCalls.show, option: true, value: Hex.encode(nonce))
+        return try runs(in: answer, to: BudgetCalls.show, nonce: nonce, of: quorumKey)
+    }
+
+    func runs(
+        in answer: GatewayAnswer, to call: Call, nonce: [UInt8], of quorumKey: QuorumPublicKey?
+    ) throws(CommandFailure) -> [ProvenRun] {
+        let all = try answer.read(call, from: address) { body throws(RequestError) in try body.texts(BudgetCalls.runs) }
+        let runs = all.compactMap { try? ProvenRun($0, by: quorumKey) }.filter { $0.status.nonce == nonce }
+        guard !runs.isEmpty else {
+            throw .failed(
+                "No enclave behind \(address.text) proves that it has your quorum key.",
+                hint: "Is --url the right gateway?")
+        }
+        return runs
+    }
+
+    /// Sends a freeze to this instance and its peers.
+    ///
+    /// - Parameter evidence: runs that have the version of the order, or that are frozen.
+    package func freeze(
+        by order: SignedText?, evidence: [SignedText], of quorumKey: QuorumPublicKey
+    ) async throws(CommandFailure) -> [ProvenRun] {
+        let nonce = try AttestationNonce.fresh()
+        var body = JSONObject()
+        if let order { body.write(BudgetCalls.order) { order.write(to: &$0) } }
+        body.write(BudgetCalls.runs, texts: evidence)
+        body.write(BudgetCalls.nonce, nonce)
+        return try runs(
+            in: await call(BudgetCalls.freeze, body.finished()), to: BudgetCalls.freeze, nonce: nonce, of: quorumKey)
+    }
+}
+
+extension [ProvenRun] {
+    /// The run with the grant, which may have ended.
+    package var holder: ProvenRun? {
+        let run = map(\.status).holder?.run
+        return first { $0.status.run == run }
+    }
+
+    /// What the budgets have left, and who holds their grant.
+    package var budgetRows: [Statement] {
+        guard let status = (holder ?? first)?.status else { return [] }
+        var rows: [Statement] = status.budgets.flatMap { budget -> [Statement] in
+            let limit = "\(budget.limit) in any \(budget.window)"
+            let head = ("Budget", "\(budget.name.quoted): " + (budget.left.map { "\($0) left of \(limit)" } ?? limit))
+            guard let amount = budget.returning, let next = budget.returnsIn, let full = budget.fullIn else {
+                return [head]
+            }
+            func time(_ wait: Int64) -> String {
+                Moment(milliseconds: status.time.addingReportingOverflow(wait).partialValue).text
+            }
+            return [
+                head, ("", "\(amount) returns at \(time(next))" + (full == next ? "" : ", and all by \(time(full))")),
+            ]
+        }
+        if let holder, let grant = status.grant {
+            let end = Moment(milliseconds: grant.validUntil).text
+            rows.append(("Grant", "held by \(holder.words), \(status.custody == .held ? "until" : "ENDED") \(end)"))
+        } else if !rows.isEmpty {
+            rows.append(("Grant", "NONE, so rules with budgets sign nothing; members run renclave budget grant"))
+        }
+        return rows
+            + filter(\.status.isFrozen).map {
+                ("Frozen", "\($0.words): version \($0.status.rulesVersion) of the rules is void")
+            }
+    }
+}

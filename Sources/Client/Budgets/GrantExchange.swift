@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+import Protocol
+package import Quorum
+import Rules
+import TextFormats
+
+/// A member's approval of a grant on its way to other members, with the run that it is for.
+package struct GrantOffer: Sendable {
+    package let approval: SignedText?
+    /// For a member who does not reach the gateway.
+    package let run: SignedText?
+
+    package init(_ approval: SignedText?, run: SignedText?) {
+        self.approval = approval
+        self.run = run
+    }
+
+    init(json: [UInt8]) throws {
+        let object = try JSONNode(parsing: json).object()
+        approval = try object["approval"].map { try SignedText(json: $0.written) }
+        run = try object["run"].map { try SignedText(json: $0.written) }
+    }
+
+    var json: JSONValue {
+        .fields([
+            "approval": approval.flatMap { try? JSONValue(parsing: $0.json) },
+            "run": run.flatMap { try? JSONValue(parsing: $0.json) },
+        ])
+    }
+}
+
+/// Collects the approvals of a grant at a gateway, and gives them to the enclave once there are enough.
+package struct GrantExchange: Sendable {
+    /// What became of approvals.
+    package enum Delivery: Sendable {
+        case held(ProvenRun)
+        /// They wait at the gateway.
+        case waiting(approvals: Int)
+    }
+
+    package let address: GatewayAddress
+    package let manifest: CheckedManifest
+    package let session: CommandSession
+
+    package init(address: GatewayAddress, manifest: CheckedManifest, session: CommandSession) {
+        self.address = address
+        self.manifest = manifest
+        self.session = session
+    }
+
+    /// The runs of the fleet. They are asked twice, because a grant that moves can be missed by one round: a run that
+    /// has taken or expected it in between has another ticket.
+    package func runs() async throws -> [ProvenRun] {
+        let runs = try await GatewayClient.withClient(of: address, in: session) { client in
+            let first = try await client.runs(of: manifest.quorumKey)
+            guard first.holder?.status.custody != .held else { return first }
+            let idle = first.map(\.status).filter { $0.custody != .expected }.map(\.ticket)
+            return try await client.runs(of: manifest.quorumKey).filter { run in
+                run.status.custody == .held || run.status.custody != .expected && idle.contains(run.status.ticket)
+            }
+        }
+        try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).rememberFreeze(among: runs, in: session)
+        return runs
+    }
+
+    /// What a member can know: from the gateway, or else from the offers of those who reach it.
+    ///
+    /// - Returns: also why the gateway told nothing.
+    package func situation(with offers: [GrantOffer]) async -> (situation: GrantSituation, failure: CommandFailure?) {
+        var situation = GrantSituation()
+        var failure: CommandFailure?
+        do {
+            situation.runs = try await runs()
+        } catch {
+            failure = error as? CommandFailure ?? .failed("The gateway cannot be reached.")
+            situation.runs = offers.reversed().compactMap {
+                try? $0.run.map { try ProvenRun($0, by: manifest.quorumKey) }
+            }
+        }
+        situation.others = valid(await offered() + offers.compactMap(\.approval)).map(\.terms)
+        return (situation, failure)
+    }
+
+    private func offered(adding new: [SignedText] = []) async -> [SignedText] {
+        let offered = try? await GatewayClient.withClient(of: address, in: session) { client in
+            var body = JSONObject()
+            body.write(BudgetCalls.approvals, texts: new)
+            let call = new.isEmpty ? BudgetCalls.offered : BudgetCalls.offer
+            return try await client.call(call, body.finished()).read(call, from: address) { body throws(RequestError) in
+                try body.texts(BudgetCalls.offers)
+            }
+        }
+        return offered ?? []
+    }
+
+    private func valid(_ approvals: [SignedText]) -> [(signed: SignedText, terms: GrantTerms)] {
+        approvals.compactMap { signed in
+            (try? GrantTerms(text: TextPurpose.grant.text(of: signed, byMemberOf: manifest))).map { (signed, $0) }
+        }
+    }
+
+    /// Leaves approvals with the gateway.
+    package func leave(_ approvals: [SignedText]) async {
+        let valid = valid(approvals).map(\.signed)
+        if !valid.isEmpty { _ = await offered(adding: valid) }
+    }
+
+    /// Adds approvals to those at the gateway, and sends the grant if a run can take it.
+    ///
+    /// - Parameter rules: for a peer that does not have them yet.
+    package func deliver(_ approvals: [SignedText], rules: ApprovedRules? = nil) async throws -> Delivery {
+        await leave(approvals)
+        let runs = try await runs()
+        let version = runs.map(\.status.rulesVersion).max() ?? 0
+        let all = valid(await offered() + approvals).filter {
+            $0.terms.rulesVersion <= version && $0.terms.isOpen(to: runs, in: session)
+        }
+        let groups = all.map { wanted in
+            // The last approval of each member.
+            Dictionary(all.filter { $0.terms.agrees(with: wanted.terms) }.map { ($0.signed.member, $0.signed) }) { $1 }
+                .values
+        }
+        let best = groups.max { $0.count < $1.count }.map(Array.init) ?? []
+        guard best.count >= manifest.manifestSet.neededForGrant else {
+            if best.isEmpty, let holder = runs.holder, holder.status.custody == .held { return .held(holder) }
+            return .waiting(approvals: best.count)
+        }
+        var object = JSONObject()
+        object.write(BudgetCalls.approvals, texts: best)
+        object.write(BudgetCalls.rules, rules?.json)
+        let body = object.finished()
+        let answer = try await GatewayClient.withClient(of: address, in: session) {
+            try await $0.call(BudgetCalls.grant, body)
+        }
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        guard let holder = try await self.runs().holder else { throw answer.notUnderstood(from: address) }
+        return .held(holder)
+    }
+
+    /// What became of the grant, in one sentence.
+    package func words(_ delivery: Delivery) -> String {
+        switch delivery {
+        case .held(let run):
+            "The grant for the budgets is held by \(run.words), until "
+                + "\(Moment(milliseconds: run.status.grant?.validUntil ?? 0).text)."
+        case .waiting(let count):
+            "The grant for the budgets has \(count) of \(manifest.manifestSet.neededForGrant) approvals. "
+                + "Members run: renclave budget grant"
+        }
+    }
+}
+
+extension GrantTerms {
+    /// Whether one of these runs could take it now.
+    fileprivate func isOpen(to runs: [ProvenRun], in session: CommandSession) -> Bool {
+        let now = session.clock().milliseconds
+        guard validUntil > now else { return false }
+        guard case .new(_, _, let before) = kind else {
+            return runs.contains {
+                $0.status.grant?.identifier == grant && $0.status.grant?.validUntil ?? 0 < validUntil
+            }
+        }
+        return now < before && runs.contains { $0.status.ticket == grant }
+    }
+}

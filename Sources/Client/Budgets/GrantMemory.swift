@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Primitives
+package import Quorum
+import Rules
+import TextFormats
+
+/// The last grant that a member has signed for. Any two grants share a member, so this record is what prevents a second
+/// one. Each member of a machine has their own.
+package struct GrantMemory: Sendable {
+    struct Record: Sendable {
+        let grant: [UInt8]
+        /// The latest end that the member has signed, for any grant.
+        var validUntil: Int64
+        /// When it was approved or first taken. An earlier grant is never renewed.
+        let since: Int64
+        /// Of the manifest set at that time.
+        let members: [UInt8]
+        /// The terms with which the member has approved it as a new grant.
+        let first: GrantTerms?
+
+        /// Whether a run could still take it as a new grant.
+        func isPending(at now: Int64) -> Bool {
+            if case .new(_, _, let before) = first?.kind { now < before } else { false }
+        }
+    }
+
+    private let directory: String
+    private var path: String { Directory.path(of: name, in: directory) }
+    private let name: String
+
+    package init(of member: OwnKey, _ quorumKey: QuorumPublicKey, in session: CommandSession) throws(CommandFailure) {
+        guard let directory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session).directory else {
+            throw .misuse("There is no home directory to remember the grant in.", hint: "Set XDG_STATE_HOME.")
+        }
+        self.directory = directory
+        name = "grant-\(Hex.encode(member.pair.publicKey.fingerprint).prefix(16)).json"
+    }
+
+    /// Reads the record, and replaces it before the approval that depends on it exists. Two commands take turns.
+    func update<Value>(
+        in session: CommandSession, _ work: (inout Record?) async throws -> Value
+    ) async throws -> Value {
+        try Directory.make(directory)
+        let lock = try FileLock(directoryOf: path)
+        defer { lock.release() }
+        var record = try read(in: session)
+        let value = try await work(&record)
+        guard let record else { return value }
+        let text = JSONValue.fields([
+            "grant": .hex(record.grant), "valid_until_ms": .number(record.validUntil),
+            "since_ms": .number(record.since),
+            "members": .hex(record.members),
+            "first": record.first.map { .string(String(decoding: $0.text, as: UTF8.self)) },
+        ]).compact()
+        try StagedFile(text.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+        return value
+    }
+
+    private func read(in session: CommandSession) throws(CommandFailure) -> Record? {
+        guard MemberFiles.exists(path) else { return nil }
+        let bytes = try MemberFiles.read(path, "record of the grant", in: session)
+        do {
+            let object = try JSONNode(parsing: bytes).object()
+            return try Record(
+                grant: object.required("grant").hex(count: 32),
+                validUntil: object.required("valid_until_ms").milliseconds(),
+                since: object.required("since_ms").milliseconds(), members: object.required("members").hex(),
+                first: object["first"].map { try GrantTerms(text: $0.utf8()) })
+        } catch {
+            throw .failed(
+                "The record of the last grant, \(path), is damaged.",
+                hint: "Put your copy there, or let other members approve.")
+        }
+    }
+}
+
+extension CheckedMembers {
+    /// Equal for sets in which the same keys count alike.
+    var identity: [UInt8] { SHA256.digest(keys.flatMap(\.fingerprint) + Array("\(threshold)".utf8)) }
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Protocol
+import TextFormats
+
+/// What a run says about its rules, its grant and its budgets. The quorum key signs it.
+package struct RunStatus: Equatable, Sendable {
+    /// A run's part in the grant.
+    package enum Custody: String, CaseIterable, Sendable {
+        case none
+        /// A challenge is open, so a handover may be on its way.
+        case expected
+        case held
+        /// It keeps the counts, and members can renew it.
+        case ended
+    }
+
+    /// The grant that a run holds.
+    package struct Grant: Equatable, Sendable {
+        /// The same after every renewal and handover.
+        package let identifier: [UInt8]
+        /// When a run first took it, in milliseconds since 1970.
+        package let since: Int64
+        package var validUntil: Int64
+
+        package init(identifier: [UInt8], since: Int64, validUntil: Int64) {
+            self.identifier = identifier
+            self.since = since
+            self.validUntil = validUntil
+        }
+    }
+
+    /// One budget. Amounts have their symbol.
+    package struct Budget: Equatable, Sendable {
+        package let name: String
+        package let limit: String
+        package let window: String
+        /// nil without the grant.
+        package var left: String?
+        /// The next amount that returns; nil if nothing is spent.
+        package var returning: String?
+        /// Milliseconds until then, and until everything is back.
+        package var returnsIn: Int64?
+        package var fullIn: Int64?
+
+        package init(name: String, limit: String, window: String) {
+            self.name = name
+            self.limit = limit
+            self.window = window
+        }
+    }
+
+    /// As in the audit log.
+    package let run: [UInt8]
+    package var nonce: [UInt8]?
+    /// Milliseconds since 1970.
+    package let time: Int64
+    /// Of the rules that it holds, or that are frozen; without any, the lowest that it would load.
+    package var rulesVersion: Int64 = 0
+    package var rulesValidUntil: Int64?
+    package var isFrozen = false
+    /// Names the next grant or handover that this run can take.
+    package let ticket: [UInt8]
+    package let custody: Custody
+    package let grant: Grant?
+    package var budgets: [Budget] = []
+
+    package init(run: [UInt8], time: Int64, ticket: [UInt8], custody: Custody, grant: Grant?) {
+        self.run = run
+        self.time = time
+        self.ticket = ticket
+        self.custody = custody
+        self.grant = grant
+    }
+
+    /// The start of the run's name, for people.
+    package var name: String { String(Hex.encode(run).prefix(8)) }
+}
+
+// MARK: As JSON
+
+extension RunStatus {
+    /// The fields of the text.
+    package struct Keys: FieldSet {
+        /// The fields.
+        package static let keys = Keys()
+
+        let run = Field("run", Digits(16), "The run that holds it.")
+        let nonce = BudgetCalls.nonce
+        let time = Field("time_ms", Whole<Int64>(), "The enclave's time.")
+        let rulesVersion = Field("rules_version", Whole<Int64>(), "Of its rules.")
+        let rulesValidUntil = Field("rules_valid_until_ms", Whole<Int64>().optional, "When they end.")
+        let isFrozen = Field("frozen", Truth(), "Whether a member has stopped all signing.")
+        let ticket = Field("ticket", Digits(32), "Names the next grant or handover.")
+        let custody = Field("custody", Choice<Custody>(), "Its part in the grant.")
+        let grant = Field("grant", Object(GrantKeys.keys).optional, "Absent if no run holds the grant.")
+        let budgets = Field("budgets", List(Object(BudgetKeys.keys)), "The budgets of the rules in force.")
+    }
+
+    struct GrantKeys: FieldSet {
+        static let keys = GrantKeys()
+
+        let identifier = Field("id", Digits(32), "The same after every renewal and handover.")
+        let run = Field("run", Digits(16), "The run that holds it.")
+        let since = Field("since_ms", Whole<Int64>(), "When a run first took it, in milliseconds since 1970.")
+        let validUntil = Field("valid_until_ms", Whole<Int64>(), "When it ends.")
+    }
+
+    struct BudgetKeys: FieldSet {
+        static let keys = BudgetKeys()
+
+        let name = Field("name", Text(), "As in the rules.")
+        let limit = Field("limit", Text(), "Such as `10 ETH`.")
+        let window = Field("window", Text(), "Such as `24h`.")
+        let left = Field("left", Text().optional, "What can be signed now. It is absent without the grant.")
+        let returning = Field("next_return", Text().optional, "The next amount that returns, if any is spent.")
+        let returnsIn = Field("next_return_in_ms", Whole<Int64>().optional, "Milliseconds until then.")
+        let fullIn = Field("full_in_ms", Whole<Int64>().optional, "Milliseconds until all that is spent is back.")
+    }
+
+    private static let fields = Fields(Keys.keys)
+
+    /// Reads the text. Its signature is not verified.
+    package init(text: [UInt8]) throws(RequestError) {
+        let (body, keys) = (try JSONBody(answer: text, Self.fields), Keys.keys)
+        let grant = try body[keys.grant].map { grant throws(RequestError) in
+            let keys = GrantKeys.keys
+            return try Grant(
+                identifier: grant[keys.identifier], since: grant[keys.since], validUntil: grant[keys.validUntil])
+        }
+        try self.init(
+            run: body[keys.run], time: body[keys.time], ticket: body[keys.ticket], custody: body[keys.custody],
+            grant: grant)
+        nonce = try body[keys.nonce]
+        rulesVersion = try body[keys.rulesVersion]
+        rulesValidUntil = try body[keys.rulesValidUntil]
+        isFrozen = try body[keys.isFrozen]
+        budgets = try body[keys.budgets].map { body throws(RequestError) in
+            let keys = BudgetKeys.keys
+            var budget = try Budget(name: body[keys.name], limit: body[keys.limit], window: body[keys.window])
+            budget.left = try body[keys.left]
+            budget.returning = try body[keys.returning]
+            budget.returnsIn = try body[keys.returnsIn]
+            budget.fullIn = try body[keys.fullIn]
+            return budget
+        }
+    }
+
+    /// What the quorum key signs.
+    package var text: [UInt8] {
+        let keys = Keys.keys
+        var object = JSONObject()
+        object.write(keys.run, run)
+        if let nonce { object.write(keys.nonce, nonce) }
+        object.write(keys.time, time)
+        object.write(keys.rulesVersion, rulesVersion)
+        object.write(keys.rulesValidUntil, rulesValidUntil)
+        object.write(keys.ticket, ticket)
+        object.write(keys.custody, custody)
+        writeSummary(to: &object)
+        return object.finished()
+    }
+
+    /// Writes the fields that `GET /budgets` has too.
+    package func writeSummary(to object: inout JSONObject) {
+        object.write(Keys.keys.budgets, budgets) { object, budget in
+            let keys = BudgetKeys.keys
+            object.write(keys.name, budget.name)
+            object.write(keys.limit, budget.limit)
+            object.write(keys.window, budget.window)
+            object.write(keys.left, budget.left)
+            object.write(keys.returning, budget.returning)
+            object.write(keys.returnsIn, budget.returnsIn)
+            object.write(keys.fullIn, budget.fullIn)
+        }
+        if let grant {
+            object.write(Keys.keys.grant) { object in
+                let keys = GrantKeys.keys
+                object.write(keys.identifier, grant.identifier)
+                object.write(keys.run, run)
+                object.write(keys.since, grant.since)
+                object.write(keys.validUntil, grant.validUntil)
+            }
+        }
+        object.write(Keys.keys.isFrozen, isFrozen)
+    }
+}
+
+extension Sequence<RunStatus> {
+    /// The run with the grant that ends last; nil if none holds one.
+    package var holder: RunStatus? {
+        filter { $0.grant != nil }.max { $0.grant?.validUntil ?? 0 < $1.grant?.validUntil ?? 0 }
+    }
+}

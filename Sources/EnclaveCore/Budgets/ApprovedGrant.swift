@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Quorum
+import Rules
+import TextFormats
+
+/// The terms of enough members for one grant. Where they differ, the most careful count.
+struct ApprovedGrant: Sendable {
+    let identifier: [UInt8]
+    let isRenewal: Bool
+    let members: [String]
+    /// The highest that a member names.
+    let rulesVersion: UInt64
+    /// The earliest that a member names, so that each member's tool knows an end that is no earlier.
+    let validUntil: Int64
+    private let terms: [GrantTerms]
+
+    init(_ approvals: [SignedText], under manifest: CheckedManifest) throws {
+        terms = try approvals.map { try GrantTerms(text: TextPurpose.grant.text(of: $0, byMemberOf: manifest)) }
+        guard let first = terms.first, terms.allSatisfy(first.agrees) else {
+            throw RequestError(.badApproval, "approvals", "are not all for the same grant")
+        }
+        let set = manifest.manifestSet
+        members = set.aliases(at: Set(approvals.compactMap { $0.member.flatMap(set.index(ofAlias:)) }))
+        guard members.count >= set.neededForGrant else {
+            throw RequestError(
+                .notEnoughApprovals, "approvals",
+                "has \(members.count) of the \(set.neededForGrant) members who must approve a grant",
+                hint: "a grant needs the threshold, and more than half of the members; each runs renclave budget grant")
+        }
+        identifier = first.grant
+        isRenewal = first.kind == .renewal
+        rulesVersion = terms.map(\.rulesVersion).max() ?? first.rulesVersion
+        validUntil = terms.map(\.validUntil).min() ?? first.validUntil
+    }
+
+    /// Refuses a new grant before the end of the one that it replaces, and after the time of its approvals.
+    func requireTimely(at now: Int64) throws(RequestError) {
+        for case .new(_, let notBefore, let before) in terms.map(\.kind) {
+            guard now >= notBefore else {
+                throw RequestError(
+                    .grantInForce,
+                    message: "The grant before this one lasts until \(Moment(milliseconds: notBefore).text).")
+            }
+            guard now < before else {
+                throw RequestError(
+                    .grantEnded, message: "An approval of this grant ended at \(Moment(milliseconds: before).text).",
+                    hint: "members run renclave budget grant")
+            }
+        }
+    }
+
+    /// What counts as spent at the start, each with the milliseconds until it returns. For each slot of a budget, that
+    /// is the most that any member names.
+    func charges(to budgets: [Budget], at now: Int64) -> [Charge] {
+        var most: [Budget.Identity: [Int64: WholeUnits]] = [:]
+        for case .new(let loss, _, _) in terms.map(\.kind) {
+            for (budget, slots) in loss.slots(of: budgets, at: now) {
+                most[budget, default: [:]].merge(slots, uniquingKeysWith: max)
+            }
+        }
+        return most.flatMap { budget, slots in slots.map { Charge($1, to: budget, time: $0 - now) } }
+    }
+}
+
+extension GrantTerms.Loss {
+    /// By budget, and by the time since 1970 at which an amount returns.
+    fileprivate func slots(of budgets: [Budget], at now: Int64) -> [Budget.Identity: [Int64: WholeUnits]] {
+        let charges: [Charge] =
+            switch self {
+            case .none: []
+            case .endedAt(let end): budgets.map { Charge($0.limit, to: $0.identity, time: end) }
+            case .everything: budgets.map { Charge($0.limit, to: $0.identity, time: now) }
+            case .logged(let charges): charges
+            }
+        var slots: [Budget.Identity: [Int64: WholeUnits]] = [:]
+        for charge in charges {
+            let returnsAt = charge.budget.endOfSlot(at: min(charge.time ?? now, now)) + 1 + charge.budget.window
+            guard returnsAt > now else { continue }
+            slots[charge.budget, default: [:]].merge([returnsAt: charge.amount], uniquingKeysWith: +)
+        }
+        return slots
+    }
+}

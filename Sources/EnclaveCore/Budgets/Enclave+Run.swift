@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Contract
+import Intent
+import Protocol
+import Quorum
+import Rules
+import Synchronization
+import TextFormats
+
+/// The one lock around a run's grant and its counts.
+final class LockedCustody: Sendable {
+    private let custody: Mutex<Custody>
+
+    init(setupKey: QuorumPublicKey) {
+        custody = Mutex(Custody(ticket: setupKey.fingerprint))
+    }
+
+    /// The clocks are read under the lock, so that times never go back from one use to the next.
+    func with<Value: Sendable>(
+        _ clocks: () -> Clocks, _ work: (inout Custody, Clocks) throws -> Value
+    ) rethrows -> Value {
+        try custody.withLock { custody in
+            let now = clocks()
+            custody.closeLateChallenge(now)
+            return try work(&custody, now)
+        }
+    }
+}
+
+extension Enclave {
+    /// What every task of a run needs.
+    private struct Run {
+        let key: QuorumKeyPair
+        let members: CheckedManifest
+        let custody: LockedCustody
+    }
+
+    private func run() throws(EnclaveError) -> Run {
+        let holdings = try read { $0.holdings }
+        guard let key = holdings.key, let members = holdings.members, let keys = holdings.bootKeys else {
+            throw EnclaveError(.internalFailure)
+        }
+        return Run(key: key.pair, members: members.checked, custody: keys.custody)
+    }
+
+    /// Does one task, and answers with a signed text: a handover, or else the status afterwards.
+    func perform(_ request: RunRequest) throws -> WalletResult {
+        let run = try run()
+        var nonce: [UInt8]?
+        switch request.task {
+        case .status: nonce = try JSONBody(request.json, Fields([BudgetCalls.nonce]))[BudgetCalls.nonce]
+        case .grant: try takeGrant(JSONBody(request.json, BudgetCalls.grant.request), run)
+        case .challenge: try run.custody.with(clocks) { try $0.openChallenge($1) }
+        case .give:
+            return WalletResult(
+                answer: try giveGrant(to: JSONBody(answer: request.json, BudgetCalls.challenge), run).json,
+                usesKey: false, nil)
+        case .take: try takeHandover(SignedText(json: request.json), run)
+        case .freeze:
+            let body = try JSONBody(request.json, BudgetCalls.freeze.request)
+            nonce = try body[BudgetCalls.nonce]
+            try freeze(body, run)
+        }
+        guard var status = status(of: try read { $0.holdings }) else { throw EnclaveError(.internalFailure) }
+        status.nonce = nonce
+        return WalletResult(answer: try TextPurpose.status.sign(status.text, with: run.key).json, usesKey: false, nil)
+    }
+
+    /// nil before a boot instruction.
+    func status(of holdings: Holdings) -> RunStatus? {
+        guard let keys = holdings.bootKeys else { return nil }
+        let rules = holdings.rules?.rules
+        var status = keys.custody.with(clocks) { custody, now in
+            custody.grant?.ledger.tidy(at: now.uptime)
+            var status = RunStatus(
+                run: keys.live.publicKey.run, time: max(0, now.wall), ticket: custody.ticket,
+                custody: custody.standing(now),
+                grant: custody.grant?.terms)
+            status.budgets = (rules?.budgets ?? []).map { budget in
+                let count = custody.grant.map { $0.ledger.counts[budget.identity] ?? BudgetCount() }
+                return RunStatus.Budget(budget, count, at: now.uptime)
+            }
+            return status
+        }
+        status.isFrozen = holdings.isFrozen
+        status.rulesVersion = Int64(clamping: holdings.versionToFreeze)
+        status.rulesValidUntil = rules?.validUntil
+        return status
+    }
+
+    // MARK: The grant
+
+    private func takeGrant(_ body: JSONBody, _ run: Run) throws {
+        let approved = try ApprovedGrant(body.texts(BudgetCalls.approvals), under: run.members)
+        if let rules = try body[BudgetCalls.rules] { _ = try loadRules(RulesText(json: rules)) }
+        guard let rules = try read({ $0.holdings.rules })?.rules, rules.version >= approved.rulesVersion else {
+            throw RequestError(
+                .olderRules,
+                message: "This grant is for version \(approved.rulesVersion) of the rules, which the enclave lacks.",
+                hint: "run renclave rules load FILE")
+        }
+        try run.custody.with(clocks) { try $0.take(approved, budgets: rules.budgets, $1) }
+        let (end, members) = (Moment(milliseconds: approved.validUntil).text, approved.members.joined(separator: ", "))
+        let (verb, name) = (approved.isRenewal ? "renewed" : "took", Hex.encode(approved.identifier).prefix(8))
+        note(
+            "\(verb) the grant \(name) until \(end), approved by \(members)",
+            kind: .grant)
+    }
+
+    /// The grant is dropped under the lock, before its message exists for anyone else.
+    private func giveGrant(to challenge: JSONBody, _ run: Run) throws -> SignedText {
+        let mostBytes = try challenge[BudgetCalls.mostBytes] ?? Limits.defaultBodyBytes
+        let receiver = try RunStatus(SignedText(challenge), by: run.key.publicKey)
+        guard receiver.custody == .expected else {
+            throw RequestError(.otherRun, message: "That run expects no handover.")
+        }
+        let floor = try read { $0.holdings.floor } ?? RulesFloor()
+        let handover = try run.custody.with(clocks) { custody, now in
+            guard let grant = custody.grant else { throw NoGrant(endedAt: nil) }
+            let floor = max(floor, RulesFloor(version: grant.lowestVersion))
+            var message = Handover(grant, floor: floor, to: receiver.ticket, at: now.uptime)
+            var signed = try TextPurpose.handover.sign(message.text, with: run.key)
+            while signed.json.count > mostBytes {
+                guard message.shorten() else {
+                    throw RequestError(.bodyTooLarge, message: "The counts do not fit into the peer's MAX_BODY_BYTES.")
+                }
+                signed = try TextPurpose.handover.sign(message.text, with: run.key)
+            }
+            custody.grant = nil
+            return signed
+        }
+        note("handed the grant over to the run \(receiver.name)", kind: .grant)
+        return handover
+    }
+
+    /// The floor rises first, so that no older rules ever meet the grant.
+    private func takeHandover(_ signed: SignedText, _ run: Run) throws {
+        let handover = try Handover(text: TextPurpose.handover.text(of: signed, by: run.key.publicKey))
+        try run.custody.with(clocks) { custody, _ in try custody.requireOpen(challenge: handover.challenge) }
+        raiseFloor(to: handover.floor)
+        try run.custody.with(clocks) { try $0.take(handover, $1) }
+        note("took the grant over from another run", kind: .grant)
+    }
+
+    // MARK: The freeze
+
+    /// A member can void only a version that exists, as this run or another one shows. A higher one would let one
+    /// member block all future rules.
+    private func freeze(_ body: JSONBody, _ run: Run) throws {
+        let others = try body.texts(BudgetCalls.runs).map { try RunStatus($0, by: run.key.publicKey) }
+        var void = others.filter(\.isFrozen).map { UInt64($0.rulesVersion) }.max()
+        var cause = "as another run was"
+        if let signed = try body[BudgetCalls.order].map(SignedText.init) {
+            let order = try FreezeOrder(text: TextPurpose.freeze.text(of: signed, byMemberOf: run.members))
+            let known = try others.map { UInt64($0.rulesVersion) } + [read { $0.holdings.versionToFreeze }]
+            guard known.contains(where: { $0 >= order.version }) else {
+                throw RequestError(.outOfRange, "order", "names a version of the rules that no run is known to have")
+            }
+            void = max(void ?? 0, order.version)
+            cause = "by \(signed.member ?? "")"
+        }
+        guard let void else {
+            throw RequestError(.missingField, "order", "is required, unless a run in \"runs\" is frozen")
+        }
+        if raiseFloor(to: RulesFloor(voiding: void)) {
+            note("was frozen \(cause): version \(void) of the rules is void", kind: .freeze)
+        }
+    }
+}
+
+extension RunStatus.Budget {
+    /// - Parameter count: nil without the grant.
+    fileprivate init(_ budget: Budget, _ count: BudgetCount?, at now: Int64) {
+        let identity = budget.identity
+        self.init(name: budget.name, limit: identity.text(budget.limit), window: budget.window)
+        left = count.map { identity.text(budget.limit.reduced(by: $0.spent)) }
+        returning = count?.slots.first.map { identity.text($0.amount) }
+        returnsIn = count?.slots.first.map { $0.returnsAt - now }
+        fullIn = count?.slots.last.map { $0.returnsAt - now }
+    }
+}
+
+extension Holdings {
+    /// The version that is void, or in force, or that would be loaded next. One member's share can name any floor, so half
+    /// of all versions stay out of its reach.
+    fileprivate var versionToFreeze: UInt64 {
+        let lowest = floor?.version ?? 0
+        return isFrozen ? lowest : rules?.rules.version ?? min(lowest, 1 << 52)
+    }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Primitives
+import Protocol
+import Quorum
+import Rules
+
+/// The oldest rules that an enclave accepts.
+struct RulesFloor: Comparable, Sendable {
+    private static let anyHash = [UInt8](repeating: 0, count: SHA256.byteCount)
+    /// No document has it, so every build that knows floors refuses that version.
+    private static let voidHash = [UInt8](repeating: 0xFF, count: SHA256.byteCount)
+
+    var version: UInt64 = 0
+    /// Zeros if only the version is known, and ones if that version is void.
+    var hash = RulesFloor.anyHash
+
+    var isFrozen: Bool { hash == Self.voidHash }
+
+    /// The lowest version that can be loaded.
+    var lowestVersion: UInt64 { isFrozen && version < .max ? version + 1 : version }
+
+    /// What the quorum key signs for one receiver, so that no older floor can be replayed.
+    func message(for setupKey: QuorumPublicKey) -> [UInt8] {
+        Array("renclave/rules-floor/v1\0".utf8) + setupKey.fingerprint + version.littleEndianBytes + hash
+    }
+
+    func admits(_ rules: SigningRules) -> Bool {
+        rules.version > version || rules.version == version && (hash == rules.hash || hash == Self.anyHash)
+    }
+
+    /// Of floors with the same lowest version, one that tells more is higher: a bare version, a freeze, a document.
+    static func < (one: RulesFloor, other: RulesFloor) -> Bool {
+        (one.lowestVersion, one.detail) < (other.lowestVersion, other.detail)
+    }
+
+    private var detail: Int { hash == Self.anyHash ? 0 : isFrozen ? 1 : 2 }
+}
+
+extension RulesFloor {
+    /// The floor after a freeze.
+    init(voiding version: UInt64) {
+        self.init(version: version, hash: Self.voidHash)
+    }
+}

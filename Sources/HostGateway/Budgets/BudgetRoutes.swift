@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+import Synchronization
+import TextFormats
+
+/// The calls for budgets, their grant and the freeze. Each concerns the whole fleet, so peers are asked too.
+final class BudgetRoutes: Sendable {
+    /// A further offer replaces the oldest one.
+    private static let mostOffers = Limits.members
+    private static let mostOfferBytes = 4 << 20
+
+    private let enclave: any JoiningEnclave
+    private let peers: Peers?
+    private let handover: GrantHandover?
+    private let freeze: FreezeKeeper
+    /// `MAX_BODY_BYTES`.
+    private let bodyBytes: Int
+    /// Nothing here is checked or trusted: the tool and the enclave do that.
+    private let offers = Mutex<[SignedText]>([])
+
+    init(enclave: any JoiningEnclave, peers: Peers?, handover: GrantHandover?, freeze: FreezeKeeper, bodyBytes: Int) {
+        self.bodyBytes = bodyBytes
+        self.enclave = enclave
+        self.peers = peers
+        self.handover = handover
+        self.freeze = freeze
+    }
+
+    var routes: [Route] {
+        func route(_ call: Call, _ work: @escaping @Sendable (Received) async throws -> Answer) -> Route {
+            Route(call) { received in
+                if call.method == .post { try call.check(received.body) }
+                return .task { try await work(received) }
+            }
+        }
+        return [
+            route(BudgetCalls.show, show), route(BudgetCalls.grant, grant),
+            Route(BudgetCalls.offer) { [self] in
+                .answer(list(adding: try JSONBody($0.body, BudgetCalls.offer.request).texts(BudgetCalls.approvals)))
+            },
+            Route(BudgetCalls.offered) { [self] _ in .answer(list(adding: [])) },
+            route(BudgetCalls.challenge) { [self] received in
+                guard handover?.isStopping != true else {
+                    throw RequestError(.busy, message: "This gateway is stopping.")
+                }
+                let status = try await ask(.challenge, received)
+                return .json { object in
+                    status.write(to: &object)
+                    object.write(BudgetCalls.mostBytes, bodyBytes)
+                }
+            },
+            route(BudgetCalls.handover) { [self] in Answer(body: try await ask(.take, $0).json) },
+            route(BudgetCalls.freeze, freezeFleet),
+        ]
+    }
+
+    private func ask(_ task: RunRequest.Task, _ received: Received, _ json: [UInt8]? = nil) async throws -> SignedText {
+        try await enclave.perform(task, json ?? received.body, requestIdentifier: received.requestIdentifier)
+    }
+
+    /// The statuses that this enclave and all peers answer with, each run once.
+    ///
+    /// - Throws: this enclave's refusal, if no peer answers either.
+    private func runs(
+        _ task: RunRequest.Task, _ call: Call, _ received: Received, _ json: [UInt8]
+    ) async throws -> [SignedText] {
+        var (runs, failure): ([SignedText], (any Error)?) = ([], nil)
+        do {
+            runs = [try await ask(task, received, json)]
+        } catch {
+            failure = error
+        }
+        if task == .freeze, let own = runs.first { freeze.keep(own) }
+        let others = await fromPeers(received) { peer in
+            var run = try PeerAnswer.runs(await peer.ask(call, query: received.query, body: received.body), call).first
+            run?.peer = "\(peer.endpoint)"
+            return run
+        }
+        for other in others.sorted(by: { $0.peer ?? "" < $1.peer ?? "" }) {
+            guard let run = other.status?.run, !runs.contains(where: { $0.status?.run == run }) else { continue }
+            runs.append(other)
+        }
+        if let failure, runs.isEmpty { throw failure }
+        return runs
+    }
+
+    private func fromPeers<Value: Sendable>(
+        _ received: Received, _ work: @escaping @Sendable (PeerClient) async throws -> Value?
+    ) async -> [Value] {
+        guard let peers, !received.isPassed else { return [] }
+        return await peers.collect(requestIdentifier: received.requestIdentifier) { try? await work($0) }
+    }
+
+    private func show(_ received: Received) async throws -> Answer {
+        var request = JSONObject()
+        if let nonce = try received.nonce() { request.write(BudgetCalls.nonce, nonce) }
+        let runs = try await runs(.status, BudgetCalls.show, received, request.finished())
+        let statuses = runs.compactMap(\.status)
+        return .json { object in
+            (statuses.holder ?? statuses.first)?.writeSummary(to: &object)
+            object.write(BudgetCalls.runs, texts: runs)
+        }
+    }
+
+    private func grant(_ received: Received) async throws -> Answer {
+        await freeze.show()
+        do {
+            return Answer(body: try await ask(.grant, received).json)
+        } catch let refusal as Refusal where refusal.reason == Reason.otherRun.rawValue {
+            let taken = await fromPeers(received) { try await $0.ask(BudgetCalls.grant, body: received.body) }
+            guard let status = taken.first.flatMap({ try? SignedText(json: $0) }) else { throw refusal }
+            return Answer(body: status.json)
+        }
+    }
+
+    private func freezeFleet(_ received: Received) async throws -> Answer {
+        let runs = try await runs(.freeze, BudgetCalls.freeze, received, received.body)
+        return .json { $0.write(BudgetCalls.runs, texts: runs) }
+    }
+
+    private func list(adding new: [SignedText]) -> Answer {
+        let all = offers.withLock { offers in
+            offers = (offers.filter { !new.contains($0) } + new).suffix(Self.mostOffers)
+            while offers.map(\.text.count).reduce(0, +) > Self.mostOfferBytes { offers.removeFirst() }
+            return offers
+        }
+        return .json { $0.write(BudgetCalls.offers, texts: all) }
+    }
+}
+
+extension Received {
+    /// The `nonce` of the query; nil if it has none.
+    func nonce() throws(RequestError) -> [UInt8]? {
+        guard let pair = query.split(separator: "&").first(where: { $0.hasPrefix("nonce=") }) else { return nil }
+        guard let nonce = Hex.decode(String(pair.dropFirst("nonce=".count))),
+            Limits.headNonceBytes.contains(nonce.count)
+        else { throw .badNonceInQuery }
+        return nonce
+    }
+}
+
+extension RequestError {
+    static let badNonceInQuery = RequestError.outOfRange(
+        "nonce", expected: "16 to 64 bytes in hexadecimal digits, in the query")
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AsyncHTTPClient
+import Contract
+import HTTPTypes
+import NIOCore
+import NIOHTTP1
+import Protocol
+import ServiceLifecycle
+import Synchronization
+
+/// Finds the peer whose enclave holds the grant, and passes calls to it. So a fleet has one budget.
+final class GrantHolder: ServiceLifecycle.Service {
+    /// What became of a call.
+    enum Outcome {
+        case answered(Answer)
+        /// The grant has come to this instance meanwhile.
+        case isHere
+        case nowhere
+    }
+
+    private typealias Report = (endpoint: PeerEndpoint, information: PeerInformation)
+
+    private enum Finding {
+        case peer(PeerEndpoint)
+        case here
+        /// An enclave waits for a handover.
+        case moving
+        case none
+    }
+
+    /// The longest wait for a handover, and the pause between two looks.
+    private static let patience = Duration.seconds(4)
+    private static let pause = Duration.milliseconds(20)
+
+    private let peers: Peers
+    private let enclave: any JoiningEnclave
+    private let timeout: Duration
+    /// It keeps the connections to the holder open.
+    private let http: HTTPClient
+    private let known = Mutex<PeerEndpoint?>(nil)
+
+    init(peers: Peers, enclave: any JoiningEnclave, timeout: Duration) {
+        self.peers = peers
+        self.enclave = enclave
+        self.timeout = timeout
+        var configuration = PeerClient.configuration(peers.patience)
+        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
+        http = HTTPClient(eventLoopGroup: peers.eventLoopGroup, configuration: configuration)
+    }
+
+    func run() async {
+        try? await gracefulShutdown()
+        try? await http.shutdown()
+    }
+
+    /// Sends a call to the holder. Sending it twice is safe, because the same operation counts once.
+    ///
+    /// - Parameter mayReturn: whether this instance's enclave may get the call again.
+    func pass(_ received: Received, mayReturn: Bool) async -> Outcome {
+        let end = ContinuousClock.now + Self.patience
+        var misses = 0
+        var holder = known.withLock { $0 }
+        repeat {
+            if let endpoint = holder, let answer = await answer(of: endpoint, to: received) { return .answered(answer) }
+            let hasFailed = holder.take() != nil
+            switch await find(received.requestIdentifier) {
+            case .peer(let endpoint):
+                holder = endpoint
+                if hasFailed { try? await Task.sleep(for: Self.pause) }
+            case .here: return mayReturn ? .isHere : .nowhere
+            case .moving: try? await Task.sleep(for: Self.pause)
+            // The peers are not asked at the same instant, so one round can miss a grant that moves.
+            case .none: misses += 1
+            }
+            known.withLock { [holder] in $0 = holder }
+        } while misses < 2 && ContinuousClock.now < end
+        return .nowhere
+    }
+
+    private func client(_ endpoint: PeerEndpoint, _ requestIdentifier: String) -> PeerClient {
+        PeerClient(endpoint: endpoint, requestIdentifier: requestIdentifier, patience: peers.patience, http: http)
+    }
+
+    /// nil if the peer does not answer, has no key, or has no grant.
+    private func answer(of endpoint: PeerEndpoint, to received: Received) async -> Answer? {
+        let peer = client(endpoint, received.requestIdentifier)
+        guard let reply = try? await peer.pass(received, WalletRequest.Call.sign.declaration, within: timeout),
+            (200...599).contains(reply.status)
+        else { return nil }
+        // A peer that has restarted may also lack the rules.
+        let elsewhere: [Reason] = [.noGrant, .wrongState, .enclaveUnavailable, .rulesRequired, .badCaller]
+        guard reply.status == 200 || !elsewhere.map(\.rawValue).contains(PeerAnswer.reason(reply.body) ?? "") else {
+            return nil
+        }
+        let isProblem = reply.headers.first(name: "Content-Type") == "application/problem+json"
+        var answer = Answer(
+            status: .init(code: reply.status, reasonPhrase: HTTPResponseStatus(statusCode: reply.status).reasonPhrase),
+            contentType: isProblem ? "application/problem+json" : "application/json", body: reply.body)
+        answer.retryAfter = reply.headers.first(name: "Retry-After").flatMap { UInt32($0) }.map { "\($0)" }
+        return answer
+    }
+
+    private func find(_ requestIdentifier: String) async -> Finding {
+        guard let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: requestIdentifier) else {
+            return .none
+        }
+        guard own.run?.custody != .held else { return .here }
+        let clients = await peers.endpoints().map { client($0, requestIdentifier) }
+        let found: [Report] = await clients.collect(until: { $0.information.custody == .held }) { peer -> Report? in
+            guard let information = try? await peer.information(), information.fingerprint == own.quorum?.fingerprint
+            else { return nil }
+            return (peer.endpoint, information)
+        }
+        if let holder = found.first(where: { $0.information.custody == .held }) {
+            return holder.information.enclaveIdentifier == own.enclaveIdentifier ? .here : .peer(holder.endpoint)
+        }
+        return own.run?.custody == .expected || found.contains { $0.information.custody == .expected } ? .moving : .none
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+
+extension JoiningEnclave {
+    /// Lets the run do a task.
+    ///
+    /// - Returns: its signed answer.
+    /// - Throws: ``Refusal``, and what ``ask(_:_:requestIdentifier:)`` throws.
+    func perform(_ task: RunRequest.Task, _ json: [UInt8] = [], requestIdentifier: String) async throws -> SignedText {
+        do {
+            let result = try await ask(.run, RunRequest(task, json: json), requestIdentifier: requestIdentifier)
+            if let refusal = result.refusal { throw Refusal(refusal, nil) }
+            return try SignedText(json: result.answer)
+        } catch let error as EnclaveError where error.code == .unknownOperation {
+            throw EnclaveCallError.olderEnclave
+        }
+    }
+}
+
+extension EnclaveInfo {
+    /// nil without budgets, a grant or a freeze.
+    var run: RunStatus? { rules?.run.flatMap { try? RunStatus(text: $0) } }
+}
+
+extension SignedText {
+    /// The status that it claims. Only enclaves and members can verify it.
+    var status: RunStatus? { try? RunStatus(text: text) }
+}

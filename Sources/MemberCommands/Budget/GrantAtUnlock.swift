@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Contract
+import Quorum
+import Rules
+import TextFormats
+
+/// Gives a restarted enclave the grant for the budgets while members unlock it. The key is loaded in any case, so what
+/// goes wrong here is a remark, not a failure.
+struct GrantAtUnlock {
+    let exchange: GrantExchange
+    let quorum: QuorumFile
+    let own: OwnKeyOptions
+    let lost: LostGrantOptions
+    let accepted: AttestationOptions
+
+    private var session: CommandSession { exchange.session }
+
+    /// This member's approval; nil if the rules have no budgets, a run holds the grant, or the member does not confirm.
+    ///
+    /// - Parameter setupKey: of an enclave that still waits for shares.
+    func approval(by known: OwnKey?, setupKey: QuorumPublicKey?) async -> SignedText? {
+        guard let rules = await rulesWithBudgets() else { return nil }
+        var situation = await exchange.situation(with: []).situation
+        guard situation.runs.holder?.status.custody != .held else { return nil }
+        situation.waiting = setupKey?.fingerprint
+        situation.hasFigures = !lost.spent.isEmpty
+        guard lost.machinesGone || session.input.isTerminal else {
+            session.output.remark(
+                "Note: This gives no grant for the budgets. Add --machines-gone, or run: renclave budget grant")
+            return nil
+        }
+        do {
+            let set = exchange.manifest.manifestSet
+            guard let member = try known ?? own.find(for: set, in: session), set.keys.contains(member.pair.publicKey)
+            else { return nil }
+            let manifests = quorum.confirmed.map(\.checked)
+            return try await GrantApprover(member, under: exchange.manifest, after: manifests, in: session)
+                .approve(rulesVersion: rules.version, until: rules.validUntil, in: situation) { [situation] in
+                    try await lost.loss(because: $0, runs: situation.runs, manifests: manifests, accepted, in: session)
+                }.remarked(on: session.output)
+        } catch {
+            warn(of: error)
+            return nil
+        }
+    }
+
+    /// Sends the grant, once the enclave has its key and its rules.
+    func deliver(_ approvals: [SignedText]) async {
+        guard await rulesWithBudgets() != nil else { return }
+        do {
+            session.output.remark(exchange.words(try await exchange.deliver(approvals)))
+        } catch {
+            warn(of: error)
+        }
+    }
+
+    private func rulesWithBudgets() async -> SigningRules? {
+        let rules = await RulesRestoring(address: exchange.address, session: session).newest(under: exchange.manifest)
+        return rules.flatMap { !$0.budgets.isEmpty && $0.validUntil > session.clock().milliseconds ? $0 : nil }
+    }
+
+    private func warn(of error: any Error) {
+        session.output.remark("Warning: The budgets have no grant. \((error as? CommandFailure)?.sentence ?? "")")
+        session.output.remark("Members run: renclave budget grant")
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// A request about the run itself. The enclave reads its JSON, and writes the answer.
+package struct RunRequest: Codable, Equatable, Sendable {
+    /// What is asked.
+    package enum Task: String, Codable, CaseIterable, Sendable {
+        /// The signed status.
+        case status
+        /// Take or renew a grant that members have approved.
+        case grant
+        /// Expect a handover.
+        case challenge
+        /// Drop the grant, and answer a challenge with it. No route leads here: only a gateway that stops asks.
+        case give
+        /// Take a handover.
+        case take
+        case freeze
+    }
+
+    package let task: Task
+    package let json: [UInt8]
+
+    package init(_ task: Task, json: [UInt8]) {
+        self.task = task
+        self.json = json
+    }
+}
+
+/// A budget that has too little left.
+package struct ShortBudget: Codable, Equatable, Sendable {
+    package let name: String
+    /// With its symbol.
+    package let left: String
+    /// Milliseconds until enough is back; nil if the whole limit is too little.
+    package let wait: Int64?
+
+    package init(name: String, left: String, wait: Int64?) {
+        self.name = name
+        self.left = left
+        self.wait = wait
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Intent
+package import Networks
+import TextFormats
+
+/// A limit over time: at most this much of one asset is signed in any period of the window's length.
+package struct Budget: Sendable {
+    /// Counts belong to this, so they outlive a version of the rules, and a change of the limit.
+    package struct Identity: Hashable, Sendable {
+        /// 10 seconds to 31 days.
+        package static let windows: ClosedRange<Int64> = 10_000...31 * 86_400_000
+
+        package let name: String
+        package let symbol: String
+        /// In milliseconds; always whole seconds.
+        package let window: Int64
+
+        package init(name: String, symbol: String, window: Int64) {
+            self.name = name
+            self.symbol = symbol
+            self.window = window
+        }
+
+        /// A fiftieth of the window, which is how late an amount can return.
+        package var slot: Int64 { window / 50 }
+
+        /// The last millisecond of the slot that has a time.
+        package func endOfSlot(at time: Int64) -> Int64 { time - time % slot + slot - 1 }
+
+        /// An amount with the symbol.
+        package func text(_ amount: WholeUnits) -> String { "\(amount) \(symbol)" }
+    }
+
+    package let identity: Identity
+    package let limit: WholeUnits
+    /// As its author wrote it.
+    package let window: String
+    /// One asset, on all its chains.
+    package let assets: [Names.KnownAsset]
+
+    package var name: String { identity.name }
+
+    /// Such as `10 ETH in any 24h`.
+    package var words: String { "\(identity.text(limit)) in any \(window)" }
+
+    init(_ node: JSONNode, names: Names) throws {
+        let object = try node.object(["name", "limit", "window"])
+        let written = try object.required("limit")
+        let parts = written.kind == .string ? try written.string().split(separator: " ", maxSplits: 1) : []
+        guard parts.count == 2 else {
+            throw written.refusal(.badRules, "must be an amount with its symbol, such as \"10 ETH\"")
+        }
+        let symbol = String(parts[1])
+        assets = Network.all.flatMap(names.assets(on:)).filter { $0.isCalled(symbol) }
+        guard let decimals = assets.map(\.decimals).max() else {
+            throw written.refusal(
+                .badRules, "has the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which no asset has",
+                hint: #"add it to "assets", such as {"symbol":"ETH","chain":"ethereum","chain_id":1}"#)
+        }
+        guard let amount = Amount(String(parts[0]), decimals: decimals), amount.bitCount <= 256 else {
+            throw written.refusal(
+                .badRules, "must be a number with at most \(decimals) digits after its point, as \(symbol) has")
+        }
+        limit = WholeUnits(amount, decimals: decimals)
+        window = try object.required("window").string()
+        guard let milliseconds = Self.milliseconds(of: window), Identity.windows.contains(milliseconds) else {
+            throw try object.required("window").refusal(
+                .badRules, "must be from \"10s\" to \"31d\"",
+                hint: "write a whole number with s, m, h or d, such as \"24h\"")
+        }
+        identity = Identity(name: try object.required("name").visibleName(), symbol: symbol, window: milliseconds)
+    }
+
+    private static func milliseconds(of text: String) -> Int64? {
+        let seconds: [Character: Int64] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
+        guard let unit = text.last.flatMap({ seconds[$0] }), text.first != "+", let count = UInt32(text.dropLast())
+        else {
+            return nil
+        }
+        return Int64(count) * unit * 1000
+    }
+
+    /// Its entries for an asset. What names no chain is valid on every chain, so it can have several.
+    package func entries(for asset: Asset, on network: Network, chainID: Amount?) -> [Names.KnownAsset] {
+        assets.filter { $0.matches(asset, chainID: chainID) && $0.network == network.name }
+    }
+
+    /// What an intent takes of it: payments, allowances in full, and the fee.
+    package func cost(of intent: Intent) -> WholeUnits {
+        var sum = WholeUnits.zero
+        for money in intent.spending + (intent.fee.map { [Money($0.amount, .coin)] } ?? []) {
+            for entry in entries(for: money.asset, on: intent.network, chainID: intent.chainID) {
+                sum = sum + WholeUnits(money.amount, decimals: entry.decimals)
+            }
+        }
+        return sum
+    }
+}
+
+extension [Budget] {
+    /// Whether one of them counts an asset.
+    package func cover(_ asset: Asset, on network: Network, chainID: Amount?) -> Bool {
+        contains { !$0.entries(for: asset, on: network, chainID: chainID).isEmpty }
+    }
+}
+
+extension Names.KnownAsset {
+    /// `BTC` also stands for `test BTC`.
+    func isCalled(_ text: String) -> Bool { symbol == text || symbol.hasSuffix(" \(text)") }
+}

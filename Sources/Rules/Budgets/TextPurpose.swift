@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+package import Quorum
+import TextFormats
+
+/// What a signed text is. A signature for one purpose, or for one quorum, fits no other.
+package enum TextPurpose: String, Sendable {
+    /// By a member.
+    case grant = "renclave/grant/v1"
+    case freeze = "renclave/freeze/v1"
+    /// By the quorum key.
+    case status = "renclave/run-status/v1"
+    case handover = "renclave/handover/v1"
+
+    private func message(_ text: [UInt8], _ quorumKey: QuorumPublicKey) -> [UInt8] {
+        Array(rawValue.utf8) + [0] + quorumKey.fingerprint + text
+    }
+
+    /// Signs with the quorum key.
+    package func sign(_ text: [UInt8], with key: QuorumKeyPair) throws -> SignedText {
+        SignedText(text, signature: try key.sign(message(text, key.publicKey)), member: nil)
+    }
+
+    /// Signs as a member.
+    package func sign(
+        _ text: [UInt8], as member: String, with key: QuorumKeyPair, for quorumKey: QuorumPublicKey
+    ) throws -> SignedText {
+        SignedText(text, signature: try key.sign(message(text, quorumKey)), member: member)
+    }
+
+    /// The text, if the quorum key has signed it.
+    package func text(of signed: SignedText, by quorumKey: QuorumPublicKey) throws(RequestError) -> [UInt8] {
+        guard (try? quorumKey.verify(signed.signature, of: message(signed.text, quorumKey))) != nil else {
+            throw RequestError(.badSignature, "signature", "is not by this quorum key")
+        }
+        return signed.text
+    }
+
+    /// The text, if a member of the manifest set has signed it.
+    package func text(of signed: SignedText, byMemberOf manifest: CheckedManifest) throws(RequestError) -> [UInt8] {
+        guard let member = signed.member.flatMap(manifest.manifestSet.index(ofAlias:)) else {
+            throw RequestError(.unknownMember, "member_alias", "is not a member of the manifest set")
+        }
+        let key = manifest.manifestSet.keys[member]
+        guard (try? key.verify(signed.signature, of: message(signed.text, manifest.quorumKey))) != nil else {
+            throw RequestError(.badApproval, "signature", "is not by this member, for this quorum key")
+        }
+        return signed.text
+    }
+}
+
+extension RunStatus {
+    /// Reads a status that the quorum key has signed.
+    package init(_ signed: SignedText, by quorumKey: QuorumPublicKey) throws(RequestError) {
+        try self.init(text: TextPurpose.status.text(of: signed, by: quorumKey))
+    }
+}
+
+/// A member's order to void a version of the rules, and all before it.
+package struct FreezeOrder: Sendable {
+    package let version: UInt64
+
+    package init(version: UInt64) {
+        self.version = version
+    }
+
+    package init(text: [UInt8]) throws {
+        version = UInt64(try JSONNode(signed: text).object(["rules_version"]).required("rules_version").milliseconds())
+    }
+
+    /// What the member signs.
+    package var text: [UInt8] { JSONValue.fields(["rules_version": .number(version)]).compact() }
+}
+
+extension JSONNode {
+    /// Reads the JSON of a signed text.
+    package init(signed text: [UInt8]) throws(RequestError) {
+        guard let node = try? JSONNode(parsing: text, name: "text") else {
+            throw RequestError(.badEncoding, "text", "is not valid JSON")
+        }
+        self = node
+    }
+}
