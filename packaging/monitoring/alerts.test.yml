@@ -81,6 +81,50 @@ tests:
           - {labels: '{alertname="RenclaveRulesEnd", instance="a"}', value: 1}
           - {labels: '{alertname="RenclaveRulesEnd", instance="b"}', value: 1}
 
+  - name: a grant that ends in 13 days, but not one that ends in 15 days, nor no grant
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_grant_valid_until_seconds{instance="a"}', values: 1123200x61}
+      - {series: 'renclave_grant_valid_until_seconds{instance="b"}', values: 1296000x61}
+      - {series: 'renclave_grant_valid_until_seconds{instance="c"}', values: 0x61}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 59m}
+      - expr: *firing
+        eval_time: 1h
+        exp_samples: [{labels: '{alertname="RenclaveGrantEnds", instance="a"}', value: 1}]
+
+  - name: a fleet with budgets and no holder, but not one with a holder, nor one without budgets
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_budgets{namespace="lost", instance="a"}', values: 1x3}
+      - {series: 'renclave_grant_held{namespace="lost", instance="a"}', values: 0x3}
+      - {series: 'renclave_budgets{namespace="held", instance="b"}', values: 1x3}
+      - {series: 'renclave_grant_held{namespace="held", instance="b"}', values: 0x3}
+      - {series: 'renclave_grant_held{namespace="held", instance="c"}', values: 1x3}
+      - {series: 'renclave_budgets{namespace="plain", instance="d"}', values: 0x3}
+      - {series: 'renclave_grant_held{namespace="plain", instance="d"}', values: 0x3}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m}
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: [{labels: '{alertname="RenclaveNoGrant"}', value: 1}]
+
+  - name: a budget below a tenth, and a freeze
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_budget_highest_use{instance="a"}', values: 0.9 0.91}
+      - {series: 'renclave_frozen{instance="a"}', values: 0 1}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m}
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="RenclaveBudgetLow", instance="a"}', value: 1}
+          - {labels: '{alertname="RenclaveFrozen", instance="a"}', value: 1}
+
   - name: an instance with older rules than its fleet or than before, but not the fleet of another namespace
     interval: 1m
     input_series:

@@ -30,6 +30,26 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The rules end within two weeks. Approve a new version."}
+      - alert: RenclaveGrantEnds
+        expr: (renclave_grant_valid_until_seconds > 0) - time() < 14 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The grant for the budgets ends within two weeks. Approve a new version of the rules."}
+      - alert: RenclaveNoGrant
+        expr: max by (job, namespace) (renclave_grant_held) == 0 and on (job, namespace) max by (job, namespace) (renclave_budgets) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "No enclave holds the grant, so rules with budgets sign nothing. Run renclave budget grant."}
+      - alert: RenclaveBudgetLow
+        expr: renclave_budget_highest_use > 0.9
+        for: 0m
+        labels: {severity: warning}
+        annotations: {summary: "A budget has less than a tenth left. Run renclave budget show and renclave audit show."}
+      - alert: RenclaveFrozen
+        expr: renclave_frozen == 1
+        for: 0m
+        labels: {severity: critical}
+        annotations: {summary: "A member has stopped all signing. Find the cause, then approve a higher version of the rules."}
       - alert: RenclaveRulesBehind
         expr: renclave_rules_version < on (job, namespace) group_left max by (job, namespace) (max_over_time(renclave_rules_version[1d]))
         for: 2m

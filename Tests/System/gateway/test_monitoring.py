@@ -18,7 +18,10 @@ PANELS = [target["expr"] for panel in json.loads((MONITORING / "dashboard.json")
 
 
 def test_the_dashboard_and_the_alerts_use_only_metrics_and_labels_that_are_served(instance, members):
-    members.load(instance, SMALL)
+    members.load(instance, SMALL | {"chain_ids": [1], "budgets": ["daily"]},
+                 assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
+                 budgets=[{"name": "daily", "limit": "1 ETH", "window": "1d"}])
+    members.trial.run(instance.url, "for name in alice bob; do renclave budget grant --as $name --yes; done")
     members.caller(instance).call("/sign", **payment())
     members.caller(instance).refuses("not_permitted", "/sign", **payment(101))
     served = {"up": set()}
