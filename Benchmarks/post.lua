@@ -15,6 +15,24 @@ if wrk.body:find("COUNT") then
   end
 end
 
+-- BENCH_CALLS names a file with a caller's header and a body on each line, which are sent in turn.
+function init()
+  local calls, place = {}, 0
+  if not os.getenv("BENCH_CALLS") then return end
+  for line in io.lines(os.getenv("BENCH_CALLS")) do
+    local header, body = line:match("(.-)\t(.*)")
+    wrk.headers["Authorization"] = header
+    calls[#calls + 1] = wrk.format(nil, nil, nil, body)
+  end
+  next_call = function()
+    place = place % #calls + 1
+    return calls[place]
+  end
+end
+if os.getenv("BENCH_CALLS") then
+  function request() return next_call() end
+end
+
 -- Prints one machine-readable line. Times are in microseconds, as in wrk.
 function done(summary, latency, requests)
   local e = summary.errors

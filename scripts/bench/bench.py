@@ -80,6 +80,7 @@ GOALS = (
     # The caller's and the entry's signature alone cost more than a whole call without them.
     ("CPU of a signature with caller, 50 rules and account, over without", "reported", "rules_ratio"),
     ("the same, over without plus its two operations on P-256", "≤ 1.6", "rules_floor_ratio"),
+    ("CPU of a signature with a budget, over the same rule without", "≤ 1.05", "budget_ratio"),
     # The libraries for TLS have a fixed cost on both sides, so this ratio falls when the gateway gets faster.
     ("throughput with TLS over without", "≥ 0.75", "tls_ratio"),
     ("throughput with a token over without", "≥ 0.95", "token_ratio"),

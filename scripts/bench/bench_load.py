@@ -39,6 +39,7 @@ class Load:
     connections: int = 32
     authorization: Callable[[], str] | None = None
     before_turn: Callable[[], None] = lambda: None
+    calls: Callable[[], pathlib.Path] | None = None  # writes different signed calls, as Benchmarks/post.lua reads them
 
     def cpu_seconds(self) -> collections.Counter:
         """User and system time so far, by the name of the process."""
@@ -73,6 +74,8 @@ class Run(contextlib.AbstractContextManager):
         given = {"BENCH_BODY": load.body}
         if load.authorization:
             given["BENCH_AUTHORIZATION"] = load.authorization()
+        if load.calls:
+            given["BENCH_CALLS"] = str(load.calls())
         return subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL",
              "wrk", "-t1", f"-c{load.connections}", "-d1h", "--timeout", "5s", "-s", ROOT / "Benchmarks/post.lua",

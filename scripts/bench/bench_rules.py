@@ -4,6 +4,7 @@
 
 import argparse
 import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -15,7 +16,8 @@ from instances import Instance, Quorum
 from rules_trial import SMALL, Members, payment
 from wallet_trial import Trial
 
-PAYMENT = json.dumps({"seed_type": "hot", "seed_data": "1"} | payment(49))
+SOURCE = {"seed_type": "hot", "seed_data": "1"}
+PAYMENT = json.dumps(SOURCE | payment(49))
 
 
 def under_rules(trial: Trial, instance: Instance) -> Load:
@@ -23,6 +25,28 @@ def under_rules(trial: Trial, instance: Instance) -> Load:
     members = Members(trial, instance)
     members.load(instance, *(SMALL | {"name": str(limit), "max_value": str(limit)} for limit in range(50)))
     return Load([instance], "/sign", PAYMENT, authorization=lambda: members.header("/sign", PAYMENT))
+
+
+def with_budget(chosen: argparse.Namespace, trial: Trial) -> dict[str, list[dict]]:
+    """Payments under one rule, without and with a budget. Each has a new nonce, so each is counted and remembered."""
+    rule = SMALL | {"chain_ids": [1]}
+    names = {"assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
+             "budgets": [{"name": "daily", "limit": "10 ETH", "window": "24h"}]}
+    with trial.unlocked("uncounted", AUDIT_FILE=f"{trial.folder}/uncounted") as uncounted, \
+            trial.unlocked("counted", AUDIT_FILE=f"{trial.folder}/counted") as counted:
+        members, nonces = Members(trial, uncounted), itertools.count()
+        members.load(uncounted, rule, assets=names["assets"])
+        members.load(counted, rule | {"budgets": ["daily"]}, **names)
+        trial.run(counted.url, "for name in alice bob; do renclave budget grant --as $name --yes; done")
+
+        def calls() -> pathlib.Path:
+            file = trial.folder / f"calls{next(nonces)}"
+            bodies = (json.dumps(SOURCE | payment(49, nonce=next(nonces))) for _ in range(int(8000 * chosen.seconds)))
+            file.write_text("".join(f"{members.header('/sign', body)}\t{body}\n" for body in bodies))
+            return file
+
+        return compare({"no budget": Load([uncounted], "/sign", calls=calls),
+                        "budget": Load([counted], "/sign", calls=calls)}, chosen.rounds, chosen.seconds)
 
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
@@ -45,10 +69,12 @@ def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
             "signature": Load([plain], "/sign", PAYMENT),
             "with rules": under_rules(trial, ruled),
         }, chosen.rounds, chosen.seconds, lambda: floor_now(quorum))
+    runs |= with_budget(chosen, Trial(folder / "budget", {"LOG_LEVEL": "info"}))
     curve_us = [run["floor_us"]["verification"] + run["floor_us"]["signature"] for run in runs["with rules"]]
     print_runs(runs)
     return {"rules_runs": runs, "rules_errors": sum(run["errors"] for each in runs.values() for run in each),
             "rules_ratio": ratio(runs["with rules"], runs["signature"], "cpu_us_total"),
             "rules_floor_ratio": Ratio(run["cpu_us_total"] / (other["cpu_us_total"] + curve) for run, other, curve
                                        in zip(runs["with rules"], runs["signature"], curve_us)),
+            "budget_ratio": ratio(runs["budget"], runs["no budget"], "cpu_us_total"),
             "tls_ratio": ratio(runs["TLS"], runs["open"]), "token_ratio": ratio(runs["token"], runs["open"])}
