@@ -184,8 +184,8 @@ extension RunStatus.Budget {
 }
 
 extension Holdings {
-    /// The version that is void, or in force, or that would be loaded next. One member's share can name any floor, so half
-    /// of all versions stay out of its reach.
+    /// The version that is void, or in force, or that would be loaded next. One member's share can name any floor, so
+    /// half of all versions stay out of its reach.
     fileprivate var versionToFreeze: UInt64 {
         let lowest = floor?.version ?? 0
         return isFrozen ? lowest : rules?.rules.version ?? min(lowest, 1 << 52)

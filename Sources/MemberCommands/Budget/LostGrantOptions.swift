@@ -36,9 +36,10 @@ struct LostGrantOptions: ParsableArguments {
         output.remark("The budgets need a new grant, but \(doubt.words).")
         for run in runs { output.remark("Proven to hold no grant: \(run.words).") }
         output.remark(
-            "Every other machine with the enclave's role must be gone, or restarted AFTER your last approval of a grant. That "
-                + "includes each enclave that you unlocked then, even if that seemed to fail. Check it with your cloud's own "
-                + "console. A hidden run costs one more budget in every window, until its grant ends.")
+            "Every other machine with the enclave's role must be gone, or restarted AFTER your last approval of a "
+                + "grant. That includes each enclave that you unlocked then, even if that seemed to fail. Check it "
+                + "with your cloud's own console. A hidden run costs one more budget in every window, until its "
+                + "grant ends.")
         guard (try? Confirmation.ask("Are they all gone or restarted?", isGiven: machinesGone, in: session)) != nil
         else { return nil }
         var files = spent
