@@ -16,6 +16,7 @@ from instances import Instance, Quorum
 from rules_trial import SMALL, Members, payment
 from wallet_trial import Trial
 
+CALLS_A_SECOND = 3000  # more than are answered, so that none is sent twice
 SOURCE = {"seed_type": "hot", "seed_data": "1"}
 PAYMENT = json.dumps(SOURCE | payment(49))
 
@@ -41,7 +42,7 @@ def with_budget(chosen: argparse.Namespace, trial: Trial) -> dict[str, list[dict
 
         def calls() -> pathlib.Path:
             file = trial.folder / f"calls{next(nonces)}"
-            bodies = (json.dumps(SOURCE | payment(49, nonce=next(nonces))) for _ in range(int(8000 * chosen.seconds)))
+            bodies = (json.dumps(SOURCE | payment(49, nonce=next(nonces))) for _ in range(CALLS_A_SECOND * chosen.seconds))
             file.write_text("".join(f"{members.header('/sign', body)}\t{body}\n" for body in bodies))
             return file
 
