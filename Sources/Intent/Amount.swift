@@ -68,10 +68,13 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
 
     /// In a larger unit, exactly: `1.5` for 1500 with 3 decimals.
     package func text(decimals: Int) -> String {
-        let digits = String(repeating: "0", count: max(0, decimals + 1 - description.count)) + description
-        var fraction = digits.suffix(decimals)
-        while fraction.last == "0" { fraction.removeLast() }
-        return digits.dropLast(decimals) + (fraction.isEmpty ? "" : ".\(fraction)")
+        let own = Self.converted(bytes, from: 256, to: 10)
+        var digits = [UInt8](repeating: 0, count: max(0, decimals + 1 - own.count)) + own
+        let wholeCount = digits.count - decimals
+        while digits.count > wholeCount, digits.last == 0 { digits.removeLast() }
+        for place in digits.indices { digits[place] += UInt8(ascii: "0") }
+        if digits.count > wholeCount { digits.insert(UInt8(ascii: "."), at: wholeCount) }
+        return String(decoding: digits, as: UTF8.self)
     }
 
     /// This number times a factor, plus another number.

@@ -42,7 +42,8 @@ def with_budget(chosen: argparse.Namespace, trial: Trial) -> dict[str, list[dict
 
         def calls() -> pathlib.Path:
             file = trial.folder / f"calls{next(nonces)}"
-            bodies = (json.dumps(SOURCE | payment(49, nonce=next(nonces))) for _ in range(CALLS_A_SECOND * chosen.seconds))
+            count = CALLS_A_SECOND * chosen.seconds
+            bodies = (json.dumps(SOURCE | payment(49, nonce=next(nonces))) for _ in range(count))
             file.write_text("".join(f"{members.header('/sign', body)}\t{body}\n" for body in bodies))
             return file
 

@@ -25,6 +25,12 @@ struct BudgetCount: Sendable {
         }
     }
 
+    /// What has not returned by now.
+    mutating func spent(at now: Int64) -> WholeUnits {
+        expire(at: now)
+        return spent
+    }
+
     /// Counts an amount that is signed now. It returns after its window, and at most one slot later.
     ///
     /// - Returns: when it returns.

@@ -87,8 +87,9 @@ struct Ledger: Sendable {
         var shortages: [OverBudget] = []
         for (budget, cost) in costs {
             let added = cost.reduced(by: counted.first { $0.budget == budget.identity }?.amount ?? .zero)
+            let spent = counts[budget.identity]?.spent(at: now) ?? .zero
+            guard !added.isZero, spent + added > budget.limit else { continue }
             let count = count(of: budget.identity, at: now)
-            guard !added.isZero, count.spent + added > budget.limit else { continue }
             let short = ShortBudget(
                 name: budget.name, left: budget.identity.text(budget.limit.reduced(by: count.spent)),
                 wait: count.time(toFit: added, within: budget.limit).map { $0 - now })

@@ -103,7 +103,7 @@ package struct Budget: Sendable {
 extension [Budget] {
     /// Whether one of them counts an asset.
     package func cover(_ asset: Asset, on network: Network, chainID: Amount?) -> Bool {
-        contains { !$0.entries(for: asset, on: network, chainID: chainID).isEmpty }
+        contains { $0.assets.contains { $0.matches(asset, chainID: chainID) && $0.network == network.name } }
     }
 }
 

@@ -30,7 +30,7 @@ package struct Charge: Equatable, Sendable {
 
     package var json: JSONValue {
         .fields([
-            "budget": .string(budget.name), "window_ms": .number(budget.window), "amount": .string("\(amount)"),
+            "budget": .string(budget.name), "window_ms": .number(budget.window), "amount": .string(amount.description),
             "symbol": .string(budget.symbol), "ms": time.map { .number($0) },
         ])
     }
