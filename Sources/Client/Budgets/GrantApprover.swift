@@ -34,7 +34,7 @@ package enum GrantDoubt: Sendable {
 
 /// Decides which grant a member approves, and signs it. `docs/decisions/0013-one-grant.md` has the argument.
 package struct GrantApprover: Sendable {
-    /// A member's approval, or why there is none.
+    /// A member's approval, or why the member does not approve.
     package enum Outcome: Sendable {
         case approved(SignedText, GrantTerms)
         /// A run holds a grant that lasts as long as the rules.

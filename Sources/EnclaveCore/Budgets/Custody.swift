@@ -30,7 +30,7 @@ struct Grant: Sendable {
 
 /// One run's part in the grant. It begins empty at each start, and is never copied with the key.
 struct Custody: Sendable {
-    /// Why a ticket is no longer valid.
+    /// What has used a ticket up.
     private enum Use: Sendable {
         case grant, handover
         /// Its challenge got no answer in time.

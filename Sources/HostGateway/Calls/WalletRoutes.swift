@@ -63,7 +63,7 @@ struct WalletRoutes: Sendable {
             })
     }
 
-    /// Budgets would decide, so the peer with their grant must. If there is none, the enclave's own result stands.
+    /// Passes the call to the peer with the grant. If no peer has it, answers with this enclave's result.
     private func answerWithoutGrant(
         _ result: WalletResult, to received: Received, _ call: WalletRequest.Call, isRepeat: Bool
     ) throws -> Answer {

@@ -67,7 +67,7 @@ struct LostGrantOptions: ParsableArguments {
 }
 
 extension GrantApprover.Outcome {
-    /// The approval, after a remark on what it says or why there is none.
+    /// Tells the member what they approve, or why they do not, and returns the approval.
     func remarked(on output: CommandOutput) -> SignedText? {
         switch self {
         case .notNeeded: return nil
