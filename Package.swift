@@ -54,7 +54,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
-        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
     targets: [
@@ -160,9 +159,19 @@ let package = Package(
             linkerSettings: standalone
         ),
 
-        // MARK: The REST contract, for the gateway and its clients
+        // MARK: The REST contract and HTTP, for the gateway and its clients
 
         .target(name: "Contract", dependencies: ["Networks", "Protocol", "TextFormats"]),
+
+        .target(
+            name: "HTTPClient",
+            dependencies: [
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "NIOSSL", package: "swift-nio-ssl"),
+            ]
+        ),
 
         // MARK: The TAP network, for the gateway and the operator's tool
 
@@ -174,9 +183,8 @@ let package = Package(
             name: "HostGateway",
             dependencies: [
                 "CLinux", "CTokenHash", "Contract", "Networks", "ProcessStart", "Protocol", "Settings", "StructuredLog",
-                "TAPNetwork", "TextFormats",
+                "HTTPClient", "TAPNetwork", "TextFormats",
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
@@ -206,9 +214,8 @@ let package = Package(
             name: "Client",
             dependencies: [
                 "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
-                "Protocol",
-                "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats", "Wallets",
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                "HTTPClient", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
+                "Wallets",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -259,6 +266,14 @@ let package = Package(
         .testTarget(name: "TextFormatsTests", dependencies: ["TextFormats", "VectorKit"]),
         .testTarget(name: "ContractTests", dependencies: ["Contract", "Networks", "Protocol", "TextFormats"]),
         .testTarget(name: "ProtocolTests", dependencies: ["ProcessKit", "Protocol", "TextFormats", "VectorKit"]),
+        .testTarget(
+            name: "HTTPClientTests",
+            dependencies: [
+                "HTTPClient", .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+            ]
+        ),
         .testTarget(name: "SettingsTests", dependencies: ["Settings", "TextFormats"]),
         .testTarget(
             name: "StructuredLogTests",
@@ -314,8 +329,7 @@ let package = Package(
         .testTarget(
             name: "HostGatewayTests",
             dependencies: [
-                "Contract", "HostGateway", "Protocol", "Settings", "TAPNetwork",
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                "Contract", "HTTPClient", "HostGateway", "Protocol", "Settings", "TAPNetwork",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
@@ -437,7 +451,7 @@ if Context.environment["RENCLAVE_BENCH"] != nil {
 
 // MARK: Some targets alone
 
-/// `RENCLAVE_TESTS=QuorumTests,ProtocolTests swift test` builds these test targets and what they import, nothing else.
+/// `RENCLAVE_TESTS=QuorumTests,ProtocolTests make test-swift` builds only these test targets and what they import.
 /// `scripts/build.sh` does the same for executables.
 if let names = Context.environment["RENCLAVE_PRODUCTS"] ?? Context.environment["RENCLAVE_TESTS"] {
     var needed: Set<String> = []

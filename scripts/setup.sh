@@ -27,7 +27,6 @@ libsodium-dev|-|locked memory and random numbers in the enclave
 libssl-dev|-|SHA-2, HMAC and PBKDF2 in the enclave (libcrypto)
 libsecp256k1-dev|-|keys and signatures of Bitcoin and Ethereum
 libutf8proc-dev|-|Unicode normalisation of seed phrases and passphrases
-zlib1g-dev|-|compressed answers in the HTTP client of the gateway and the renclave tool
 curl|curl|sends the first requests of the README
 jq|jq|reads their answers
 '

@@ -25,10 +25,9 @@ common='libc\.so\.6|libm\.so\.6|libgcc_s\.so\.1|libstdc\+\+\.so\.6|ld-linux-(x86
 common+='|libswift(Core|Glibc|SwiftOnoneSupport|Synchronization|_Concurrency|_RegexParser|_StringProcessing)\.so'
 common+='|libFoundationEssentials\.so|lib(dispatch|swiftDispatch|BlocksRuntime)\.so'
 secrets='lib(sodium|crypto|secp256k1|utf8proc)\.so\.[0-9]+'
-# The HTTP client needs zlib, but its decompression is disabled.
-gateway_libraries="^(?!($common|libz\.so\.1)$)"
+gateway_libraries="^(?!($common)$)"
 enclave_libraries="^(?!($common|$secrets)$)"
-tool_libraries="^(?!($common|$secrets|libz\.so\.1)$)"
+tool_libraries="^(?!($common|$secrets)$)"
 
 # Symbols that must not be in the gateway: those of libraries for secrets and of enclave modules. BoringSSL's symbols
 # have a prefix, except for three hooks.
@@ -37,7 +36,7 @@ gateway_symbols+='|^\$s(11EnclaveCore|14EnclaveCommand|12SecretMemory|6Quorum|11
 gateway_symbols+='|19EmulatedAttestation|7CSodium|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
 gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|6Chains|5Rules|8AuditLog)|^(secp256k1|renclave_k256)_'
 # Symbols that must not be in an enclave: network code.
-enclave_symbols='^\$s[0-9]+_?(NIO|AsyncHTTPClient|HostGateway|TAPNetwork)'
+enclave_symbols='^\$s[0-9]+_?(NIO|HTTPClient|HostGateway|TAPNetwork)'
 enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'
 # Symbols that must not be in the production enclave.
 development_symbols='^\$s19EmulatedAttestation'
@@ -184,17 +183,17 @@ finds() { same "the pattern $1" "$(printf '%s\n' $2)" "$(printf '%s\n' $2 $3 | g
 self_check() {
     local parts
     finds "$gateway_libraries" 'libsodium.so.23 libcrypto.so.3 libFoundation.so libssl.so.3' \
-        'libc.so.6 libswiftCore.so libz.so.1'
+        'libc.so.6 libswiftCore.so'
     finds "$enclave_libraries" 'libcurl.so.4 libFoundation.so lib_FoundationICU.so libz.so.1 libssl.so.3' \
         'libc.so.6 libFoundationEssentials.so libdispatch.so libsodium.so.23 libcrypto.so.3'
-    finds "$tool_libraries" 'libFoundation.so libssl.so.3' 'libc.so.6 libz.so.1 libcrypto.so.3'
+    finds "$tool_libraries" 'libFoundation.so libssl.so.3' 'libc.so.6 libcrypto.so.3'
     finds "$gateway_symbols" 'sodium_malloc crypto_auth EVP_DigestInit_ex OPENSSL_cleanse OPENSSL_memory_allocate
         $s11EnclaveCore8MnemonicV $s12SecretMemory0A5ArenaC $s6Quorum5ShareV $s11Attestation8DocumentV
         $s19EmulatedAttestation4RootV $s7CSodiumMXM $s10Primitives4P256O $s11CPrimitivesMXM
         renclave_p256_sign $s6Crypto6SHA256V' \
         'CNIOBoringSSL_EVP_DigestInit OPENSSL_memory_alloc $s8Protocol11AttestationV $s7NIOCore main'
     finds "$enclave_symbols" '$s7NIOCore10ByteBufferV $s8NIOPosixMXM CNIOLinux_mmsg
-        $s15AsyncHTTPClient0B0C $s11HostGateway5RouteV' '$s7Logging6LoggerV sodium_malloc $s11EnclaveCore8MnemonicV'
+        $s10HTTPClientAAC $s11HostGateway5RouteV' '$s7Logging6LoggerV sodium_malloc $s11EnclaveCore8MnemonicV'
     finds "$development_symbols" '$s19EmulatedAttestation4RootV' '$s11EnclaveCore8MnemonicV'
 
     mkdir -p "$work"/planted/{EnclaveCore,HostGateway,CLinux,CPrimitives/include}

@@ -52,7 +52,8 @@ for package in renclave-server renclave; do
     root=debian/$package
     install -m 644 debian/copyright "$root/usr/share/doc/$package"
     gzip -9nc debian/changelog >"$root/usr/share/doc/$package/changelog.gz"
-    install -m 644 -D "$root.lintian-overrides" "$root/usr/share/lintian/overrides/$package"
+    [[ ! -f $root.lintian-overrides ]] ||
+        install -m 644 -D "$root.lintian-overrides" "$root/usr/share/lintian/overrides/$package"
     mkdir "$root/DEBIAN"
     for script in postinst prerm postrm; do
         [[ ! -f $root.$script ]] || install -m 755 "$root.$script" "$root/DEBIAN/$script"

@@ -91,27 +91,9 @@ package struct GrantApprover: Sendable {
         _ record: inout GrantMemory.Record?, until end: Int64, _ situation: GrantSituation,
         _ resolve: (GrantDoubt) async throws -> GrantTerms.Loss?
     ) async throws -> Choice {
-        let members = manifest.manifestSet.identity
-        // The argument that two grants share a member holds only within one set.
-        let mayNotKnow = record.map { $0.members != members } ?? haveMembersChanged
-        if let holder = situation.runs.holder?.status, let grant = holder.grant, holder.custody == .held || !mayNotKnow
-        {
-            if let cause = objection(to: grant, record) {
-                if holder.custody == .held { return .decline(cause) }
-            } else {
-                record = GrantMemory.Record(
-                    grant: grant.identifier, validUntil: max(grant.validUntil, record?.validUntil ?? 0),
-                    since: grant.since,
-                    members: members, first: nil)
-                return end > grant.validUntil ? .sign(grant.identifier, .renewal) : .keep
-            }
-        }
-        let tickets =
-            [situation.waiting].compactMap(\.self)
-            + situation.runs.filter { $0.status.custody != .expected }.map(\.status.ticket)
-        let begun = [record?.grant].compactMap(\.self) + situation.others.reversed().map(\.grant)
-        guard let ticket = begun.first(where: tickets.contains) ?? tickets.first else {
-            guard let record, !mayNotKnow else { return .decline("no enclave with the key was reached") }
+        if let choice = renewal(&record, until: end, situation) { return choice }
+        guard let ticket = ticket(after: record, situation) else {
+            guard let record, knowsAllGrants(record) else { return .decline("no enclave with the key was reached") }
             return .sign(record.grant, .renewal)
         }
         let before = now + Limits.longestApprovalMilliseconds
@@ -119,24 +101,65 @@ package struct GrantApprover: Sendable {
         if record?.grant == ticket, case .new(let loss, let notBefore, _) = record?.first?.kind {
             let revised = situation.hasFigures && loss.isByChoice ? try await resolve(.revised) : nil
             kind = .new(revised ?? loss, notBefore: notBefore, before: before)
-        } else if let doubt = record.flatMap({
-            $0.validUntil > now ? GrantDoubt.lost(approvedAt: $0.since, until: $0.validUntil) : nil
-        })
-            ?? (mayNotKnow ? .otherMembers : nil)
-        {
+        } else if let doubt = doubt(record) {
             guard let loss = try await resolve(doubt) else { return .decline(doubt.words) }
             kind = .new(loss, notBefore: 0, before: before)
+        } else if let ended = record?.validUntil {
+            kind = .new(.endedAt(ended), notBefore: ended, before: before)
         } else {
-            kind = .new(
-                record.map { .endedAt($0.validUntil) } ?? .none, notBefore: record?.validUntil ?? 0, before: before)
+            kind = .new(.none, notBefore: 0, before: before)
         }
-        let time =
-            situation.runs.first { $0.status.ticket == ticket }?.status.time ?? now - Limits.clockSkewMilliseconds
-        let signedEnd = record?.grant == ticket ? record?.validUntil ?? end : end
-        record = GrantMemory.Record(
-            grant: ticket, validUntil: signedEnd, since: max(time, (record?.since ?? 0) + 1), members: members,
-            first: GrantTerms(grant: ticket, kind, rulesVersion: 0, validUntil: end))
+        record = self.record(ofNew: ticket, kind, until: end, after: record, situation)
         return .sign(ticket, kind)
+    }
+
+    /// The argument that two grants share a member holds only within one set of members.
+    private func knowsAllGrants(_ record: GrantMemory.Record?) -> Bool {
+        guard let record else { return !haveMembersChanged }
+        return record.members == manifest.manifestSet.identity
+    }
+
+    /// What to do about a grant that a run shows; nil if a new one is needed.
+    private func renewal(_ record: inout GrantMemory.Record?, until end: Int64, _ situation: GrantSituation) -> Choice?
+    {
+        guard let holder = situation.runs.holder?.status, let grant = holder.grant else { return nil }
+        let isInForce = holder.custody == .held
+        guard isInForce || knowsAllGrants(record) else { return nil }
+        if let cause = objection(to: grant, record) { return isInForce ? .decline(cause) : nil }
+        record = GrantMemory.Record(
+            grant: grant.identifier, validUntil: max(grant.validUntil, record?.validUntil ?? 0), since: grant.since,
+            members: manifest.manifestSet.identity, first: nil)
+        return end > grant.validUntil ? .sign(grant.identifier, .renewal) : .keep
+    }
+
+    /// The ticket for a new grant: one that this member or another has begun to approve, or else the first.
+    private func ticket(after record: GrantMemory.Record?, _ situation: GrantSituation) -> [UInt8]? {
+        let open =
+            [situation.waiting].compactMap(\.self)
+            + situation.runs.filter { $0.status.custody != .expected }.map(\.status.ticket)
+        let begun = [record?.grant].compactMap(\.self) + situation.others.reversed().map(\.grant)
+        return begun.first(where: open.contains) ?? open.first
+    }
+
+    /// Why an earlier grant may still be in use; nil if there is none, or it has ended.
+    private func doubt(_ record: GrantMemory.Record?) -> GrantDoubt? {
+        if let record, record.validUntil > now { return .lost(approvedAt: record.since, until: record.validUntil) }
+        return knowsAllGrants(record) ? nil : .otherMembers
+    }
+
+    /// What the member remembers of a new grant. It is always later than the one before.
+    private func record(
+        ofNew ticket: [UInt8], _ kind: GrantTerms.Kind, until end: Int64, after earlier: GrantMemory.Record?,
+        _ situation: GrantSituation
+    ) -> GrantMemory.Record {
+        let run = situation.runs.first { $0.status.ticket == ticket }
+        let time = run?.status.time ?? now - Limits.clockSkewMilliseconds
+        var signedEnd = end
+        if let earlier, earlier.grant == ticket { signedEnd = earlier.validUntil }
+        return GrantMemory.Record(
+            grant: ticket, validUntil: signedEnd, since: max(time, (earlier?.since ?? 0) + 1),
+            members: manifest.manifestSet.identity,
+            first: GrantTerms(grant: ticket, kind, rulesVersion: 0, validUntil: end))
     }
 
     /// Why this member must not renew a grant that a run shows.

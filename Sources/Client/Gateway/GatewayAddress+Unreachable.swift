@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import AsyncHTTPClient
 import Glibc
+import HTTPClient
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -26,29 +26,16 @@ extension GatewayAddress {
         case let error as IOError:
             // The string belongs to the C library and is copied at once.
             return unsafe String(cString: strerror(error.errnoCode)).lowercased()
-        case let error as HTTPClientError:
-            return Self.cause(of: error)
-        case HTTPParserError.invalidEOFState:
-            return Self.cause(of: .remoteConnectionClosed)
+        case HTTPClientError.connectTimeout:
+            return "the connection attempt took too long"
+        case HTTPClientError.closed:
+            return "the connection was closed before the answer was complete"
         case is HTTPParserError:
             return "the server there does not speak HTTP"
-        case is ChannelError:
-            return "the connection attempt took too long"
         default:
             return isEncrypted
                 ? "the encrypted connection failed (does the server use https, and is its certificate trusted here?)"
                 : "the connection failed"
-        }
-    }
-
-    private static func cause(of error: HTTPClientError) -> String {
-        switch error {
-        case .connectTimeout, .tlsHandshakeTimeout, .getConnectionFromPoolTimeout:
-            "the connection attempt took too long"
-        case .remoteConnectionClosed:
-            "the connection was closed before the answer was complete"
-        default:
-            error.shortDescription.lowercased()
         }
     }
 }

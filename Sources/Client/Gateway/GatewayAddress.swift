@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import HTTPClient
+
 /// The gateway's address: `http` or `https`, a host, and optionally a port and a path prefix.
 ///
 /// Addresses with a user name or password are refused, because other users can read arguments and the environment.
@@ -11,10 +13,13 @@ package struct GatewayAddress: Sendable, Equatable {
     package let text: String
     /// The host in lower case; an IPv6 address has no brackets.
     let host: String
+    private let port: UInt16?
+    /// Empty, or a slash and more.
+    package let path: String
     package let isEncrypted: Bool
 
     /// The address where `renclave-host` listens by default.
-    package static let standard = GatewayAddress(text: "http://127.0.0.1:3000", host: "127.0.0.1", isEncrypted: false)
+    package static let standard = GatewayAddress(loopbackPort: 3000)
 
     /// The rule for addresses, for error messages.
     package static let rule =
@@ -32,13 +37,21 @@ package struct GatewayAddress: Sendable, Equatable {
         }
         self.text = "\(scheme)://\(authority.lowercased())\(path)"
         self.host = host
+        port = authority.lastIndex(of: ":").flatMap { UInt16(authority[$0...].dropFirst()) }
+        self.path = String(path)
         isEncrypted = scheme == "https"
     }
 
-    private init(text: String, host: String, isEncrypted: Bool) {
-        self.text = text
-        self.host = host
-        self.isEncrypted = isEncrypted
+    private init(loopbackPort: UInt16) {
+        text = "http://127.0.0.1:\(loopbackPort)"
+        host = "127.0.0.1"
+        port = loopbackPort
+        path = ""
+        isEncrypted = false
+    }
+
+    package var origin: HTTPOrigin {
+        HTTPOrigin(host: host, port: port ?? (isEncrypted ? 443 : 80), isEncrypted: isEncrypted)
     }
 
     /// Whether data sent to this address stays on this machine.

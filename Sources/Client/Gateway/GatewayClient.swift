@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import AsyncHTTPClient
 package import Contract
+import HTTPClient
 import NIOCore
 import NIOHTTP1
 import NIOSSL
@@ -46,14 +46,11 @@ package struct GatewayClient: Sendable {
         of addresses: [GatewayAddress], timeLimit: Duration?, credentials: GatewayCredentials = GatewayCredentials(),
         _ body: ([GatewayClient]) async throws -> Result
     ) async throws -> Result {
-        var configuration = configuration
-        configuration.tlsConfiguration = credentials.tls
-        return try await HTTPClient.withHTTPClient(configuration: configuration) { http in
-            try await body(
-                addresses.map {
-                    GatewayClient(address: $0, http: http, exchangeLimit: timeLimit, credentials: credentials)
-                })
-        }
+        let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: bodyLimit)
+        defer { http.closeIdleConnections() }
+        return try await body(
+            addresses.map { GatewayClient(address: $0, http: http, exchangeLimit: timeLimit, credentials: credentials) }
+        )
     }
 
     private static func within<Result: Sendable>(
@@ -61,15 +58,10 @@ package struct GatewayClient: Sendable {
         of address: GatewayAddress,
         _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        try await withThrowingTaskGroup(of: Result.self) { group in
-            group.addTask { try await body() }
-            group.addTask {
-                try await Task.sleep(for: timeLimit)
-                throw CommandFailure.unreachable(address, because: "no answer within \(timeLimit.components.seconds) s")
-            }
-            defer { group.cancelAll() }
-            guard let result = try await group.next() else { throw CancellationError() }
-            return result
+        do {
+            return try await withTimeLimit(timeLimit, body)
+        } catch is TimeLimitExceeded {
+            throw CommandFailure.unreachable(address, because: "no answer within \(timeLimit.components.seconds) s")
         }
     }
 
@@ -84,12 +76,8 @@ package struct GatewayClient: Sendable {
         signer: CallerKey.Signer? = nil
     ) async throws(CommandFailure) -> GatewayAnswer {
         let query = option ? call.option.map { "?\($0.name)" + (value.map { "=\($0)" } ?? "") } : nil
-        var request = HTTPClientRequest(url: address.text + call.path + (query ?? ""))
-        if call.method == .post {
-            request.method = .POST
-            request.headers.add(name: "Content-Type", value: "application/json")
-            request.body = .bytes(body)
-        }
+        var request = JSONRequest(address.path + call.path + (query ?? ""), posting: call.method == .post ? body : nil)
+        request.headers.add(name: "User-Agent", value: "renclave/\(Version.product)")
         if let header = try CommandFailure.explaining({ try signer?(call, body) })
             ?? credentials.authorization(for: address)
         {
@@ -98,40 +86,22 @@ package struct GatewayClient: Sendable {
         return try await exchange(request)
     }
 
-    private func exchange(_ request: HTTPClientRequest) async throws(CommandFailure) -> GatewayAnswer {
-        var request = request
-        request.headers.add(name: "Accept", value: "application/json")
-        request.headers.add(name: "User-Agent", value: "renclave/\(Version.product)")
+    private func exchange(_ request: JSONRequest) async throws(CommandFailure) -> GatewayAnswer {
         do {
-            guard let exchangeLimit else { return try await Self.answer(to: request, http) }
-            let asked = request
-            return try await Self.within(exchangeLimit, of: address) { try await Self.answer(to: asked, http) }
+            guard let exchangeLimit else { return try await answer(to: request) }
+            return try await Self.within(exchangeLimit, of: address) { try await answer(to: request) }
         } catch let failure as CommandFailure {
             throw failure
-        } catch is NIOTooManyBytesError {
+        } catch HTTPClientError.tooLong {
             throw .failed("\(address.text) sent more than \(Self.bodyLimit) bytes, which are not shown.")
         } catch {
             throw .unreachable(address, because: address.cause(of: error))
         }
     }
 
-    private static func answer(to request: HTTPClientRequest, _ http: HTTPClient) async throws -> GatewayAnswer {
-        // The time limit applies outside, because this deadline covers only the head of the answer.
-        let response = try await http.execute(request, deadline: .distantFuture)
+    private func answer(to request: JSONRequest) async throws -> GatewayAnswer {
+        let reply = try await http.send(request, to: address.origin, tls: credentials.tls)
         return GatewayAnswer(
-            status: Int(response.status.code),
-            requestIdentifier: response.headers.first(name: "X-Request-Id"),
-            body: Array(buffer: try await response.body.collect(upTo: bodyLimit))
-        )
-    }
-
-    private static var configuration: HTTPClient.Configuration {
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.decompression = .disabled
-        configuration.httpVersion = .http1Only
-        configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.timeout.connect = .seconds(5)
-        return configuration
+            status: reply.status, requestIdentifier: reply.headers.first(name: "X-Request-Id"), body: reply.body)
     }
 }

@@ -158,7 +158,7 @@ struct Custody: Sendable {
         guard challenge != ticket || challengedAt == nil else { return }
         switch use(of: challenge) {
         case .handover: throw RequestError(.handoverUsed, message: "This run has already taken this handover.")
-        case .lapse: throw RequestError(.handoverLate, message: "The challenge of this handover is no longer open.")
+        case .lapse: throw RequestError(.handoverLate, message: "The challenge of this handover has lapsed.")
         case .grant, nil: throw RequestError(.handoverForOtherRun, message: "This handover is for another run.")
         }
     }

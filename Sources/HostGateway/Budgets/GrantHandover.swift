@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import HTTPClient
 import Logging
 import Protocol
 import ServiceLifecycle
@@ -56,7 +57,7 @@ final class GrantHandover: Sendable {
                 return true
             }
             return false
-        } ?? false
+        }
     }
 
     /// The ready peers with this key, those with the newest rules first. One with older rules would sign nothing until

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import AsyncHTTPClient
 import Contract
+import HTTPClient
 import HTTPTypes
 import NIOCore
 import NIOHTTP1
@@ -45,36 +45,38 @@ final class GrantHolder: ServiceLifecycle.Service {
         self.peers = peers
         self.enclave = enclave
         self.timeout = timeout
-        var configuration = PeerClient.configuration(peers.patience)
-        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
-        http = HTTPClient(eventLoopGroup: peers.eventLoopGroup, configuration: configuration)
+        http = PeerClient.http(on: peers.eventLoopGroup, peers.patience)
     }
 
     func run() async {
         try? await gracefulShutdown()
-        try? await http.shutdown()
+        http.closeIdleConnections()
     }
 
     /// Sends a call to the holder. Sending it twice is safe, because the same operation counts once.
     ///
     /// - Parameter mayReturn: whether this instance's enclave may get the call again.
     func pass(_ received: Received, mayReturn: Bool) async -> Outcome {
+        if let holder = known.withLock({ $0 }), let answer = await answer(of: holder, to: received) {
+            return .answered(answer)
+        }
+        known.withLock { $0 = nil }
+        // The time begins here, because a holder that hangs may have taken longer than all of it.
         let end = ContinuousClock.now + Self.patience
         var misses = 0
-        var holder = known.withLock { $0 }
         repeat {
-            if let endpoint = holder, let answer = await answer(of: endpoint, to: received) { return .answered(answer) }
-            let hasFailed = holder.take() != nil
             switch await find(received.requestIdentifier) {
-            case .peer(let endpoint):
-                holder = endpoint
-                if hasFailed { try? await Task.sleep(for: Self.pause) }
+            case .peer(let holder):
+                if let answer = await answer(of: holder, to: received) {
+                    known.withLock { $0 = holder }
+                    return .answered(answer)
+                }
+                try? await Task.sleep(for: Self.pause)
             case .here: return mayReturn ? .isHere : .nowhere
             case .moving: try? await Task.sleep(for: Self.pause)
             // The peers are not asked at the same instant, so one round can miss a grant that moves.
             case .none: misses += 1
             }
-            known.withLock { [holder] in $0 = holder }
         } while misses < 2 && ContinuousClock.now < end
         return .nowhere
     }

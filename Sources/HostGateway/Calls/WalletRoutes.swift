@@ -67,7 +67,7 @@ struct WalletRoutes: Sendable {
     private func answerWithoutGrant(
         _ result: WalletResult, to received: Received, _ call: WalletRequest.Call, isRepeat: Bool
     ) throws -> Answer {
-        // Members have approved it, and it is signed.
+        // A later rule without budgets has permitted it, and it is signed.
         if result.refusal == nil, result.decision?.receipt != nil || result.decision?.chain != nil {
             return try Self.answer(result)
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import AsyncHTTPClient
+import HTTPClient
 import Logging
 import Protocol
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import AsyncHTTPClient
+import HTTPClient
 import Logging
 import NIOCore
 import Protocol
@@ -134,17 +134,12 @@ final class JoiningService: Service {
         let begin = ContinuousClock.now
         let identifier = identifiers.identifier(proposed: nil)
         if memory.lastOutcome == nil { status.report = .init(state: .joining, reason: "the peers are being asked") }
-        var outcome = JoinRound.Outcome.noReadyPeer([])
-        // The client can only fail while it shuts down, when the outcome is already known.
-        try? await HTTPClient.withHTTPClient(
-            eventLoopGroup: eventLoopGroup,
-            configuration: PeerClient.configuration(manner.patience)
-        ) { http in
-            let round = JoinRound(
-                directory: directory, enclave: enclave, expectedKey: expectedKey, patience: manner.patience,
-                width: manner.width, metrics: metrics, logger: logger, http: http, requestIdentifier: identifier)
-            outcome = await round.run(own: info.enclaveIdentifier)
-        }
+        let http = PeerClient.http(on: eventLoopGroup, manner.patience)
+        defer { http.closeIdleConnections() }
+        let round = JoinRound(
+            directory: directory, enclave: enclave, expectedKey: expectedKey, patience: manner.patience,
+            width: manner.width, metrics: metrics, logger: logger, http: http, requestIdentifier: identifier)
+        let outcome = await round.run(own: info.enclaveIdentifier)
         if !Task.isCancelled { conclude(outcome, after: begin, identifier, &memory) }
         return outcome
     }

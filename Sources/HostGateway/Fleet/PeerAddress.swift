@@ -35,7 +35,7 @@ package struct PeerAddress: Hashable, Sendable {
         }
     }
 
-    /// The host and port as in a URL, for the `Host` header.
+    /// The host and port as in a URL.
     var authority: String {
         "\(Self.bracketed(host)):\(port)"
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOSSL
-import AsyncHTTPClient
 import Contract
+import HTTPClient
 import NIOCore
 import NIOHTTP1
+import NIOSSL
 import Protocol
 
 /// The HTTP client for one exchange with a peer. The size and time of each answer are limited, and there are no
@@ -52,8 +52,7 @@ struct PeerClient: Sendable {
 
     /// - Returns: a nonce of 32 bytes.
     func exportChallenge() async throws(JoinFailure.Cause) -> [UInt8] {
-        var request = request(ExportChallengeCall.call.path)
-        request.method = .POST
+        let request = request(ExportChallengeCall.call.path, body: [])
         return try PeerAnswer.challenge(await answer(to: request, within: patience.answer))
     }
 
@@ -76,7 +75,7 @@ struct PeerClient: Sendable {
     /// Passes on a client's call, with the caller's own signature.
     func pass(
         _ received: Received, _ call: Call, within limit: Duration
-    ) async throws(JoinFailure.Cause) -> Reply {
+    ) async throws(JoinFailure.Cause) -> HTTPReply {
         var request = passed(call, call.path + (received.query.isEmpty ? "" : "?\(received.query)"), received.body)
         if let signature = received.context?.authorization {
             request.headers.add(name: "Authorization", value: signature)
@@ -87,36 +86,23 @@ struct PeerClient: Sendable {
 
     // MARK: HTTP
 
-    /// An answer with any status.
-    struct Reply: Sendable {
-        let status: Int
-        let headers: HTTPHeaders
-        let body: [UInt8]
+    /// A client for peers.
+    static func http(on group: any EventLoopGroup, _ patience: Patience) -> HTTPClient {
+        HTTPClient(on: group, connectTimeout: patience.connecting, bodyLimit: answerLimit)
     }
 
-    private func passed(_ call: Call, _ target: String, _ body: [UInt8]) -> HTTPClientRequest {
-        var request = request(target)
+    private func passed(_ call: Call, _ target: String, _ body: [UInt8]) -> JSONRequest {
+        var request = request(target, body: call.method == .post ? body : nil)
         request.headers.add(name: "Renclave-Passed", value: "1")
-        guard call.method == .post else { return request }
-        request.method = .POST
-        request.headers.add(name: "Content-Type", value: "application/json")
-        request.body = .bytes(body)
         return request
     }
 
-    private func request(_ path: String, posting body: some BodyOfCall) -> HTTPClientRequest {
-        var request = request(path)
-        request.method = .POST
-        request.headers.add(name: "Content-Type", value: "application/json")
-        request.body = .bytes(body.json)
-        return request
+    private func request(_ path: String, posting body: some BodyOfCall) -> JSONRequest {
+        request(path, body: body.json)
     }
 
-    private func request(_ path: String) -> HTTPClientRequest {
-        var request = HTTPClientRequest(url: endpoint.url + path)
-        // The peer's name from `PEERS`, even though the URL has its address.
-        request.headers.add(name: "Host", value: endpoint.peer.authority)
-        request.headers.add(name: "Accept", value: "application/json")
+    private func request(_ target: String, body: [UInt8]? = nil) -> JSONRequest {
+        var request = JSONRequest(target, posting: body)
         request.headers.add(name: "User-Agent", value: "renclave-host/\(Version.product)")
         request.headers.add(name: "X-Request-Id", value: requestIdentifier)
         return request
@@ -124,7 +110,7 @@ struct PeerClient: Sendable {
 
     /// - Returns: the body of an answer with status 200.
     private func answer(
-        to request: HTTPClientRequest,
+        to request: JSONRequest,
         within limit: Duration
     ) async throws(JoinFailure.Cause) -> [UInt8] {
         let reply = try await exchange(request, within: limit)
@@ -133,9 +119,9 @@ struct PeerClient: Sendable {
     }
 
     private func exchange(
-        _ request: HTTPClientRequest,
+        _ request: JSONRequest,
         within limit: Duration
-    ) async throws(JoinFailure.Cause) -> Reply {
+    ) async throws(JoinFailure.Cause) -> HTTPReply {
         do {
             return try await withTimeLimit(limit, sleep: patience.sleep) { try await send(request) }
         } catch {
@@ -143,48 +129,21 @@ struct PeerClient: Sendable {
         }
     }
 
-    private func send(_ request: HTTPClientRequest) async throws -> Reply {
+    private func send(_ request: JSONRequest) async throws -> HTTPReply {
         let credentials = try patience.credentials()
-        @Sendable func send(with http: HTTPClient) async throws -> Reply {
-            var request = request
-            if let token = credentials.token, !request.headers.contains(name: "Authorization") {
-                request.headers.add(name: "Authorization", value: "Bearer \(token)")
-            }
-            // The caller's time limit also covers the body.
-            let response = try await http.execute(request, deadline: .distantFuture)
-            return Reply(
-                status: Int(response.status.code), headers: response.headers,
-                body: Array(buffer: try await response.body.collect(upTo: Self.answerLimit)))
+        var request = request
+        if let token = credentials.token, !request.headers.contains(name: "Authorization") {
+            request.headers.add(name: "Authorization", value: "Bearer \(token)")
         }
-        guard endpoint.peer.isSecure else { return try await send(with: http) }
-        // A client knows one address for each name.
-        var configuration = Self.configuration(patience)
-        configuration.tlsConfiguration = credentials.tls
-        if !endpoint.peer.isNumeric { configuration.dnsOverride = [endpoint.peer.host: endpoint.address] }
-        return try await HTTPClient.withHTTPClient(
-            eventLoopGroup: http.eventLoopGroup, configuration: configuration, send)
+        return try await http.send(request, to: endpoint.origin, tls: credentials.tls)
     }
 
     private static func cause(of error: any Error) -> JoinFailure.Cause {
         switch error {
-        case is TimeLimitExceeded: .timedOut
-        case let error as HTTPClientError where error == .connectTimeout: .timedOut
-        // The connection ended before the answer did.
-        case let error as HTTPParserError where error == .invalidEOFState: .unreachable
-        case is NIOTooManyBytesError, is HTTPParserError: .badAnswer
+        case is TimeLimitExceeded, HTTPClientError.connectTimeout: .timedOut
+        case HTTPClientError.tooLong, is HTTPParserError: .badAnswer
         case let problem as FileProblem: .ownFile(problem)
         default: TLSFault(error).map { .tls($0) } ?? .unreachable
         }
-    }
-
-    /// The configuration of the client for one round.
-    static func configuration(_ patience: Patience) -> HTTPClient.Configuration {
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.decompression = .disabled
-        configuration.httpVersion = .http1Only
-        configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.timeout.connect = TimeAmount(patience.connecting)
-        return configuration
     }
 }

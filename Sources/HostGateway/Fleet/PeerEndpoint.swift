@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import HTTPClient
+
 /// One instance behind a peer's name.
 struct PeerEndpoint: Hashable, Sendable {
     let peer: PeerAddress
     /// IPv4, or IPv6 without brackets.
     let address: String
 
-    /// The URL with the address, so that the name is not looked up again.
+    /// A certificate is for the name. The client connects to the address, so the name is not looked up again.
+    var origin: HTTPOrigin {
+        HTTPOrigin(host: peer.host, address: address, port: peer.port, isEncrypted: peer.isSecure)
+    }
+
+    /// With the address. It is the same for all names of one instance.
     var url: String {
-        // A certificate is for the name. The client then connects to the address.
-        peer.isSecure ? "\(peer)" : "http://\(PeerAddress.bracketed(address)):\(peer.port)"
+        "\(peer.isSecure ? "https" : "http")://\(PeerAddress.bracketed(address)):\(peer.port)"
     }
 }
 

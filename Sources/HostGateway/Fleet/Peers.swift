@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import AsyncHTTPClient
 import Contract
+import HTTPClient
 import Logging
 import NIOCore
 import Protocol
@@ -29,27 +29,20 @@ struct Peers: Sendable {
     }
 
     /// Runs work with a client for each instance.
-    func withClients<Value: Sendable>(requestIdentifier: String, _ work: ([PeerClient]) async -> Value) async -> Value?
-    {
-        let endpoints = await endpoints()
-        var value: Value?
-        // The client can only fail while it shuts down, when the work is done.
-        try? await HTTPClient.withHTTPClient(
-            eventLoopGroup: eventLoopGroup, configuration: PeerClient.configuration(patience)
-        ) { http in
-            value = await work(
-                endpoints.map {
-                    PeerClient(endpoint: $0, requestIdentifier: requestIdentifier, patience: patience, http: http)
-                })
-        }
-        return value
+    func withClients<Value>(requestIdentifier: String, _ work: ([PeerClient]) async -> Value) async -> Value {
+        let http = PeerClient.http(on: eventLoopGroup, patience)
+        defer { http.closeIdleConnections() }
+        return await work(
+            endpoints().map {
+                PeerClient(endpoint: $0, requestIdentifier: requestIdentifier, patience: patience, http: http)
+            })
     }
 
     /// Runs work for all instances at the same time, and collects the results.
     func collect<Value: Sendable>(
         requestIdentifier: String, _ work: @escaping @Sendable (PeerClient) async -> Value?
     ) async -> [Value] {
-        await withClients(requestIdentifier: requestIdentifier) { await $0.collect(until: { _ in false }, work) } ?? []
+        await withClients(requestIdentifier: requestIdentifier) { await $0.collect(until: { _ in false }, work) }
     }
 
     /// The same for work without a result.

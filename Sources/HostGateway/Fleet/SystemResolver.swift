@@ -3,6 +3,7 @@
 
 import Dispatch
 import Glibc
+import HTTPClient
 import NIOCore
 import Synchronization
 

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 from instances import ROOT
 
-TO_RUN = {"git", "binutils", "libsodium-dev", "libssl-dev", "libsecp256k1-dev", "libutf8proc-dev", "zlib1g-dev", "curl",
+TO_RUN = {"git", "binutils", "libsodium-dev", "libssl-dev", "libsecp256k1-dev", "libutf8proc-dev", "curl",
           "jq"}
 
 

@@ -2,13 +2,13 @@
 // Copyright (c) the renclave authors
 
 /// The time limit ended before the work did.
-struct TimeLimitExceeded: Error {}
+package struct TimeLimitExceeded: Error {}
 
 /// Runs work with a time limit. The work is cancelled at the limit, and must react to that.
 ///
 /// - Parameter sleep: returns after a time, or throws if the task is cancelled.
 /// - Throws: ``TimeLimitExceeded``, or what the work throws.
-func withTimeLimit<Value: Sendable>(
+package func withTimeLimit<Value: Sendable>(
     _ limit: Duration,
     sleep: @escaping @Sendable (Duration) async throws -> Void = { try await Task.sleep(for: $0) },
     _ work: @escaping @Sendable () async throws -> Value
