@@ -6,7 +6,6 @@ SHELL := /bin/bash
 .NOTPARALLEL:
 
 PRODUCTS := renclave-host renclave-enclave renclave-enclave-dev renclave genesis_key_generator
-CHECKS := --explicit-target-dependency-import-check error
 SWIFT_SOURCES := Sources Tests Fuzz Benchmarks Package.swift
 RELEASE_DIR = $(shell swift build -c release --show-bin-path)
 DEBUG_DIR = $(shell swift build --show-bin-path)
@@ -17,7 +16,7 @@ PREFIX ?= /usr/local
 .PHONY: run-enclave run-host docker-build docker-test setup-machine image archive test-nitro
 .PHONY: install uninstall deb test-deb
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
-.PHONY: test-system test-documents test-openapi
+.PHONY: test-swift test-system test-documents test-openapi
 .PHONY: fuzz fmt lint clippy bench clean
 
 help: ## List the targets (default)
@@ -41,7 +40,7 @@ build: setup-to-build ## Build the release executables
 	@scripts/check/imports.sh --release
 
 dev-build: setup-to-build ## Build everything in debug mode
-	@swift build $(CHECKS)
+	@scripts/build.sh --debug
 
 build-pair: setup-to-build
 	@scripts/build.sh renclave-enclave-dev renclave-host
@@ -69,6 +68,9 @@ run-host: build-pair ## Run the gateway alone
 
 test: setup-to-test ## Build everything, then run all tests and checks
 	@scripts/test.sh
+
+test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options of "swift test")
+	@scripts/build.sh --test $(ARGS)
 
 test-system: setup-to-test dev-build ## Run the Python tests (ARGS='-n 2 -k WORDS': options of pytest)
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) $(ARGS)

@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Builds products in release mode, all in one go, and shows only the important output.
+# Runs SwiftPM with the project's flags. Other flags in the same folder would make it compile everything again.
 #
-#   scripts/build.sh PRODUCT…
+#   scripts/build.sh PRODUCT…            builds these in release mode, in one go, and shows only the important output
+#   scripts/build.sh --debug [OPTION…]   "swift build", in debug mode
+#   scripts/build.sh --test [OPTION…]    "swift test", in debug mode
 #
 #   RENCLAVE_SYMBOLS=1    keeps the names of functions, for profilers
 #   RENCLAVE_PORTABLE=1   links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
@@ -15,29 +17,39 @@
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
-# By default, Swift's static libraries export every symbol, which keeps unused code in the executable.
-flags=(-c release --static-swift-stdlib -Xlinker --no-export-dynamic)
-[[ -n ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xlinker -s)
-flags+=(-debug-info-format none)
-# Without this, each module puts a hash into the executable that differs in every build of the same code.
-flags+=(-Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen)
-# With a section for each function, the linker drops the unused ones, public ones too.
-flags+=(-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link)
-flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
-if [[ -n ${RENCLAVE_PORTABLE:-} ]]; then
-    # The linker takes a library from the first folder that has it, and this one has only static ones.
-    portable=$PWD/.build/portable
-    mkdir -p "$portable" || exit 1
-    for library in crypto secp256k1 sodium stdc++ utf8proc z; do
-        ln -sf "$(clang -print-file-name="lib$library.a")" "$portable" || exit 1
-    done
-    clang -O2 -fPIC -fno-builtin -c packaging/archive/hypot.c -o "$portable/hypot.o" || exit 1
-    flags+=(-Xlinker "-L$portable" -Xlinker "$portable/hypot.o" -Xlinker --wrap=hypot -Xlinker --wrap=hypotf)
-elif printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
-    # Saves 2 MB in the gateway (DT_RELR). Gateway and tools then need glibc 2.36, which the Debian packages name
-    # themselves, because dpkg-shlibdeps does not notice.
-    flags+=(-Xlinker -z -Xlinker pack-relative-relocs)
-fi
+
+release_flags() {
+    # By default, Swift's static libraries export every symbol, which keeps unused code in the executable.
+    flags=(-c release --static-swift-stdlib -Xlinker --no-export-dynamic)
+    [[ -n ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xlinker -s)
+    flags+=(-debug-info-format none)
+    # Without this, each module puts a hash into the executable that differs in every build of the same code.
+    flags+=(-Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen)
+    # With a section for each function, the linker drops the unused ones, public ones too.
+    flags+=(-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link)
+    flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
+    if [[ -n ${RENCLAVE_PORTABLE:-} ]]; then
+        # The linker takes a library from the first folder that has it, and this one has only static ones.
+        portable=$PWD/.build/portable
+        mkdir -p "$portable" || exit 1
+        for library in crypto secp256k1 sodium stdc++ utf8proc; do
+            ln -sf "$(clang -print-file-name="lib$library.a")" "$portable" || exit 1
+        done
+        clang -O2 -fPIC -fno-builtin -c packaging/archive/hypot.c -o "$portable/hypot.o" || exit 1
+        flags+=(-Xlinker "-L$portable" -Xlinker "$portable/hypot.o" -Xlinker --wrap=hypot -Xlinker --wrap=hypotf)
+    elif printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
+        # Saves 2 MB in the gateway (DT_RELR). Gateway and tools then need glibc 2.36, which the Debian packages name
+        # themselves, because dpkg-shlibdeps does not notice.
+        flags+=(-Xlinker -z -Xlinker pack-relative-relocs)
+    fi
+}
+
+debug_flags() {
+    flags=(--explicit-target-dependency-import-check error --disable-index-store -Xswiftc -use-ld=lld)
+    # A backtrace needs only line numbers. For a debugger, use "swift build --scratch-path" with another folder.
+    flags+=(-debug-info-format none -Xswiftc -gline-tables-only)
+}
+
 terminal=0
 [[ ! -t 1 ]] || terminal=1
 
@@ -59,23 +71,35 @@ show() {
     '
 }
 
-# "swift build --product" takes only one product, and a core would idle at the end of each. So Package.swift leaves out
-# all targets that the products do not need.
-products=$(IFS=, && echo "$*")
 log=$(mktemp) || exit 1
 trap 'rm -f "$log"' EXIT
-build() { RENCLAVE_PRODUCTS=$products swift build "${flags[@]}" "$@" 2>&1 | tee "$log" | show; }
+case ${1:-} in
+    --debug | --test)
+        action=build optimisation=-O0 options=("${@:2}")
+        [[ $1 == --debug ]] || action='test'
+        debug_flags
+        build() { swift "$action" "${flags[@]}" "$@" "${options[@]}" 2>&1 | tee "$log"; }
+        ;;
+    *)
+        optimisation=-O2
+        release_flags
+        # "swift build --product" takes only one product, and a core would idle at the end of each. So Package.swift
+        # leaves out all targets that the products do not need.
+        products=$(IFS=, && echo "$*")
+        build() { RENCLAVE_PRODUCTS=$products swift build "${flags[@]}" "$@" 2>&1 | tee "$log" | show; }
+        ;;
+esac
 
 # swift-crypto and swift-nio-ssl each contain BoringSSL, whose 500 files spend almost half of their time in the same
 # headers of C++. Precompiling those changes no byte of the result.
-headers=$PWD/.build/precompiled/standard
+headers=$PWD/.build/precompiled/standard$optimisation
 precompile() {
     local resources
     resources=$(swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')
     mkdir -p "${headers%/*}"
     printf '#include <%s>\n' algorithm array atomic memory optional string_view type_traits utility >"$headers.h"
-    "${CC:-$resources/../../bin/clang}" -x c++-header -std=c++17 -O2 -fblocks -fPIC -fpch-instantiate-templates \
-        "$headers.h" -o "$headers.pch"
+    "${CC:-$resources/../../bin/clang}" -x c++-header -std=c++17 "$optimisation" -fblocks -fPIC \
+        -fpch-instantiate-templates "$headers.h" -o "$headers.pch"
 }
 
 if [[ -f $headers.pch ]] || precompile; then

@@ -123,7 +123,7 @@ trap 'end_all 130' INT
 trap 'end_all 143' TERM
 
 printf 'Building. The first time takes several minutes.\n'
-begin 'the build' step build.log swift build --build-tests --explicit-target-dependency-import-check error
+begin 'the build' step build.log scripts/build.sh --debug --build-tests
 finish 'the build'
 RENCLAVE_BIN_DIR=$(swift build --show-bin-path) || exit 1
 export RENCLAVE_BIN_DIR # where the end-to-end tests find the executables

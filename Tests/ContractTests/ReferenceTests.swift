@@ -24,7 +24,7 @@ struct ReferenceTests {
             return
         }
         let differences = renewed.split(separator: "\n").difference(from: page.split(separator: "\n"))
-        #expect(differences.isEmpty, "RENCLAVE_WRITE_TABLES=1 swift test --filter ContractTests writes them")
+        #expect(differences.isEmpty, "RENCLAVE_WRITE_TABLES=1 make test-swift writes them")
     }
 
     @Test("every call has a section, and every request with fields a table")
