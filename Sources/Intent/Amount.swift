@@ -11,8 +11,9 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
     /// Zero.
     package static var zero: Amount { Amount(bytes: []) }
 
-    package init(bytes: [UInt8]) {
-        self.bytes = bytes.first == 0 ? Array(bytes.drop { $0 == 0 }) : bytes
+    package init(bytes: consuming [UInt8]) {
+        if bytes.first == 0 { bytes.removeFirst(bytes.firstIndex { $0 != 0 } ?? bytes.count) }
+        self.bytes = bytes
     }
 
     package init(_ value: UInt64) {
@@ -68,8 +69,8 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
 
     /// In a larger unit, exactly: `1.5` for 1500 with 3 decimals.
     package func text(decimals: Int) -> String {
-        let own = Self.converted(bytes, from: 256, to: 10)
-        var digits = [UInt8](repeating: 0, count: max(0, decimals + 1 - own.count)) + own
+        var digits = Self.converted(bytes, from: 256, to: 10)
+        digits.insert(contentsOf: repeatElement(0, count: max(0, decimals + 1 - digits.count)), at: 0)
         let wholeCount = digits.count - decimals
         while digits.count > wholeCount, digits.last == 0 { digits.removeLast() }
         for place in digits.indices { digits[place] += UInt8(ascii: "0") }

@@ -136,14 +136,21 @@ extension Intent {
     /// Equal exactly for transactions that replace each other; nil if nothing can replace this.
     package var replacementKey: [UInt8]? {
         guard case .transaction(_, _, let claim) = subject else { return nil }
-        let place = Array(network.name.utf8) + [0]
+        var key: [UInt8] = []
+        key.reserveCapacity(64)
+        key += network.name.utf8
+        key.append(0)
         switch claim {
         case .nonce(let nonce):
             guard let payer, let chainID else { return nil }
-            return place + [UInt8(clamping: chainID.bytes.count)] + chainID.bytes + payer.bytes + nonce.bytes
-        case .coin(let output): return place + output
+            key.append(UInt8(clamping: chainID.bytes.count))
+            key += chainID.bytes
+            key += payer.bytes
+            key += nonce.bytes
+        case .coin(let output): key += output
         case .none: return nil
         }
+        return key
     }
 
     /// nil unless it is typed data.

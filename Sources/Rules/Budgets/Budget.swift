@@ -85,17 +85,19 @@ package struct Budget: Sendable {
 
     /// Its entries for an asset. What names no chain is valid on every chain, so it can have several.
     package func entries(for asset: Asset, on network: Network, chainID: Amount?) -> [Names.KnownAsset] {
-        assets.filter { $0.matches(asset, chainID: chainID) && $0.network == network.name }
+        assets.filter { $0.stands(for: asset, on: network, chainID: chainID) }
     }
 
     /// What an intent takes of it: payments, allowances in full, and the fee.
     package func cost(of intent: Intent) -> WholeUnits {
         var sum = WholeUnits.zero
-        for money in intent.spending + (intent.fee.map { [Money($0.amount, .coin)] } ?? []) {
-            for entry in entries(for: money.asset, on: intent.network, chainID: intent.chainID) {
-                sum = sum + WholeUnits(money.amount, decimals: entry.decimals)
+        func count(_ amount: Amount, of asset: Asset) {
+            for entry in assets where entry.stands(for: asset, on: intent.network, chainID: intent.chainID) {
+                sum = sum + WholeUnits(amount, decimals: entry.decimals)
             }
         }
+        for money in intent.spending { count(money.amount, of: money.asset) }
+        if let fee = intent.fee { count(fee.amount, of: .coin) }
         return sum
     }
 }
@@ -103,11 +105,15 @@ package struct Budget: Sendable {
 extension [Budget] {
     /// Whether one of them counts an asset.
     package func cover(_ asset: Asset, on network: Network, chainID: Amount?) -> Bool {
-        contains { $0.assets.contains { $0.matches(asset, chainID: chainID) && $0.network == network.name } }
+        contains { $0.assets.contains { $0.stands(for: asset, on: network, chainID: chainID) } }
     }
 }
 
 extension Names.KnownAsset {
+    fileprivate func stands(for asset: Asset, on network: Network, chainID: Amount?) -> Bool {
+        matches(asset, chainID: chainID) && self.network == network.name
+    }
+
     /// `BTC` also stands for `test BTC`.
     func isCalled(_ text: String) -> Bool { symbol == text || symbol.hasSuffix(" \(text)") }
 }
