@@ -67,6 +67,7 @@ let package = Package(
         .target(name: "CPrimitives", linkerSettings: [.linkedLibrary("crypto"), .linkedLibrary("secp256k1")]),
         .target(name: "CNetwork"),
         .target(name: "CTokenHash"),
+        .target(name: "CRecovery", linkerSettings: [.linkedLibrary("secp256k1")]),
 
         // MARK: What both processes share
 
@@ -173,6 +174,9 @@ let package = Package(
             ]
         ),
 
+        .target(
+            name: "Prometheus", dependencies: ["TextFormats", .product(name: "CoreMetrics", package: "swift-metrics")]),
+
         // MARK: The TAP network, for the gateway and the operator's tool
 
         .target(name: "TAPNetwork", dependencies: ["CNetwork"]),
@@ -183,7 +187,7 @@ let package = Package(
             name: "HostGateway",
             dependencies: [
                 "CLinux", "CTokenHash", "Contract", "Networks", "ProcessStart", "Protocol", "Settings", "StructuredLog",
-                "HTTPClient", "TAPNetwork", "TextFormats",
+                "HTTPClient", "Prometheus", "TAPNetwork", "TextFormats",
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -223,11 +227,27 @@ let package = Package(
             ]
         ),
         .target(
+            name: "Signer",
+            dependencies: [
+                "CRecovery", "Chains", "Client", "Contract", "HTTPClient", "Intent", "Networks", "Primitives",
+                "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
+                .product(name: "CoreMetrics", package: "swift-metrics"),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+                .product(name: "UnixSignals", package: "swift-service-lifecycle"),
+            ]
+        ),
+        .target(
             name: "MemberCommands",
             dependencies: [
                 "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
                 "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
+                "Settings", "Signer", "StructuredLog",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                .product(name: "Logging", package: "swift-log"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
                 .product(name: "X509", package: "swift-certificates"),
             ]
@@ -274,6 +294,7 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
             ]
         ),
+        .testTarget(name: "SignerTests", dependencies: ["Signer"]),
         .testTarget(name: "SettingsTests", dependencies: ["Settings", "TextFormats"]),
         .testTarget(
             name: "StructuredLogTests",
@@ -329,7 +350,7 @@ let package = Package(
         .testTarget(
             name: "HostGatewayTests",
             dependencies: [
-                "Contract", "HTTPClient", "HostGateway", "Protocol", "Settings", "TAPNetwork",
+                "Contract", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings", "TAPNetwork",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
@@ -395,6 +416,7 @@ var fuzzTargets: [Target] = [
     .executableTarget(name: "FuzzNetwork", dependencies: ["FuzzKit", "TAPNetwork"]),
     .executableTarget(
         name: "FuzzEnvelope", dependencies: ["FuzzKit", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+    .executableTarget(name: "FuzzRPC", dependencies: ["Chains", "Contract", "FuzzKit", "Signer"]),
     .executableTarget(name: "FuzzShares", dependencies: ["FuzzKit", "Quorum", "SecretMemory"]),
     .executableTarget(
         name: "FuzzQuorumRequests",

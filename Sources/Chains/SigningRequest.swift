@@ -48,7 +48,7 @@ package struct SigningRequest: Sendable {
     }
 
     /// The path of the key that signs.
-    var path: DerivationPath { namedPath ?? network.defaultPath }
+    package var path: DerivationPath { namedPath ?? network.defaultPath }
 
     /// Lets the network's family read the content.
     ///

@@ -90,7 +90,7 @@ package final class HTTPClient: Sendable {
         let port = Int(origin.port)
         // Without a name, NIOSSL compares the certificate with the address of the connection.
         let name = (try? SocketAddress(ipAddress: origin.host, port: port)) == nil ? origin.host : nil
-        let bootstrap = ClientBootstrap(group: group).connectTimeout(connectTimeout).channelInitializer {
+        let bootstrap = ClientBootstrap(group: group.any()).connectTimeout(connectTimeout).channelInitializer {
             [bodyLimit] channel in
             channel.eventLoop.makeCompletedFuture {
                 let pipeline = channel.pipeline.syncOperations

@@ -23,7 +23,8 @@ package struct RenclaveCommand: ParsableCommand {
         version: Version.product,
         subcommands: [
             JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
-            DrillCommand.self, RecoverCommand.self, WalletCommand.self, RulesCommand.self, BudgetCommand.self,
+            DrillCommand.self, RecoverCommand.self, WalletCommand.self, SignerCommand.self,
+            BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
             FreezeCommand.self, CallerCommand.self,
             AuditCommand.self, TokenCommand.self, KeyCommand.self, BootCommand.self,
             ManifestCommand.self,

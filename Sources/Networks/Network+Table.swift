@@ -38,9 +38,7 @@ extension Network {
                     keyPrefix: 0x1E, scriptPrefix: 0x16, witnessPrefix: nil, accountVersion: 0x02FA_CAFD,
                     accountVersions: [:])),
             coinType: 3, firstPath: .addresses(purpose: 44), coin: Coin("DOGE", decimals: 8), signs: [.digest]),
-        Network(
-            name: "ethereum", family: .evm, coinType: 60, firstPath: .addresses(purpose: 44),
-            coin: Coin("ETH", decimals: 18), signs: [.transaction, .message, .typedData, .authorization]),
+        ethereum,
         Network(
             name: "tron", family: .tron, coinType: 195, firstPath: .addresses(purpose: 44),
             coin: Coin("TRX", decimals: 6), signs: [.digest]),
@@ -68,6 +66,11 @@ extension Network {
             name: "sui", family: .sui, coinType: 784, firstPath: .hardened(zeros: 3),
             coin: Coin("SUI", decimals: 9), signs: [.digest]),
     ]
+
+    /// Every EVM chain.
+    package static let ethereum = Network(
+        name: "ethereum", family: .evm, coinType: 60, firstPath: .addresses(purpose: 44),
+        coin: Coin("ETH", decimals: 18), signs: [.transaction, .message, .typedData, .authorization])
 
     /// BIP32's version of an extended public key.
     package static let xpub: UInt32 = 0x0488_B21E

@@ -4,7 +4,7 @@
 import Metrics
 import Testing
 
-@testable import HostGateway
+@testable import Prometheus
 
 @Suite("Prometheus exposition")
 struct PrometheusRegistryTests {

@@ -2,18 +2,18 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Intent
+package import Intent
 import Primitives
 import TextFormats
 import Wallets
 
 /// Lets the code at an address act as the signer's account (EIP-7702).
-struct Authorization: Equatable, Sendable {
+package struct Authorization: Equatable, Sendable {
     static let fields = ["chainId", "address", "contractAddress", "nonce"]
 
-    let chainID: Amount
-    let address: EthereumAddress
-    let nonce: Amount
+    package let chainID: Amount
+    package let address: EthereumAddress
+    package let nonce: Amount
 
     /// Its three fields in RLP.
     var encodedFields: [UInt8] {
@@ -32,11 +32,11 @@ extension Authorization {
 }
 
 /// An authorization in a transaction of type 4, with the signature of its account.
-struct SignedAuthorization: Equatable, Sendable {
-    let authorization: Authorization
-    let parity: UInt8
-    let r: Amount
-    let s: Amount
+package struct SignedAuthorization: Equatable, Sendable {
+    package let authorization: Authorization
+    package let parity: UInt8
+    package let r: Amount
+    package let s: Amount
 
     var encodedFields: [UInt8] {
         [Amount(UInt64(parity)), r, s].reduce(into: authorization.encodedFields) { $0.append(rlp: $1.bytes) }

@@ -26,8 +26,13 @@ struct EVMFamily: ChainFamily {
     }
 
     private static func sign(_ message: [UInt8], with key: ExtendedKey) throws -> String {
-        try key.signAsEIP191(Array("\u{19}Ethereum Signed Message:\n\(message.count)".utf8) + message)
+        try key.signAsEIP191(message.asEthereumMessage)
     }
+}
+
+extension [UInt8] {
+    /// What is hashed to sign these bytes as a message (EIP-191).
+    package var asEthereumMessage: [UInt8] { Array("\u{19}Ethereum Signed Message:\n\(count)".utf8) + self }
 }
 
 extension ExtendedKey {

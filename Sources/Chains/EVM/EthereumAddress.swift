@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
+package import Contract
 import Intent
 import Primitives
 import Protocol
@@ -9,21 +9,26 @@ import TextFormats
 import Wallets
 
 /// An account on any EVM chain.
-struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
+package struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
     /// 20 bytes.
-    let bytes: [UInt8]
+    package let bytes: [UInt8]
 
-    init(_ bytes: [UInt8]) throws(RequestError) {
+    package init(_ bytes: [UInt8]) throws(RequestError) {
         guard bytes.count == 20 else { throw .malformed("has an address that does not have 20 bytes") }
         self.bytes = bytes
     }
 
     init(of key: ExtendedKey) throws {
-        bytes = Array(ChainHash.keccak256(Array(try key.point().dropFirst())).suffix(20))
+        self.init(ofPoint: Array(try key.point().dropFirst()))
+    }
+
+    /// The address of the public key x ‖ y.
+    package init(ofPoint point: [UInt8]) {
+        bytes = Array(ChainHash.keccak256(point).suffix(20))
     }
 
     /// Reads an address. One in mixed case must have the checksum of EIP-55, which catches typing errors.
-    init(_ node: JSONNode) throws(RequestError) {
+    package init(_ node: JSONNode) throws(RequestError) {
         bytes = try node.hex(count: 20)
         let written = try node.utf8().suffix(40)
         let isMixed = written.contains { $0 >= 0x61 } && written.contains { (0x41...0x46).contains($0) }
@@ -42,7 +47,7 @@ struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// With the checksum of EIP-55.
-    var description: String { "0x" + String(decoding: digits, as: UTF8.self) }
+    package var description: String { "0x" + String(decoding: digits, as: UTF8.self) }
 
     /// As an intent has it.
     var neutral: Address { Address(bytes: bytes, text: description) }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
-import Intent
+package import Contract
+package import Intent
 import TextFormats
 
 // Each library writes a transaction a little differently. What can have only one meaning is read; what could change the
@@ -23,7 +23,7 @@ extension EthereumTransaction {
     private static let typeNames = ["legacy", "eip2930", "eip1559", "eip4844", "eip7702"]
 
     /// Reads an object as for `eth_signTransaction`, its JSON as a text, or the unsigned bytes in hexadecimal digits.
-    init(_ written: JSONNode) throws {
+    package init(_ written: JSONNode) throws {
         let node = try written.unwrapped()
         guard node.kind != .string else {
             let digits = try node.characters()
@@ -81,6 +81,11 @@ extension EthereumTransaction {
             if object["maxFeePerGas"] != nil || object["maxPriorityFeePerGas"] != nil { return 2 }
             return object["accessList"] != nil ? 1 : 0
         }
+        return try type(node)
+    }
+
+    /// Reads the field `type`: a number, or viem's name.
+    package static func type(_ node: JSONNode) throws -> UInt8 {
         let named = try node.kind == .string ? typeNames.firstIndex(of: node.string()) : nil
         let number = try named.map(UInt64.init) ?? node.quantity(bits: 64).low
         guard number <= 4 else { throw unknownType }
@@ -127,7 +132,7 @@ extension EthereumTransaction {
 
 extension JSONNode {
     /// A number as Ethereum's libraries write it: also `0x` for zero, and the `BigNumber` of ethers 5.
-    func quantity(bits: Int = 256) throws(RequestError) -> Amount {
+    package func quantity(bits: Int = 256) throws(RequestError) -> Amount {
         let number = bigNumber ?? self
         return try number.digits() == Array("0x".utf8) ? .zero : number.amount(bits: bits)
     }

@@ -2,38 +2,39 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Intent
+package import Intent
 
 /// An unsigned transaction of type 0 (EIP-155), 1 (EIP-2930), 2 (EIP-1559), 3 (EIP-4844) or 4 (EIP-7702). Its bytes are
 /// always written from these values, so it signs what it shows.
-struct EthereumTransaction: Equatable, Sendable {
-    struct Access: Equatable {
-        let address: EthereumAddress
-        let keys: [[UInt8]]
+package struct EthereumTransaction: Equatable, Sendable {
+    /// An entry of the access list.
+    package struct Access: Equatable {
+        package let address: EthereumAddress
+        package let keys: [[UInt8]]
     }
 
     /// What types 3 and 4 add to type 2.
-    enum Extra: Equatable {
+    package enum Extra: Equatable {
         case none
         /// The highest price of one unit of their gas, and their hashes.
         case blobs(price: Amount, hashes: [[UInt8]])
         case authorizations([SignedAuthorization])
     }
 
-    let type: UInt8
-    let chainID: Amount
-    let nonce: Amount
+    package let type: UInt8
+    package let chainID: Amount
+    package let nonce: Amount
     /// Zero for types 0 and 1.
-    let priorityFee: Amount
+    package let priorityFee: Amount
     /// The highest price of one unit of gas.
-    let price: Amount
-    let gas: Amount
+    package let price: Amount
+    package let gas: Amount
     /// nil creates a contract.
-    let to: EthereumAddress?
-    let value: Amount
-    let data: [UInt8]
-    let accessList: [Access]
-    let extra: Extra
+    package let to: EthereumAddress?
+    package let value: Amount
+    package let data: [UInt8]
+    package let accessList: [Access]
+    package let extra: Extra
     /// The account that the client expects to sign. It is not part of the bytes.
     let sender: EthereumAddress?
 
@@ -70,7 +71,7 @@ struct EthereumTransaction: Equatable, Sendable {
     }
 
     /// The bytes that are hashed, or with a signature r ‖ s ‖ v those that are sent to the network.
-    func encoded(signature: [UInt8]? = nil) -> [UInt8] {
+    package func encoded(signature: [UInt8]? = nil) -> [UInt8] {
         var fields: [UInt8] = []
         if type > 0 { fields.append(rlp: chainID.bytes) }
         fields.append(rlp: nonce.bytes)
@@ -85,7 +86,7 @@ struct EthereumTransaction: Equatable, Sendable {
     }
 
     /// v, r and s. An unsigned transaction of type 0 has its chain and two zeros in their place.
-    private func lastFields(_ signature: [UInt8]?) -> [Amount] {
+    package func lastFields(_ signature: [UInt8]?) -> [Amount] {
         guard let signature else { return type == 0 ? [chainID, .zero, .zero] : [] }
         let parity = UInt64(signature[64])
         let v = type == 0 ? chainID.times(2, plus: 35 + parity) : Amount(parity)
@@ -118,7 +119,7 @@ struct EthereumTransaction: Equatable, Sendable {
 // MARK: Reading the bytes
 
 extension EthereumTransaction {
-    init(bytes: [UInt8]) throws {
+    package init(bytes: [UInt8]) throws {
         self = try TransactionReader.whole(bytes) { reader in
             let isTyped = bytes.first ?? 0 < 0xC0
             let type = isTyped ? try reader.byte() : 0

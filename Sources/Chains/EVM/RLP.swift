@@ -53,13 +53,14 @@ extension TransactionReader {
 }
 
 extension [UInt8] {
-    mutating func append(rlp bytes: [UInt8]) {
+    /// Appends bytes as one value.
+    package mutating func append(rlp bytes: [UInt8]) {
         if bytes.count != 1 || bytes[0] >= 0x80 { append(length: bytes.count, after: 0x80) }
         self += bytes
     }
 
     /// - Parameter elements: already encoded.
-    mutating func append(rlpList elements: [UInt8]) {
+    package mutating func append(rlpList elements: [UInt8]) {
         reserveCapacity(Swift.max(capacity, 9 + elements.count))
         append(length: elements.count, after: 0xC0)
         self += elements

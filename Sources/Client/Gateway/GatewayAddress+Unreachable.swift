@@ -19,7 +19,7 @@ extension CommandFailure {
 
 extension GatewayAddress {
     /// Why an exchange with this address failed, in a few words.
-    func cause(of error: any Error) -> String {
+    package func cause(of error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError:
             return error.connectionErrors.first.map { cause(of: $0.error) } ?? "no such host"

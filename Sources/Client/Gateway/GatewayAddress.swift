@@ -12,7 +12,7 @@ package struct GatewayAddress: Sendable, Equatable {
     /// The address without a slash at its end. It is ASCII without double quotes, backslashes or white space.
     package let text: String
     /// The host in lower case; an IPv6 address has no brackets.
-    let host: String
+    package let host: String
     private let port: UInt16?
     /// Empty, or a slash and more.
     package let path: String

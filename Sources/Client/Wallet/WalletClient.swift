@@ -8,6 +8,7 @@ import Primitives
 package import Protocol
 import Quorum
 import TextFormats
+import Synchronization
 package import Wallets
 
 /// Makes wallet calls, and checks their proofs.
@@ -34,6 +35,7 @@ package struct WalletClient: Sendable {
     /// nil if nothing is verified.
     package let trust: EnclaveTrust?
     package let signer: CallerKey.Signer?
+    private let attested = AttestedKeys()
 
     package init(gateway: GatewayClient, trust: EnclaveTrust?, signer: CallerKey.Signer?) {
         self.gateway = gateway
@@ -48,9 +50,8 @@ package struct WalletClient: Sendable {
         var object = JSONObject(capacity: 16_384)
         fields(&object)
         source.write(to: &object)
-        let body = object.finished()
-        let answer = try await gateway.call(call.declaration, body, signer: signer)
-        if source.expected != nil, let refusal = GatewayRefusal(answer),
+        let exchange = try await send(call, object.finished())
+        if source.expected != nil, let refusal = GatewayRefusal(exchange.answer),
             refusal.field == WalletCalls.source.expected.name
         {
             guard refusal.reason == Reason.unknownField.rawValue else { throw CommandFailure.otherWallet(source) }
@@ -62,6 +63,12 @@ package struct WalletClient: Sendable {
             }
             return try await ask(call, unchecked, fields)
         }
+        return exchange
+    }
+
+    /// Makes a call with exactly this body.
+    package func send(_ call: WalletRequest.Call, _ body: [UInt8]) async throws(CommandFailure) -> Exchange {
+        let answer = try await gateway.call(call.declaration, body, signer: signer)
         return Exchange(call: call, request: body, answer: answer, address: gateway.address)
     }
 
@@ -70,12 +77,32 @@ package struct WalletClient: Sendable {
         guard let trust else { return }
         let message = AnswerProof.message(requestDigest: SHA256.digest(exchange.request), text: text)
         if let proof = try exchange[WalletCalls.answer.proof] {
+            func isProven(by key: QuorumPublicKey) -> Bool { (try? key.verify(proof, of: message)) != nil }
+            if attested.all.contains(where: isProven) { return }
             for _ in 0..<Self.attempts {
-                let live = try await trust.liveKey(from: gateway)
-                if (try? live.key.verify(proof, of: message)) != nil { return }
+                let key = try await trust.liveKey(from: gateway).key
+                attested.add(key)
+                if isProven(by: key) { return }
             }
         }
         throw CommandFailure.forged
+    }
+
+    /// Addresses that follow each other, proven.
+    ///
+    /// - Parameter paths: from ``DerivationPath/following(_:on:)``.
+    package func addresses(
+        of source: WalletSource, on chain: Network, at paths: [DerivationPath]
+    ) async throws -> [String] {
+        let exchange = try await ask(.address, source) {
+            $0.write(WalletCalls.request.chain, chain)
+            $0.write(WalletCalls.request.path, paths.first?.description)
+            $0.write(WalletCalls.request.count, paths.count)
+        }
+        let addresses = try exchange[WalletCalls.answer.addresses] ?? []
+        guard addresses.count == paths.count else { throw CommandFailure.forged }
+        try await check(addresses.joined(separator: "\n"), of: exchange)
+        return addresses
     }
 
     /// The key of an account, proven.
@@ -96,6 +123,32 @@ package struct WalletClient: Sendable {
     package func names(of source: WalletSource) async throws -> WalletNames {
         // Every network on secp256k1 has the same master key.
         WalletNames(masterKey: try await account(of: source, on: Network.all[0], at: DerivationPath("m")).publicKey)
+    }
+}
+
+/// The live keys of the last runs of enclaves whose attestation was verified.
+private final class AttestedKeys: Sendable {
+    private let keys = Mutex<[QuorumPublicKey]>([])
+
+    /// The newest first.
+    var all: [QuorumPublicKey] { keys.withLock { $0 } }
+
+    func add(_ key: QuorumPublicKey) {
+        keys.withLock { $0 = [key] + $0.filter { $0 != key }.prefix(WalletClient.attempts) }
+    }
+}
+
+extension WalletClient.Exchange {
+    /// What an answer of `POST /sign` claims.
+    package var signedTexts: SignedTexts {
+        get throws(CommandFailure) {
+            let keys = WalletCalls.answer
+            return try answer.read(call.declaration, from: address) { body throws(RequestError) in
+                try SignedTexts(
+                    signature: body[keys.signature], psbt: body[keys.psbt], transaction: body[keys.transaction],
+                    identifier: body[keys.transactionID])
+            }
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Prometheus
 import Metrics
 
 /// The metrics of the connection to the enclave.

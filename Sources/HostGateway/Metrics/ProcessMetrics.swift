@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Prometheus
 import Glibc
 
 /// The usual `process_…` metrics. Values that the kernel does not let the process read are left out.

@@ -34,6 +34,12 @@ struct RequestDispatcher: Sendable {
             throw RequestError(
                 .notFound, message: "Private keys do not leave the enclave.",
                 hint: "POST /derive-address gives addresses and public keys, and POST /sign signs")
+        case .none where path == "/" && head.method == .post || path == "/upcheck" || path.hasPrefix("/api/v1/eth1/"):
+            throw RequestError(
+                .notFound, message: "There is no such path.",
+                hint:
+                    "for JSON-RPC and Web3Signer's calls, use the URL of \"renclave signer WALLET\""
+            )
         case .none:
             throw RequestError(
                 .notFound, message: "There is no such path.",

@@ -24,6 +24,7 @@ struct WalletAddressCommand: MemberCommand {
     @Option(help: ArgumentHelp("Show up to 100 addresses, each with its path.", valueName: "number"))
     var count: Int?
 
+    @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
@@ -38,16 +39,9 @@ struct WalletAddressCommand: MemberCommand {
         let warning = chain.warning(forAddressesAt: paths)
         if let warning { session.output.remark("Warning: \(warning).") }
         let addresses = try await access.withClient(in: session) { client in
-            let exchange = try await client.ask(.address, source) {
-                place.write(to: &$0)
-                $0.write(WalletCalls.request.count, paths.count)
-            }
-            let addresses = try exchange[WalletCalls.answer.addresses] ?? []
-            guard addresses.count == paths.count else { throw CommandFailure.forged }
-            try await client.check(addresses.joined(separator: "\n"), of: exchange)
-            return addresses
+            try await client.addresses(of: source, on: chain, at: paths)
         }
-        if access.json {
+        if format.json {
             try session.output.json(
                 JSONValue.fields([
                     "address": .string(addresses[0]), "path": .string("\(paths[0])"), "chain": .string(chain.name),
@@ -68,6 +62,7 @@ struct WalletAccountCommand: MemberCommand {
 
     @OptionGroup var wallet: WalletSourceOptions
     @OptionGroup var place: ChainOptions
+    @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -80,7 +75,7 @@ struct WalletAccountCommand: MemberCommand {
         let values =
             [key.text, "\(path)", Hex.encode(names.identifier), Hex.encode(names.fingerprint)]
             + key.descriptors(fingerprint: names.fingerprint)
-        if access.json {
+        if format.json {
             let fields = ["xpub", "path", "wallet_id", "fingerprint", "descriptor", "change_descriptor"]
             let members = Array(zip(fields, values)) + (warning.map { [("hint", $0)] } ?? [])
             try session.output.json(JSONValue.object(members.map { JSONMember(name: $0, value: .string($1)) }).line)

@@ -21,9 +21,6 @@ struct WalletClientOptions: ParsableArguments {
     @Flag(help: "Believe the gateway: nothing is verified. For experiments only.")
     var insecureDevelopment = false
 
-    @Flag(help: "Print the answer as one line of JSON.")
-    var json = false
-
     @OptionGroup var gateway: GatewayOptions
 
     /// Provides a client.
@@ -50,4 +47,10 @@ struct WalletClientOptions: ParsableArguments {
         let release = try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output)
         return EnclaveTrust(release.vouching, manifest: manifest, confirmed: manifests)
     }
+}
+
+/// How a wallet command prints its answer.
+struct AnswerFormatOptions: ParsableArguments {
+    @Flag(help: "Print the answer as one line of JSON.")
+    var json = false
 }

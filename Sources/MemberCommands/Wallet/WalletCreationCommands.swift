@@ -23,6 +23,7 @@ struct WalletNewCommand: MemberCommand {
     @Option(help: ArgumentHelp("Bits of entropy, for 12, 15, 18, 21 or 24 words.", valueName: "bits"))
     var strength = SeedStrength.bits256
 
+    @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -33,7 +34,7 @@ struct WalletNewCommand: MemberCommand {
                 target.write(to: &$0)
                 $0.write(WalletCalls.request.nonce, nonce)
             }
-            return try await target.save(created, source.passphrase, client, json: access.json, in: session)
+            return try await target.save(created, source.passphrase, client, json: format.json, in: session)
         }
     }
 }
@@ -51,6 +52,7 @@ struct WalletImportCommand: MemberCommand {
         completion: .file())
     var phraseFile: String?
 
+    @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
@@ -72,7 +74,7 @@ struct WalletImportCommand: MemberCommand {
                 created = try await send(phrase, source, client)
             }
             return try await target.save(
-                created, source.passphrase, client, expecting: phrase.names, json: access.json, in: session)
+                created, source.passphrase, client, expecting: phrase.names, json: format.json, in: session)
         }
     }
 

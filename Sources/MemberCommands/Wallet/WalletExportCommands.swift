@@ -29,6 +29,7 @@ struct WalletExportCommand: MemberCommand {
     var saveRequest: String?
 
     @OptionGroup var approval: OperationApprovalOptions
+    @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
@@ -55,7 +56,7 @@ struct WalletExportCommand: MemberCommand {
         }
         if recipient == nil {
             try OpenedSeed(SealedAnswer(exchange.answer.body).open(with: own))
-                .give(json: access.json, showingEntropy: false, to: session.output)
+                .give(json: format.json, showingEntropy: false, to: session.output)
         } else {
             try session.output.json(exchange.answer.json ?? "")
         }

@@ -58,6 +58,7 @@ struct WalletSignCommand: MemberCommand {
 
     @OptionGroup var screen: ScreenOptions
     @OptionGroup var approval: OperationApprovalOptions
+    @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
@@ -119,7 +120,7 @@ struct WalletSignCommand: MemberCommand {
         let rule = try run[keys.rule].map { ", by the rule \($0.quoted)" } ?? ""
         let line =
             decision == "sign" ? "The enclave would sign this\(rule)." : "The enclave would refuse this: \(decision)."
-        try access.json
+        try format.json
             ? output.json(run.answer.json ?? "") : output.lines([line] + [run[keys.explanation]].compactMap(\.self))
         return decision == "sign" ? .done : .failed
     }
@@ -127,16 +128,13 @@ struct WalletSignCommand: MemberCommand {
     private func tell(
         _ signed: WalletClient.Exchange, of signable: any Signable, to output: CommandOutput
     ) throws -> CommandStatus {
-        let keys = WalletCalls.answer
-        let texts = try SignedTexts(
-            signature: signed[keys.signature], psbt: signed[keys.psbt], transaction: signed[keys.transaction],
-            identifier: signed[keys.transactionID])
+        let texts = try signed.signedTexts
         guard signable.isAnswered(by: texts) else { throw CommandFailure.forged }
         let result = signable.intent.kind == .transaction ? texts.transaction ?? texts.psbt : texts.signature
         guard let result else { throw CommandFailure.forged }
         if let stated = texts.identifier { output.remark("Signed. The id of the transaction is \(stated).") }
         if result == texts.psbt { output.remark("Signed. Other wallets must still sign their inputs of this PSBT.") }
-        try access.json ? output.json(signed.answer.json ?? "") : output.lines([result])
+        try format.json ? output.json(signed.answer.json ?? "") : output.lines([result])
         return .done
     }
 

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import FuzzKit
+
+@testable import Signer
+
+/// Every answer is JSON, whatever id it repeats. A transaction in geth's object is the one that was read.
+@c(LLVMFuzzerTestOneInput)
+package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
+    let bytes = unsafe Array(FuzzInput(start, count).rest)
+    _ = NodeAddress(String(decoding: bytes, as: UTF8.self))
+    for call in (try? RPCMessage(bytes))?.calls ?? [] {
+        _ = call.method.map(NodeMethod.isPassed)
+        let answer = RPCCall.answer(call.identifier ?? .null, .failure(RPCCall.invalid))
+        precondition((try? answer.node(named: "")) != nil)
+        guard let fields = try? TransactionFields(call.arguments("transaction")[0]) else { continue }
+        _ = try? fields.sidecar()
+        guard let transaction = try? fields.transaction() else { continue }
+        let object = SignedTransaction(transaction, signature: Array(repeating: 0, count: 65)).object
+        let members = try? object.node(named: "").object().required("tx").object()
+        let unsigned = (members?.written ?? []).filter { $0.name != "v" }
+        let again = try? EthereumTransaction(WrittenJSON.object(unsigned).node(named: ""))
+        precondition(again?.encoded() == transaction.encoded())
+    }
+    return 0
+}

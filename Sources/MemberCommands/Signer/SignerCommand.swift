@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Intent
+import Logging
+import Protocol
+import Settings
+import Signer
+import StructuredLog
+import TextFormats
+import Wallets
+
+/// `renclave signer`
+struct SignerCommand: MemberCommand {
+    private static let nodeVariable = "RENCLAVE_NODE"
+
+    static let configuration = CommandConfiguration(
+        commandName: "signer", abstract: "Serve wallets to programs that speak JSON-RPC or Web3Signer's REST.",
+        discussion: """
+            Run it beside the program, and give the program the URL that it prints. Anyone with that URL can sign what \
+            the rules permit the caller. LOG_LEVEL and LOG_FORMAT set its log.
+            """)
+
+    @OptionGroup var wallets: SignerWalletOptions
+
+    @Option(help: ArgumentHelp("Where to listen. Port 0 takes a free one.", valueName: "address:port"))
+    var listen = "127.0.0.1:8550"
+
+    @Option(
+        help: ArgumentHelp(
+            "An Ethereum node, which gets transactions and all calls that need no key. (default: \(nodeVariable))",
+            valueName: "url"))
+    var node: String?
+
+    @Option(help: ArgumentHelp("How long to wait for each answer of the node.", valueName: "seconds"))
+    var nodeTimeout: UInt16 = 20
+
+    @Option(help: ArgumentHelp("Sign transactions only for this chain. (default: the node's)", valueName: "number"))
+    var chainId: UInt64?
+
+    @Option(help: ArgumentHelp("Serve this many addresses of each wallet, up to 100.", valueName: "number"))
+    var count = 1
+
+    @Option(help: ArgumentHelp("The path of the first address. (default: m/44h/60h/0h/0/0)", valueName: "path"))
+    var path: String?
+
+    @Option(help: "The result of eth_signTransaction. web3.py needs the object.")
+    var result = SignerOptions.ResultForm.string
+
+    @Option(
+        help: ArgumentHelp(
+            "Keep the URL's token in this file, which is created if missing, and do not print it.", valueName: "file"),
+        completion: .file())
+    var tokenFile: String?
+
+    @Flag(help: "Put no token into the URL, so that every user of this machine can sign. Only on loopback.")
+    var noToken = false
+
+    @OptionGroup var access: WalletClientOptions
+
+    func validate() throws {
+        guard Limits.addresses.contains(count) else { throw ValidationError("--count must be from 1 to 100.") }
+        guard chainId != 0, nodeTimeout != 0 else {
+            throw ValidationError("--chain-id and --node-timeout must be at least 1.")
+        }
+        guard !noToken || tokenFile == nil else { throw ValidationError("Use either --no-token or --token-file.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let options = try options(in: session)
+        let logger = try Self.logger(in: session)
+        try await access.withClient(in: session) { client in
+            try await Signer.run(options, client: client, logger: logger) { [tokenFile] url in
+                let shown = tokenFile == nil ? options.token.map { "\($0)/" } : "TOKEN/"
+                try session.output.lines(["\(url)/\(shown ?? "")"])
+                if let tokenFile { session.output.remark("Put the text of \(tokenFile.quoted) in place of TOKEN.") }
+            }
+        }
+        return .done
+    }
+
+    private func options(in session: CommandSession) throws(CommandFailure) -> SignerOptions {
+        guard let address = ListenAddress(listen) else { throw .misuse("--listen \(ListenAddress.rule).") }
+        if !address.isLoopback {
+            guard !noToken else { throw .misuse("--no-token needs a loopback address in --listen.") }
+            session.output.remark("Warning: The signer has no TLS. Others on the network can read its token.")
+        }
+        let nodeText = node ?? session.environment(Self.nodeVariable).flatMap { $0.isEmpty ? nil : $0 }
+        let nodeAddress = nodeText.flatMap(NodeAddress.init)
+        guard nodeText == nil || nodeAddress != nil else { throw .misuse("The node's URL \(NodeAddress.rule).") }
+        let firstPath = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
+        var options = SignerOptions(
+            wallets: try wallets.read(in: session), address: address, token: noToken ? nil : try token(in: session))
+        options.path = firstPath
+        options.count = count
+        options.node = nodeAddress
+        options.nodeTimeLimit = .seconds(nodeTimeout)
+        options.chainID = chainId.map { Amount($0) }
+        options.result = result
+        return options
+    }
+
+    private func token(in session: CommandSession) throws(CommandFailure) -> String {
+        let new = Hex.encode(Array(try AttestationNonce.fresh().prefix(16)))
+        guard let tokenFile else { return new }
+        if !MemberFiles.exists(tokenFile) {
+            let line = Array("\(new)\n".utf8)
+            try FileBatch.write(line.span, to: tokenFile, mode: 0o600, force: false, remarkingOn: session.output)
+        }
+        let word = SavedText.word(in: try MemberFiles.read(tokenFile, "token", in: session))
+        guard let word, (16...256).contains(word.count),
+            word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) })
+        else {
+            throw .misuse(
+                "The file in --token-file must hold 16 to 256 letters, digits, hyphens or underscores.",
+                hint: "Remove it, and the signer creates one.")
+        }
+        return word
+    }
+
+    private static func logger(in session: CommandSession) throws(CommandFailure) -> Logger {
+        let names = [LogLevelSetting.logLevel.name, LogFormat.setting.name]
+        let values = names.compactMap { name in session.environment(name).map { (name, $0) } }
+        do {
+            let reader = try SettingsReader(
+                flags: [:], environment: Dictionary(uniqueKeysWithValues: values), knownNames: Set(names))
+            return makeLogger(
+                label: "renclave-signer",
+                level: Logger.Level(rawValue: try LogLevelSetting.read(from: reader).level.rawValue) ?? .info,
+                format: LineFormat(rawValue: try reader.value(LogFormat.setting, default: .text).rawValue) ?? .text)
+        } catch {
+            throw .misuse("\(error)")
+        }
+    }
+}
+
+extension SignerOptions.ResultForm: ExpressibleByArgument {}
+
+/// The wallets that the signer serves.
+struct SignerWalletOptions: ParsableArguments {
+    @Argument(
+        help: ArgumentHelp("Sealed wallets, from wallet new or import.", valueName: "wallet"), completion: .file())
+    var files: [String] = []
+
+    @OptionGroup var derived: DerivedWalletsOptions
+
+    func validate() throws {
+        guard files.count + derived.seedData.count > 0 else {
+            throw ValidationError("Name the file of a wallet, or a derived wallet with --type and --data.")
+        }
+    }
+
+    func read(in session: CommandSession) throws(CommandFailure) -> [WalletSource] {
+        try derived.read(after: files, in: session)
+    }
+}

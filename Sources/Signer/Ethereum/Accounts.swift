@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Client
+import Contract
+import Logging
+import Networks
+import Primitives
+import Protocol
+import TextFormats
+import Wallets
+
+/// The signer's addresses on Ethereum, which the enclave has proven, and their signatures.
+struct Accounts: Sendable {
+    struct Account: Sendable {
+        let address: EthereumAddress
+        let wallet: WalletSource
+        let path: DerivationPath
+        let isOfFirstWallet: Bool
+    }
+
+    static let network = Network.ethereum
+
+    /// In the order of the command line.
+    let all: [Account]
+    private let client: WalletClient
+    private let logger: Logger
+
+    /// Asks the enclave for the addresses.
+    init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
+        let paths = try CommandFailure.explaining {
+            let first = options.path ?? Self.network.defaultPath
+            try Self.network.requireOwn(first)
+            return try first.following(options.count, on: Self.network.family.curve)
+        }
+        var all: [Account] = []
+        for (place, wallet) in options.wallets.enumerated() {
+            for (text, path) in zip(try await client.addresses(of: wallet, on: Self.network, at: paths), paths) {
+                guard let address = try? EthereumAddress(Hex.decode(text) ?? []) else { throw CommandFailure.forged }
+                guard !all.contains(where: { $0.address == address }) else { continue }
+                all.append(Account(address: address, wallet: wallet, path: path, isOfFirstWallet: place == 0))
+            }
+        }
+        self.all = all
+        self.client = client
+        self.logger = logger
+    }
+
+    func account(_ node: JSONNode) throws -> Account { try account(EthereumAddress(node)) }
+
+    func account(_ address: EthereumAddress) throws(SignerError) -> Account {
+        guard let account = all.first(where: { $0.address == address }) else {
+            throw SignerError(
+                .unknownAccount, "The signer has no key for \(address).",
+                hint: "eth_accounts lists its addresses, and --count gives it more of each wallet")
+        }
+        return account
+    }
+
+    /// The key of an account. No proof covers it, so it is compared with the address.
+    func publicKey(of account: Account) async throws -> EthereumKey {
+        let exchange = try await client.granted(.address, body(for: account) { _ in })
+        guard let key = EthereumKey(try exchange[WalletCalls.answer.publicKey]), key.address == account.address else {
+            throw SignerError.forged
+        }
+        return key
+    }
+
+    // MARK: Signing
+
+    func sign(_ transaction: EthereumTransaction, as account: Account) async throws -> SignedTransaction {
+        let payload = transaction.encoded()
+        let content = try WrittenJSON.data(payload).node(named: "transaction")
+        let signed = SignedTransaction(
+            transaction, signature: try await signature(.transaction, content, payload, as: account))
+        logger.info(
+            "signed a transaction",
+            metadata: [
+                "from": "\(account.address)", "nonce": "\(transaction.nonce)",
+                "transaction_id": "0x\(Hex.encode(signed.hash))",
+            ])
+        return signed
+    }
+
+    /// Signs a message or typed data.
+    ///
+    /// - Returns: r ‖ s ‖ v, with v as 27 or 28.
+    func sign(_ kind: SigningKind, _ content: JSONNode, as account: Account) async throws -> [UInt8] {
+        let payload = try SigningRequest(kind, content, on: Self.network, path: account.path).read().payload
+        let signature = try await signature(kind, content, payload, as: account)
+        logger.info("signed", metadata: ["from": "\(account.address)", "kind": "\(kind.rawValue)"])
+        return signature
+    }
+
+    /// Only the signature is taken from the answer, and only if the account's key made it for this payload.
+    private func signature(
+        _ kind: SigningKind, _ content: JSONNode, _ payload: [UInt8], as account: Account
+    ) async throws -> [UInt8] {
+        let request = body(for: account) { $0.write(WalletCalls.request.content(kind), content) }
+        let text = try await client.granted(.sign, request)[WalletCalls.answer.signature]
+        guard let signature = text.flatMap(Hex.decode),
+            EthereumKey(signing: kind, payload, with: signature)?.address == account.address
+        else { throw SignerError.forged }
+        return signature
+    }
+
+    private func body(for account: Account, _ fields: (inout JSONObject) -> Void) -> [UInt8] {
+        var object = JSONObject(capacity: 2048)
+        account.wallet.write(to: &object)
+        object.write(WalletCalls.request.chain, Self.network)
+        object.write(WalletCalls.request.path, "\(account.path)")
+        fields(&object)
+        return object.finished()
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Client
+import Contract
+import HTTPClient
+import Intent
+import TextFormats
+
+/// The URL of an Ethereum node. Its path and query often hold a key, so messages name only its host.
+package struct NodeAddress: Sendable {
+    package static let rule =
+        "must be http:// or https:// and a host, with an optional port, path and query, but no user name"
+
+    fileprivate let server: GatewayAddress
+    fileprivate let target: String
+
+    /// nil if the text breaks ``rule``.
+    package init?(_ text: String) {
+        guard let scheme = text.firstRange(of: "://") else { return nil }
+        let end = text[scheme.upperBound...].firstIndex { "/?".contains($0) } ?? text.endIndex
+        guard let server = GatewayAddress(String(text[..<end])),
+            text[end...].utf8.allSatisfy({ (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "#") })
+        else { return nil }
+        self.server = server
+        target = (text[end...].hasPrefix("/") ? "" : "/") + text[end...]
+    }
+}
+
+/// Calls a node. No call is ever repeated.
+struct Node: Sendable {
+    private static let mostAnswerBytes = 32 << 20
+
+    private let address: NodeAddress
+    private let timeLimit: Duration
+    private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: mostAnswerBytes)
+
+    init(_ address: NodeAddress, timeLimit: Duration) {
+        self.address = address
+        self.timeLimit = timeLimit
+    }
+
+    /// The request is written again, so the node reads no other method in it than the signer did.
+    ///
+    /// - Returns: nil for the result `null`.
+    func call(_ method: String, _ parameters: WrittenJSON?) async throws(SignerError) -> JSONNode? {
+        let body = WrittenJSON.object([
+            ("jsonrpc", .text("2.0")), ("id", WrittenJSON(.number(1))), ("method", .text(method)),
+            ("params", parameters ?? .list([])),
+        ])
+        let reply = try await send(JSONRequest(address.target, posting: body.bytes))
+        let node = try? JSONNode(parsing: reply.body)
+        let answer = try? node?.members(["result", "error"])
+        if let error = answer?["error"], error.kind == .object { throw SignerError(ofNode: error) }
+        if reply.status == 200, let result = answer?["result"] { return result }
+        if reply.status == 200, node?.hasNull("result") == true { return nil }
+        throw unavailable("sent an answer that is not JSON-RPC (HTTP \(reply.status))")
+    }
+
+    /// Calls a method whose result is a number.
+    func number(_ method: String, _ parameters: WrittenJSON..., bits: Int) async throws(SignerError) -> Amount {
+        try number(in: await call(method, .list(parameters)), of: method, bits: bits)
+    }
+
+    func number(in result: JSONNode?, of method: String, bits: Int) throws(SignerError) -> Amount {
+        guard let number = try? result?.amount(bits: bits) else {
+            throw unavailable("answered \(method) with something other than a number of up to \(bits) bits")
+        }
+        return number
+    }
+
+    private func send(_ request: JSONRequest) async throws(SignerError) -> HTTPReply {
+        do {
+            return try await withTimeLimit(timeLimit) { try await http.send(request, to: address.server.origin) }
+        } catch is TimeLimitExceeded {
+            throw unavailable("did not answer within \(timeLimit.components.seconds) s")
+        } catch HTTPClientError.tooLong {
+            throw unavailable("sent more than \(Self.mostAnswerBytes) bytes")
+        } catch {
+            throw unavailable("cannot be reached: \(address.server.cause(of: error))")
+        }
+    }
+
+    private func unavailable(_ what: String) -> SignerError {
+        SignerError(.nodeUnavailable, "The node at \(address.server.text) \(what).")
+    }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Client
+import Contract
+import Networks
+import Primitives
+import Protocol
+import TextFormats
+import Wallets
+
+/// The wallet calls of the REST API, for clients that sign no header and check no proof.
+struct WalletProxy: Sendable {
+    let client: WalletClient
+    /// For a body that names no wallet.
+    let wallet: WalletSource
+    let accounts: Accounts
+    let chain: ChainIdentity
+
+    private let keys = WalletCalls.answer
+
+    /// - Returns: the gateway's answer, once it is checked.
+    func answer(_ call: WalletRequest.Call, _ given: [UInt8]) async throws -> SignerResponse {
+        guard call != .export else {
+            throw RequestError(
+                .notPermitted, message: "The signer exports no phrases.", hint: "use renclave wallet export")
+        }
+        let fields = try JSONBody(given.isEmpty ? Array("{}".utf8) : given, call.declaration.request)
+        let usesDefault = call != .create && !Self.namesWallet(fields)
+        let added = call == .create ? try Self.nonce() : usesDefault ? defaultWallet(for: fields) : []
+        let body = try Self.adding(added, to: fields)
+        if call == .sign { try await requireOwnChain(in: fields) }
+        let exchange = try await client.granted(call, body)
+        switch call {
+        case .create, .export: try await client.check(exchange[keys.wallet], of: exchange)
+        case .address: try await checkAddresses(of: exchange, asked: fields)
+        case .account: try await checkAccount(of: exchange, asked: fields)
+        case .sign:
+            let isOwn = usesDefault && !fields.has(WalletCalls.source.passphrase)
+            try checkSignature(of: exchange, asked: fields, isOfDefaultWallet: isOwn)
+        }
+        // Only declared fields: some clients would read "Address" in place of the "address" that was checked.
+        let answer = try exchange.answer.read(call.declaration, from: client.gateway.address) { $0 }
+        return SignerResponse(.object(answer.written))
+    }
+
+    // MARK: The request
+
+    private static func namesWallet(_ fields: JSONBody) -> Bool {
+        let source = WalletCalls.source
+        let names: [any DeclaredField] = [
+            source.wallet, source.otherName, source.seedType, source.seedData, source.strength, source.phrase,
+        ]
+        return names.contains(where: fields.has)
+    }
+
+    private func requireOwnChain(in fields: JSONBody) async throws {
+        let request = try SigningRequest(fields)
+        guard request.network == Accounts.network, request.kind == .transaction else { return }
+        try await chain.require(EthereumTransaction(request.content).chainID)
+    }
+
+    private func defaultWallet(for fields: JSONBody) -> [UInt8] {
+        var wallet = wallet
+        // Another passphrase gives a wallet with another id.
+        if fields.has(WalletCalls.source.passphrase) { wallet.expected = nil }
+        var object = JSONObject()
+        wallet.write(to: &object)
+        return object.finished()
+    }
+
+    /// Without it, a gateway could repeat the answer for an old wallet.
+    private static func nonce() throws -> [UInt8] {
+        var object = JSONObject()
+        object.write(WalletCalls.request.nonce, Hex.encode(try AttestationNonce.fresh()))
+        return object.finished()
+    }
+
+    /// The client's fields, and those of the object that the client did not give.
+    private static func adding(_ object: [UInt8], to fields: JSONBody) throws -> [UInt8] {
+        let more = object.isEmpty ? [] : try JSONNode(body: object).object().written
+        return WrittenJSON.object(fields.written + more.filter { fields[$0.name] == nil }).bytes
+    }
+
+    // MARK: The answer
+
+    private func checkAddresses(of exchange: WalletClient.Exchange, asked fields: JSONBody) async throws {
+        let first = try exchange[keys.address]
+        let all = try exchange[keys.addresses] ?? [first]
+        let count = try fields[WalletCalls.request.count] ?? 1
+        guard all.first == first, all.count == count, !all.contains(where: { $0.utf8.contains(UInt8(ascii: "\n")) })
+        else { throw SignerError.forged }
+        try await client.check(all.joined(separator: "\n"), of: exchange)
+    }
+
+    /// The descriptors are what a watch-only wallet gets, so they must be those of the proven key.
+    private func checkAccount(of exchange: WalletClient.Exchange, asked fields: JSONBody) async throws {
+        let named = try DerivationPath(in: fields)
+        let network = try Network(in: fields, path: named)
+        let text = try exchange[keys.xpub]
+        try await client.check(text, of: exchange)
+        let key = ExtendedPublicKey(text, at: named ?? network.defaultPath.account, on: network)
+        let stated = try [exchange[keys.descriptor], exchange[keys.changeDescriptor]]
+        guard let descriptors = key?.descriptors(fingerprint: try exchange[keys.fingerprint]),
+            stated == [descriptors.first, descriptors.last]
+        else { throw SignerError.forged }
+    }
+
+    private func checkSignature(
+        of exchange: WalletClient.Exchange, asked fields: JSONBody, isOfDefaultWallet: Bool
+    ) throws {
+        guard try fields[WalletCalls.request.dryRun] != true else { return }
+        var request = try SigningRequest(fields)
+        request.foreignInputs = .unmarked
+        let (signable, texts) = (try request.read(), try exchange.signedTexts)
+        guard signable.isAnswered(by: texts) else { throw SignerError.forged }
+        // The signer knows whose signature to expect only for its own addresses.
+        guard isOfDefaultWallet, request.network == Accounts.network,
+            let account = accounts.all.first(where: { $0.isOfFirstWallet && $0.path == request.path })
+        else { return }
+        let signature = texts.signature.flatMap(Hex.decode) ?? []
+        guard EthereumKey(signing: request.kind, signable.payload, with: signature)?.address == account.address,
+            try exchange[keys.address] == account.address.description
+        else { throw SignerError.forged }
+    }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Client
+import Contract
+import Networks
+import TextFormats
+
+/// Web3Signer's REST calls for Ethereum.
+struct Web3SignerCalls: Sendable {
+    let accounts: Accounts
+    let chain: ChainIdentity
+
+    /// `GET /healthcheck`. The signer is up while the gateway is ready.
+    func health(of gateway: GatewayClient) async -> SignerResponse {
+        let isUp = (try? await gateway.call(Service.Readiness.call))?.status == 200
+        let status = WrittenJSON.text(isUp ? "UP" : "DOWN")
+        let checks = WrittenJSON.list([.object([("id", .text("gateway")), ("status", status)])])
+        return SignerResponse(
+            .object([("status", status), ("checks", checks), ("outcome", status)]), status: isUp ? 200 : 503)
+    }
+
+    /// `GET /api/v1/eth1/publicKeys`
+    func publicKeys() async throws -> SignerResponse {
+        var keys: [WrittenJSON] = []
+        for account in accounts.all { keys.append(.data(try await accounts.publicKey(of: account).bytes)) }
+        return SignerResponse(.list(keys))
+    }
+
+    /// `POST /api/v1/eth1/sign/KEY`. Web3Signer signs the hash of any bytes. Here they must be a transaction, so that
+    /// rules can judge them.
+    func sign(_ body: [UInt8], key text: String) async throws -> SignerResponse {
+        guard let key = Hex.decode(text).flatMap(EthereumKey.init) else {
+            throw RequestError(
+                .badPublicKey, message: "The path does not end with a public key.",
+                hint: "GET /api/v1/eth1/publicKeys lists them")
+        }
+        let account = try accounts.account(key.address)
+        let data = try JSONNode(body: body).members(["data"]).required("data")
+        let bytes = try data.hex()
+        let hint = "only unsigned transactions with a chain id are signed here; use eth_sign for messages"
+        let transaction: EthereumTransaction
+        do {
+            transaction = try EthereumTransaction(bytes: bytes)
+        } catch let error as RequestError {
+            throw RequestError(error.reason, field: data.path, message: error.message, hint: hint)
+        }
+        guard transaction.encoded() == bytes else {
+            throw data.refusal(.badTransaction, "is not what a signature of this transaction covers", hint: hint)
+        }
+        try await chain.require(transaction.chainID)
+        var signature = try await accounts.sign(transaction, as: account).signature
+        signature[64] += 27
+        return SignerResponse(text: "0x" + Hex.encode(signature))
+    }
+}
+
+extension JSONNode {
+    /// Reads the body of a request.
+    init(body: [UInt8]) throws(RequestError) {
+        do {
+            try self.init(parsing: body)
+        } catch {
+            throw RequestError(.invalidJSON, message: "The body is not valid JSON: \(error.words(in: body.span)).")
+        }
+    }
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Client
+import Contract
+import Intent
+import Networks
+import Protocol
+import TextFormats
+
+/// The methods of JSON-RPC that the signer answers itself.
+struct EthereumMethods: Sendable {
+    enum Method: String {
+        case accounts = "eth_accounts"
+        case requestAccounts = "eth_requestAccounts"
+        case chainID = "eth_chainId"
+        case switchChain = "wallet_switchEthereumChain"
+        case signTransaction = "eth_signTransaction"
+        case sendTransaction = "eth_sendTransaction"
+        case sign = "eth_sign"
+        case personalSign = "personal_sign"
+        case signTypedData = "eth_signTypedData"
+        case signTypedData4 = "eth_signTypedData_v4"
+        // geth's external signer.
+        case version = "account_version"
+        case list = "account_list"
+        case signForGeth = "account_signTransaction"
+        case signData = "account_signData"
+        case signTypedDataForGeth = "account_signTypedData"
+        // The OP Stack.
+        case health = "health_status"
+    }
+
+    /// The last version of geth's protocol.
+    private static let gethVersion = "6.1.0"
+
+    let accounts: Accounts
+    let chain: ChainIdentity
+    /// nil without a node.
+    let sender: TransactionSender?
+    let result: SignerOptions.ResultForm
+
+    func answer(_ method: Method, _ call: RPCCall, for client: SignerRequest.Client) async throws -> WrittenJSON {
+        switch method {
+        case .accounts, .requestAccounts, .list:
+            return .list(accounts.all.map { .text($0.address.description) })
+        case .version: return .text(Self.gethVersion)
+        case .health: return .text(Version.product)
+        case .chainID:
+            guard let number = try await chain.number() else { throw Self.needsNode(method.rawValue, or: "--chain-id") }
+            return .quantity(number)
+        case .switchChain:
+            try await chain.require(call.arguments("chain")[0].members(["chainId"]).required("chainId").quantity())
+            return .null
+        case .signTransaction:
+            let signed = try await sign(TransactionFields(call.arguments("transaction")[0]))
+            return result == .object ? signed.object : .data(signed.bytes)
+        case .signForGeth:
+            return try await sign(TransactionFields(call.arguments("transaction", ignoring: 1)[0])).object
+        case .sendTransaction:
+            guard let sender else { throw Self.needsNode(method.rawValue) }
+            return .data(try await sender.send(TransactionFields(call.arguments("transaction")[0]), for: client))
+        case .sign:
+            let given = try call.arguments("address", "data")
+            return try await sign(message: given[1], as: given[0])
+        case .personalSign:
+            let given = try call.arguments("data", "address", ignoring: 1)
+            return try await sign(message: given[0], as: given[1])
+        case .signTypedData, .signTypedData4, .signTypedDataForGeth:
+            let given = try call.arguments("address", "typed data")
+            return .data(try await accounts.sign(.typedData, given[1], as: accounts.account(given[0])))
+        case .signData:
+            let given = try call.arguments("content type", "address", "data")
+            return try await sign(given[2], ofType: given[0], as: given[1])
+        }
+    }
+
+    /// Passes any other method to the node.
+    func pass(_ method: String, _ parameters: JSONNode?) async throws -> WrittenJSON {
+        let name = method.cut(toScalars: 64).quoted
+        guard NodeMethod.isPassed(method) else {
+            throw SignerError(
+                .unknownMethod, .notSupported, "The signer does not have the method \(name), and does not pass it on.",
+                hint: "it signs transactions, messages and typed data of version 4, and never asks a node to sign")
+        }
+        guard let node = chain.node else { throw Self.needsNode(name) }
+        return try await node.call(method, parameters.map(WrittenJSON.init)).map(WrittenJSON.init) ?? .null
+    }
+
+    private static func needsNode(_ method: String, or option: String? = nil) -> SignerError {
+        SignerError(
+            .unknownMethod, .notSupported, "The method \(method) needs a node.",
+            hint: "start the signer with --node" + (option.map { " or \($0)" } ?? ""))
+    }
+
+    private func sign(_ given: TransactionFields) async throws -> SignedTransaction {
+        let account = try accounts.account(given.required("from"))
+        let fields = try await chain.completing(given)
+        return try await accounts.sign(fields.transaction(), as: account)
+    }
+
+    /// Digits after `0x` stand for bytes. Anything else is text, as in Web3Signer and MetaMask.
+    private func sign(message: JSONNode, as address: JSONNode) async throws -> WrittenJSON {
+        let account = try accounts.account(address)
+        let text = try message.utf8()
+        let bytes = text.starts(with: "0x".utf8) ? try message.hex() : text
+        let content = try WrittenJSON.object([("hex", .data(bytes))]).node(named: "message")
+        return .data(try await accounts.sign(.message, content, as: account))
+    }
+
+    private func sign(_ data: JSONNode, ofType type: JSONNode, as address: JSONNode) async throws -> WrittenJSON {
+        switch try type.string() {
+        case "text/plain":
+            return try await sign(message: data, as: address)
+        case "data/typed":
+            // geth sends the JSON in hexadecimal digits.
+            let content = (try? JSONNode(parsing: data.hex(), name: data.path)) ?? data
+            return .data(try await accounts.sign(.typedData, content, as: accounts.account(address)))
+        default:
+            throw type.refusal(.notSupported, "must be text/plain or data/typed, because rules cannot judge other data")
+        }
+    }
+}

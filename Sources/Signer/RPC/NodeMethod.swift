@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// Which of the methods that the signer does not answer itself go to the node.
+///
+/// A node may have keys of its own, which no rules guard. Nodes invent methods, so this judges the words of a name.
+enum NodeMethod {
+    /// Those for a node's keys, and for its operator.
+    private static let closedNamespaces: Set<Substring> = [
+        "account", "admin", "clef", "clique", "engine", "keystore", "miner", "opsigner", "personal", "priv",
+        "secretstore", "signer", "wallet",
+    ]
+    private static let wordsForKeys = ["sign", "send", "post", "crypt", "unlock", "import"]
+    /// These send what is signed already.
+    private static let signedSends = ["sendraw", "sendprivate", "sendbundle", "senduseroperation"]
+
+    static func isPassed(_ method: String) -> Bool {
+        guard method.utf8.count <= 128, method.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") })
+        else { return false }
+        let parts = method.lowercased().split(separator: "_", maxSplits: 1)
+        guard parts.count == 2, !closedNamespaces.contains(parts[0]) else { return false }
+        let verb = parts[1]
+        if verb.hasPrefix("get") || signedSends.contains(where: verb.hasPrefix) { return true }
+        return !wordsForKeys.contains { verb.contains($0) }
+    }
+
+    /// Whether it changes nothing, so that its place in a batch does not matter.
+    static func onlyReads(_ method: String) -> Bool {
+        method.hasPrefix("eth_get")
+            || ["eth_call", "eth_blockNumber", "eth_chainId", "eth_estimateGas"].contains(method)
+    }
+}

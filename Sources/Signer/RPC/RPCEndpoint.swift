@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+
+/// Answers a body of JSON-RPC.
+struct RPCEndpoint: Sendable {
+    let methods: EthereumMethods
+    let monitor: Monitor
+
+    /// How many calls of a batch that only reads are at the node together.
+    private static let width = 4
+    /// Once the answers of a batch are this long, its other calls are not made.
+    private static let mostAnswerBytes = 32 << 20
+
+    /// Errors have the status 200 too, because libraries do not read the body of another.
+    func answer(_ request: SignerRequest) async -> SignerResponse {
+        let message: RPCMessage
+        do {
+            message = try RPCMessage(request.body)
+        } catch {
+            monitor.count("invalid", error)
+            return SignerResponse(RPCCall.answer(.null, .failure(error)))
+        }
+        let answers = await answers(to: message.calls, for: request.client)
+        guard let first = answers.first else { return SignerResponse(text: "", status: 204) }
+        return SignerResponse(message.isBatch ? .list(answers) : first)
+    }
+
+    /// Calls are made in their order, so the transactions of a batch get their nonces in that order.
+    private func answers(to calls: [RPCCall], for client: SignerRequest.Client) async -> [WrittenJSON] {
+        let width = calls.allSatisfy { $0.method.map(NodeMethod.onlyReads) ?? false } ? Self.width : 1
+        let tooLong = SignerError(
+            .failed, .bodyTooLarge, "This call was not made, because the answers before it are too long.",
+            hint: "send smaller batches")
+        var answers: [WrittenJSON] = []
+        var byteCount = 0
+        for start in stride(from: 0, to: calls.count, by: width) where client.isWaiting() {
+            let group = Array(calls[start...].prefix(width))
+            let outcomes =
+                byteCount < Self.mostAnswerBytes
+                ? await outcomes(of: group, for: client) : group.map { _ in .failure(tooLong) }
+            for (call, outcome) in zip(group, outcomes) {
+                guard let identifier = call.identifier else { continue }
+                let answer = RPCCall.answer(identifier, outcome)
+                byteCount += answer.bytes.count
+                answers.append(answer)
+            }
+        }
+        return answers
+    }
+
+    private typealias Outcome = Result<WrittenJSON, SignerError>
+
+    private func outcomes(of calls: [RPCCall], for client: SignerRequest.Client) async -> [Outcome] {
+        guard calls.count > 1 else { return [await outcome(of: calls[0], for: client)] }
+        return await withTaskGroup { group in
+            for (place, call) in calls.enumerated() {
+                group.addTask { (place: place, outcome: await outcome(of: call, for: client)) }
+            }
+            return await group.reduce(into: []) { $0.append($1) }.sorted { $0.place < $1.place }.map(\.outcome)
+        }
+    }
+
+    private func outcome(of call: RPCCall, for client: SignerRequest.Client) async -> Outcome {
+        guard let name = call.method else {
+            monitor.count("invalid", RPCCall.invalid)
+            return .failure(RPCCall.invalid)
+        }
+        guard let method = EthereumMethods.Method(rawValue: name) else {
+            return await monitor.watch("other") { try await methods.pass(name, call.parameters) }
+        }
+        return await monitor.watch(name) { try await methods.answer(method, call, for: client) }
+    }
+}

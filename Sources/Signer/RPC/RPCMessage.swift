@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import TextFormats
+
+/// The body of a request of JSON-RPC 2.0: one call, or a batch.
+struct RPCMessage: Sendable {
+    /// ethers puts up to 100 calls into a batch.
+    static let mostCalls = 256
+
+    let calls: [RPCCall]
+    let isBatch: Bool
+
+    init(_ body: [UInt8]) throws(SignerError) {
+        let node: JSONNode
+        do {
+            node = try JSONNode(parsing: body)
+        } catch {
+            throw SignerError(.badJSON, .invalidJSON, "The body is not valid JSON: \(error.words(in: body.span)).")
+        }
+        isBatch = node.kind == .array
+        guard let nodes = isBatch ? try? node.elements(atMost: Self.mostCalls) : [node], !nodes.isEmpty else {
+            throw SignerError(.badRequest, .outOfRange, "A batch must have 1 to \(Self.mostCalls) calls.")
+        }
+        calls = nodes.map(RPCCall.init)
+    }
+}
+
+/// One call of JSON-RPC, which may be invalid.
+struct RPCCall: Sendable {
+    /// nil for a notification, which gets no answer.
+    let identifier: WrittenJSON?
+    /// nil if this is not a valid request.
+    let method: String?
+    /// A list or an object.
+    let parameters: JSONNode?
+
+    init(_ node: JSONNode) {
+        let object = try? node.members(["jsonrpc", "id", "method", "params"])
+        let identifier = object?["id"]
+        let hasValidIdentifier = [.string, .number, nil].contains(identifier?.kind)
+        let name = try? object?["method"]?.string()
+        parameters = object?["params"]
+        let isValid =
+            (try? object?["jsonrpc"]?.string()) == "2.0" && hasValidIdentifier
+            && [.array, .object, nil].contains(parameters?.kind) && name != nil
+        method = isValid ? name : nil
+        if let identifier, hasValidIdentifier {
+            self.identifier = WrittenJSON(identifier)
+        } else {
+            self.identifier = isValid && !node.hasNull("id") ? nil : .null
+        }
+    }
+
+    static var invalid: SignerError {
+        SignerError(
+            .badRequest, .badRequest, "This is not a request of JSON-RPC 2.0.",
+            hint: #"send {"jsonrpc":"2.0","id":1,"method":"eth_accounts","params":[]}"#)
+    }
+
+    /// The parameters by position. Web3Signer also takes a single object without its list.
+    ///
+    /// - Parameters:
+    ///   - names: of the required ones, for the error.
+    ///   - extra: how many more are ignored.
+    func arguments(_ names: String..., ignoring extra: Int = 0) throws(SignerError) -> [JSONNode] {
+        let given =
+            parameters?.kind == .array
+            ? try? parameters?.elements(atMost: names.count + extra) : parameters.map { [$0] }
+        guard let given, given.count >= names.count else {
+            throw SignerError(
+                .badParameters, .missingField, "The parameters must be [\(names.joined(separator: ", "))].")
+        }
+        return given
+    }
+
+    /// The answer to a call with this id.
+    static func answer(_ identifier: WrittenJSON, _ outcome: Result<WrittenJSON, SignerError>) -> WrittenJSON {
+        let last: (name: String, value: WrittenJSON?) =
+            switch outcome {
+            case .success(let result): ("result", result)
+            case .failure(let error): ("error", error.object)
+            }
+        return .object([("jsonrpc", .text("2.0")), ("id", identifier), last])
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Contract
+import Protocol
+import TextFormats
+
+/// Why a call has no result. JSON-RPC and REST write it in their own forms.
+struct SignerError: Error, Sendable {
+    /// The codes of JSON-RPC 2.0.
+    enum Code: Int {
+        case badJSON = -32700
+        case badRequest = -32600
+        case unknownMethod = -32601
+        case badParameters = -32602
+        /// Libraries repeat a call after -32603, but not after this one.
+        case failed = -32000
+    }
+
+    /// The reasons that the gateway's API does not have.
+    enum Cause: String {
+        case unknownAccount = "unknown_account"
+        case gatewayUnavailable = "gateway_unavailable"
+        case forgedAnswer = "forged_answer"
+        case nodeUnavailable = "node_unavailable"
+        case nodeRefused = "node_refused"
+        /// The node may have the transaction.
+        case outcomeUnknown = "outcome_unknown"
+    }
+
+    let reason: String
+    let sentence: String
+    /// For REST.
+    let status: Int
+    /// The body of a refusal, as the gateway writes it.
+    private(set) var body: WrittenJSON
+    private let code: Code
+    /// The error object of a node, which clients get as it came.
+    private var original: WrittenJSON?
+
+    private init(
+        _ code: Code, status: Int, reason: String, _ sentence: String, _ more: WrittenJSON.Members
+    ) {
+        self.code = code
+        self.status = status
+        self.reason = reason
+        self.sentence = sentence
+        body = .object(
+            [("error", .text(sentence)), ("code", WrittenJSON(.number(status))), ("reason", .text(reason))] + more)
+    }
+
+    /// - Parameter code: by default that of wrong parameters.
+    init(_ error: RequestError, as code: Code = .badParameters) {
+        self.init(
+            code, status: error.reason.status, reason: error.reason.rawValue, error.message,
+            [("field", error.field.map(WrittenJSON.text)), ("hint", error.hint.map(WrittenJSON.text))])
+    }
+
+    init(_ code: Code, _ reason: Reason, _ sentence: String, hint: String? = nil) {
+        self.init(RequestError(reason, message: sentence, hint: hint), as: code)
+    }
+
+    init(_ cause: Cause, _ sentence: String, hint: String? = nil, transaction: [UInt8]? = nil) {
+        self.init(
+            .failed, status: cause == .unknownAccount ? 404 : 502, reason: cause.rawValue, sentence,
+            [("hint", hint.map(WrittenJSON.text)), ("transaction_id", transaction.map(WrittenJSON.data))])
+    }
+
+    /// The gateway's refusal, with all its fields.
+    init(refused answer: GatewayAnswer, by address: GatewayAddress) {
+        guard (400..<600).contains(answer.status), let refusal = GatewayRefusal(answer),
+            let node = try? JSONNode(parsing: answer.body)
+        else {
+            self.init(answer.refusal(from: address))
+            return
+        }
+        self.init(
+            answer.status == 400 ? .badParameters : .failed, status: answer.status, reason: refusal.reason,
+            refusal.error, [])
+        body = WrittenJSON(node)
+    }
+
+    /// The node's own error, such as the data of a revert.
+    init(ofNode error: JSONNode) {
+        self.init(.nodeRefused, "The node refused the call.")
+        original = WrittenJSON(error)
+    }
+
+    init(_ error: any Error) {
+        switch error {
+        case let error as SignerError: self = error
+        case let error as RequestError: self.init(error, as: .badParameters)
+        case let failure as CommandFailure where failure == .forged: self.init(.forgedAnswer, failure.sentence)
+        case let failure as CommandFailure: self.init(.gatewayUnavailable, failure.sentence)
+        default: self.init(.failed, .internal, "The signer failed.")
+        }
+    }
+
+    static var forged: Self { Self(CommandFailure.forged) }
+
+    /// Whether a node has answered, and said no.
+    var isOfNode: Bool { original != nil }
+
+    /// The `error` of JSON-RPC.
+    var object: WrittenJSON {
+        original
+            ?? .object([("code", WrittenJSON(.number(code.rawValue))), ("message", .text(sentence)), ("data", body)])
+    }
+}
+
+extension WalletClient {
+    /// Makes a call with this body.
+    ///
+    /// - Throws: ``SignerError`` if it is refused.
+    func granted(_ call: WalletRequest.Call, _ body: [UInt8]) async throws -> Exchange {
+        let exchange = try await send(call, body)
+        guard exchange.answer.status == 200 else { throw SignerError(refused: exchange.answer, by: gateway.address) }
+        return exchange
+    }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import Intent
+import TextFormats
+
+/// JSON that is put together from written parts, so that other people's numbers and texts pass unchanged.
+struct WrittenJSON: Sendable {
+    typealias Members = [(name: String, value: WrittenJSON?)]
+
+    let bytes: [UInt8]
+
+    static let null = WrittenJSON(JSONValue.null)
+
+    private init(bytes: [UInt8]) {
+        self.bytes = bytes
+    }
+
+    init(_ value: JSONValue) {
+        bytes = value.compact()
+    }
+
+    init(_ node: JSONNode) {
+        bytes = node.written
+    }
+
+    static func text(_ text: String) -> Self { Self(JSONValue.string(text)) }
+
+    /// Bytes as Ethereum writes them.
+    static func data(_ bytes: [UInt8]) -> Self { .text("0x" + Hex.encode(bytes)) }
+
+    /// A number as Ethereum writes it: in hexadecimal digits, without leading zeros.
+    static func quantity(_ amount: Amount) -> Self {
+        let digits = Hex.encode(amount.bytes).drop { $0 == "0" }
+        return .text("0x" + (digits.isEmpty ? "0" : digits))
+    }
+
+    static func list(_ elements: [WrittenJSON]) -> Self { joined(elements.map(\.bytes), "[", "]") }
+
+    /// Members without a value are left out.
+    static func object(_ members: Members) -> Self {
+        let written = members.compactMap { name, value in
+            value.map { Self.text(name).bytes + [UInt8(ascii: ":")] + $0.bytes }
+        }
+        return joined(written, "{", "}")
+    }
+
+    private static func joined(_ parts: [[UInt8]], _ first: Unicode.Scalar, _ last: Unicode.Scalar) -> Self {
+        var bytes = [UInt8(ascii: first)]
+        for (index, part) in parts.enumerated() {
+            if index > 0 { bytes.append(UInt8(ascii: ",")) }
+            bytes += part
+        }
+        bytes.append(UInt8(ascii: last))
+        return Self(bytes: bytes)
+    }
+
+    /// The same, to be read.
+    func node(named name: String) throws(JSONFault) -> JSONNode { try JSONNode(parsing: bytes, name: name) }
+}
+
+extension JSONBody {
+    /// The members that are not `null`.
+    var written: WrittenJSON.Members { names.map { ($0, self[$0].map(WrittenJSON.init)) } }
+}
+
+extension JSONNode {
+    /// An object of which only these members are read.
+    func members(_ names: [String]) throws(RequestError) -> JSONBody { try object(names) { _ in } }
+
+    /// Whether an object has this member with the value `null`, which ``JSONBody`` treats as absent.
+    func hasNull(_ name: String) -> Bool {
+        var found = false
+        _ = try? object([]) { found = found || $0.name == name && $0.isNull }
+        return found
+    }
+}

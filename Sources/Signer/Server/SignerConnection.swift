@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import NIOCore
+import NIOHTTP1
+import Synchronization
+
+/// Answers the requests of one connection, one after the other.
+struct SignerConnection {
+    typealias Parts = NIOAsyncChannel<HTTPServerRequestPart, HTTPServerResponsePart>
+
+    /// The bytes of all bodies that are in memory.
+    final class BodyBudget: Sendable {
+        private static let mostBytes = 8 * bodyLimit
+        private let used = Atomic(0)
+
+        /// The bytes count even if they are too many.
+        func take(_ count: Int) -> Bool { used.add(count, ordering: .relaxed).newValue <= Self.mostBytes }
+        func release(_ count: Int) { used.subtract(count, ordering: .relaxed) }
+    }
+
+    /// 2 MiB of blobs take a little over 4 MiB in hexadecimal digits.
+    static let bodyLimit = 8 << 20
+    /// A stranger cannot hold a connection for longer.
+    private static let timeForStrangers = TimeAmount.seconds(10)
+    /// Longer than clients keep an idle connection, so that none is closed while a request is on its way.
+    private static let timeForRequest = TimeAmount.seconds(300)
+
+    let parts: Parts
+    let signer: Signer
+    let budget: BodyBudget
+
+    private typealias Part = HTTPServerResponsePart
+    private typealias Incoming = NIOAsyncChannelInboundStream<HTTPServerRequestPart>.AsyncIterator
+
+    func serve() async {
+        var deadline = closing(in: Self.timeForStrangers)
+        defer { deadline.cancel() }
+        try? await parts.executeThenClose { inbound, _ in
+            var incoming = inbound.makeAsyncIterator()
+            while case .head(let head) = try await incoming.next(isolation: #isolation) {
+                guard try await answer(head, from: &incoming, &deadline) else { return }
+            }
+        }
+    }
+
+    /// - Returns: whether the connection stays open.
+    private func answer(
+        _ head: HTTPRequestHead, from incoming: inout Incoming, _ deadline: inout Scheduled<Void>
+    ) async throws -> Bool {
+        var body: [UInt8] = []
+        defer { budget.release(body.count) }
+        var known: SignerRoute?
+        do {
+            let route = try SignerRoute(head, token: signer.token)
+            known = route
+            if !route.isOpen { exchange(&deadline, with: closing(in: Self.timeForRequest)).cancel() }
+            try await read(head, from: &incoming, into: &body, limit: route.isOpen ? 0 : Self.bodyLimit)
+            deadline.cancel()
+            let client = SignerRequest.Client { [channel = parts.channel] in channel.isActive }
+            let response = await signer.answer(SignerRequest(route: route, body: body, client: client))
+            deadline = closing(in: Self.timeForRequest)
+            let staysOpen = head.isKeepAlive && !route.isOpen
+            try await write(response, keepAlive: staysOpen)
+            return staysOpen
+        } catch let error as RequestError {
+            exchange(&deadline, with: closing(in: Self.timeForStrangers)).cancel()
+            // A client reads its answer only after it has sent its body, unless it waits for a sign.
+            if !body.isEmpty || !head.expectsContinue {
+                while case .body = try await incoming.next(isolation: #isolation) {}
+            }
+            try await write(signer.refusal(error, on: known), keepAlive: false)
+            return false
+        }
+    }
+
+    private func closing(in time: TimeAmount) -> Scheduled<Void> {
+        parts.channel.eventLoop.scheduleTask(in: time) { [channel = parts.channel] in channel.close(promise: nil) }
+    }
+
+    private func read(
+        _ head: HTTPRequestHead, from incoming: inout Incoming, into body: inout [UInt8], limit: Int
+    ) async throws {
+        var tooLarge: RequestError {
+            RequestError(.bodyTooLarge, message: "The body has more than \(limit) bytes.")
+        }
+        let announced = head.headers.first(name: "Content-Length").flatMap { UInt64($0) } ?? 0
+        guard announced <= limit else { throw tooLarge }
+        if head.expectsContinue {
+            try await parts.channel.writeAndFlush(Part.head(HTTPResponseHead(version: .http1_1, status: .continue)))
+                .get()
+        }
+        while true {
+            switch try await incoming.next(isolation: #isolation) {
+            case .body(let bytes):
+                body += bytes.readableBytesView
+                guard budget.take(bytes.readableBytes) else {
+                    throw RequestError(.busy, message: "The signer holds too many large requests.", hint: "try again")
+                }
+                guard body.count <= limit else { throw tooLarge }
+            case .end: return
+            case .head, nil: throw ChannelError.eof
+            }
+        }
+    }
+
+    /// Returns when all is written, so that closing cuts nothing off.
+    private func write(_ response: SignerResponse, keepAlive: Bool) async throws {
+        let channel = parts.channel
+        channel.write(Part.head(response.head(keepAlive: keepAlive)), promise: nil)
+        channel.write(Part.body(.byteBuffer(ByteBuffer(bytes: response.body))), promise: nil)
+        try await channel.writeAndFlush(Part.end(nil)).get()
+    }
+}
+
+extension HTTPRequestHead {
+    fileprivate var expectsContinue: Bool { headers.first(name: "Expect")?.lowercased() == "100-continue" }
+}

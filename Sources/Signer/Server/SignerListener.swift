@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import ServiceLifecycle
+import Synchronization
+
+/// Accepts connections. On a graceful shutdown it closes its port, and answers the requests that have begun.
+final class SignerListener: Service {
+    private static let mostConnections = 512
+
+    private let socket: NIOAsyncChannel<SignerConnection.Parts, Never>
+    private let signer: Signer
+    private let budget = SignerConnection.BodyBudget()
+    private let connections = Atomic(0)
+
+    /// - Throws: `IOError` if the address is not available.
+    init(_ signer: Signer, on address: SocketAddress) async throws {
+        self.signer = signer
+        socket = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+            .serverChannelOption(.backlog, value: Int32(Self.mostConnections))
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelInitializer { socket in
+                socket.eventLoop.makeCompletedFuture {
+                    try socket.pipeline.syncOperations.addHandler(
+                        AcceptBackoffHandler(shouldForwardIOErrorCaught: false))
+                }
+            }
+            .bind(to: address) { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.configureHTTPServerPipeline()
+                    return try SignerConnection.Parts(wrappingChannelSynchronously: channel)
+                }
+            }
+    }
+
+    /// The one that the system chose, if 0 was asked for.
+    var port: Int { socket.channel.localAddress?.port ?? 0 }
+
+    func run() async throws {
+        try await withGracefulShutdownHandler {
+            try await withThrowingDiscardingTaskGroup { group in
+                try await socket.executeThenClose { accepted in
+                    for try await parts in accepted { group.addTask { await self.serve(parts) } }
+                }
+            }
+        } onGracefulShutdown: {
+            self.socket.channel.close(promise: nil)
+        }
+    }
+
+    private func serve(_ parts: SignerConnection.Parts) async {
+        defer { connections.subtract(1, ordering: .relaxed) }
+        if connections.add(1, ordering: .relaxed).newValue > Self.mostConnections { parts.channel.close(promise: nil) }
+        await withGracefulShutdownHandler {
+            await withTaskExecutorPreference(LoopExecutor(loop: parts.channel.eventLoop)) {
+                await SignerConnection(parts: parts, signer: self.signer, budget: self.budget).serve()
+            }
+        } onGracefulShutdown: {
+            parts.channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
+        }
+    }
+}
+
+/// Runs a connection's work on its event loop. Otherwise a signature waits for another thread to wake at each step.
+private final class LoopExecutor: TaskExecutor {
+    private let loop: any EventLoop
+
+    init(loop: any EventLoop) {
+        self.loop = loop
+    }
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        // The closure keeps this executor alive while the job runs.
+        loop.execute { unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+    }
+}

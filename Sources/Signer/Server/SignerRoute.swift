@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Contract
+import NIOHTTP1
+import Protocol
+import SecretMemory
+
+/// What a request asks for.
+enum SignerRoute: Sendable {
+    case rpc
+    case wallet(WalletRequest.Call)
+    case publicKeys
+    case signBytes(key: String)
+    case upcheck
+    case healthcheck
+    case metrics
+
+    private static let signPrefix = "/api/v1/eth1/sign/"
+
+    /// Judges the head of a request, before any of its body is kept.
+    ///
+    /// - Parameter token: nil if none is needed.
+    init(_ head: HTTPRequestHead, token: String?) throws(RequestError) {
+        guard !head.headers.contains(name: "Origin") else {
+            throw RequestError(.badOrigin, message: "Web pages may not call the signer.")
+        }
+        var path = head.uri.prefix { $0 != "?" }
+        // Probes know no token, and these two answers tell nothing about wallets.
+        if Self.named(path)?.isOpen != true {
+            if let token { path = try Self.path(path, below: token) } else { try Self.requireLoopback(head) }
+        }
+        guard let route = Self.named(path) else {
+            throw RequestError(.notFound, message: "There is no such path.", hint: "send JSON-RPC to the signer's URL")
+        }
+        guard head.method == route.method else {
+            throw RequestError(.methodNotAllowed, message: "This path takes only \(route.method.rawValue).")
+        }
+        self = route
+    }
+
+    var method: HTTPMethod {
+        switch self {
+        case .rpc, .wallet, .signBytes: .POST
+        case .publicKeys, .upcheck, .healthcheck, .metrics: .GET
+        }
+    }
+
+    /// Whether strangers can ask for it.
+    var isOpen: Bool {
+        switch self {
+        case .upcheck, .healthcheck: true
+        case .rpc, .wallet, .publicKeys, .signBytes, .metrics: false
+        }
+    }
+
+    private static func named(_ path: Substring) -> SignerRoute? {
+        switch path {
+        case "", "/": .rpc
+        case "/upcheck": .upcheck
+        case "/healthcheck": .healthcheck
+        case "/metrics": .metrics
+        case "/api/v1/eth1/publicKeys": .publicKeys
+        case _ where path.hasPrefix(signPrefix): .signBytes(key: String(path.dropFirst(signPrefix.count)))
+        default: WalletRequest.Call.allCases.first { $0.declaration.path == path }.map(SignerRoute.wallet)
+        }
+    }
+
+    /// What follows the token. A client that adds a path to a URL with a slash at its end writes two slashes.
+    private static func path(_ path: Substring, below token: String) throws(RequestError) -> Substring {
+        let step = path.dropFirst().prefix { $0 != "/" }
+        let (given, own) = (Array(step.utf8), Array(token.utf8))
+        guard given.count == own.count, ConstantTime.equal(given.span, own.span) else {
+            throw RequestError(
+                .badToken, message: "The path does not begin with the signer's token.",
+                hint: "use the whole URL that renclave signer printed")
+        }
+        let rest = path[step.endIndex...]
+        return rest.hasPrefix("//") ? rest.dropFirst() : rest
+    }
+
+    /// A web page can reach loopback under a name of its own, and its `GET` has no `Origin`.
+    private static func requireLoopback(_ head: HTTPRequestHead) throws(RequestError) {
+        guard let host = head.headers.first(name: "Host"), GatewayAddress("http://\(host)")?.isLoopback != true else {
+            return
+        }
+        throw RequestError(.badOrigin, message: "Without a token, the signer answers only to names of loopback.")
+    }
+}

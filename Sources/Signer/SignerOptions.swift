@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Client
+package import Intent
+import NIOCore
+package import Wallets
+
+/// How the signer is set up.
+package struct SignerOptions: Sendable {
+    /// Clients disagree about the result of `eth_signTransaction`.
+    package enum ResultForm: String, CaseIterable, Sendable {
+        /// The signed transaction in hexadecimal digits.
+        case string
+        /// `raw` and `tx`, as geth answers.
+        case object
+    }
+
+    /// The first is the default of the wallet calls.
+    package let wallets: [WalletSource]
+    package let address: ListenAddress
+    /// The first step of every path; nil if none is needed.
+    package let token: String?
+    /// Of the first address of each wallet.
+    package var path: DerivationPath?
+    /// The addresses of each wallet.
+    package var count = 1
+    package var node: NodeAddress?
+    package var nodeTimeLimit = Duration.seconds(20)
+    package var chainID: Amount?
+    package var result = ResultForm.string
+
+    package init(wallets: [WalletSource], address: ListenAddress, token: String?) {
+        self.wallets = wallets
+        self.address = address
+        self.token = token
+    }
+}
+
+/// An IP address or `localhost`, and a port.
+package struct ListenAddress: Sendable {
+    package static let rule = "must be an IP address and a port, such as 127.0.0.1:8550"
+
+    /// As in a URL.
+    let host: String
+    let socket: SocketAddress
+
+    /// nil if the text breaks ``rule``.
+    package init?(_ text: String) {
+        guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst()) else { return nil }
+        host = text[..<colon] == "localhost" ? "127.0.0.1" : String(text[..<colon])
+        guard let server = GatewayAddress("http://\(host)"),
+            let socket = try? SocketAddress(ipAddress: server.host, port: Int(port))
+        else { return nil }
+        self.socket = socket
+    }
+
+    package var isLoopback: Bool { GatewayAddress("http://\(host)")?.isLoopback ?? false }
+}
