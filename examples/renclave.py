@@ -3,6 +3,7 @@
 """A client of renclave's wallet calls, for the other examples in Python."""
 
 import base64
+import functools
 import hashlib
 import json
 import os
@@ -16,12 +17,18 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 
 
+@functools.cache
+def private_key(pem: bytes) -> ec.EllipticCurvePrivateKey:
+    """Reading a key takes longer than signing with it."""
+    return serialization.load_pem_private_key(pem, None)
+
+
 def authorization(key_file: pathlib.Path, quorum_key: str, route: str, body: bytes, milliseconds: int) -> str:
     """The header by which the enclave knows a caller."""
     target = f"POST {route}".encode()
     message = (b"renclave/call/v1\0" + bytes.fromhex(quorum_key) + struct.pack("<H", len(target)) + target
                + struct.pack("<Q", milliseconds) + hashlib.sha256(body).digest())
-    key = serialization.load_pem_private_key(key_file.read_bytes(), None)
+    key = private_key(key_file.read_bytes())
     r, s = utils.decode_dss_signature(key.sign(message, ec.ECDSA(hashes.SHA256())))
     signature = base64.urlsafe_b64encode(r.to_bytes(32, "big") + s.to_bytes(32, "big")).decode().rstrip("=")
     return f"Renclave caller={key_file.stem},time={milliseconds},signature={signature}"

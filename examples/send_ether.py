@@ -1,24 +1,16 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Receive and send ether on a chain in memory: python send_ether.py WALLET. Needs web3[tester]."""
+"""Send 0.001 ether with web3.py, which knows nothing of renclave: python send_ether.py URL RECEIVER
+
+URL is what the signer prints. This one serves the derived wallet of the customer 42:
+
+    renclave signer --type customer --data 42 --node http://127.0.0.1:8545
+"""
 
 import sys
 
-from eth_account import Account
-from renclave import call
-from web3 import EthereumTesterProvider, Web3
+from web3 import HTTPProvider, Web3
 
-chain = Web3(EthereumTesterProvider()).eth  # for a real one: Web3(HTTPProvider(URL))
-friend = chain.accounts[0]
-
-address = call("/derive-address", sys.argv[1], chain="ethereum")["address"]
-chain.send_transaction({"from": friend, "to": address, "value": Web3.to_wei(1, "ether")})
-
-signed = call("/sign", sys.argv[1], chain="ethereum", transaction={
-    "chainId": chain.chain_id, "nonce": chain.get_transaction_count(address), "to": friend,
-    "value": Web3.to_wei("0.1", "ether"), "gas": 21000,
-    "maxFeePerGas": Web3.to_wei(30, "gwei"), "maxPriorityFeePerGas": Web3.to_wei(1, "gwei")})
-assert Account.recover_transaction(signed["signed_transaction"]) == address
-receipt = chain.wait_for_transaction_receipt(chain.send_raw_transaction(signed["signed_transaction"]))
-assert receipt["status"] == 1
-print(f"{signed['transaction_id']} is in block {receipt['blockNumber']}")
+eth = Web3(HTTPProvider(sys.argv[1])).eth
+sent = eth.send_transaction({"from": eth.accounts[0], "to": sys.argv[2], "value": Web3.to_wei("0.001", "ether")})
+print(f"{sent.to_0x_hex()} is in block {eth.wait_for_transaction_receipt(sent).blockNumber}")

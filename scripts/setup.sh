@@ -5,8 +5,8 @@
 # Installs the missing tools and libraries to build, run and test renclave on Debian 12, and says why each is needed.
 # The PyPI tools in scripts/python-tools.txt go into .build/python, because Debian's Python does not accept them. The
 # kernel for virtual machines and vhost-device-vsock, which Debian 12 lacks, are only unpacked, into .build/machine. So
-# is promtool, into .build/tools, because its package would start a server. Debian has no helm: with micromamba, it goes
-# into .build/tools too.
+# are promtool, whose package would start a server, and a Bitcoin node, into .build/tools. Debian has no helm: with
+# micromamba, it goes there too.
 #
 #   scripts/setup.sh              installs everything to build, run and test
 #   scripts/setup.sh --bench      installs the additional tools for the benchmark
@@ -174,6 +174,23 @@ install_promtool() {
         rm "$tools"/prometheus_*.deb
 }
 
+has_bitcoind() { [[ -x $tools/bin/bitcoind ]]; }
+
+# Bitcoin Knots is in a later Debian, so it runs with that one's loader and libraries.
+install_bitcoind() {
+    local root=$PWD/$tools/bitcoind package libraries
+    libraries=$root/usr/lib/$(uname -m)-linux-gnu
+    say "Unpacking a Bitcoin node into $tools."
+    rm -rf "$root"
+    scripts/fetch-packages.sh "$root" forky bitcoin-knots libbsd0 libc6 libcom-err2 \
+        libevent-{core,extra,pthreads}-2.1-7t64 libgcc-s1 libgssapi-krb5-2 libk5crypto3 libkeyutils1 libkrb5-3 \
+        libkrb5support0 libmd0 libnorm1t64 libpgm-5.3-0t64 libsodium26 libsqlite3-0 libstdc++6 libzmq5 || return
+    for package in "$root"/*.deb; do dpkg-deb --extract "$package" "$root" && rm "$package" || return; done
+    mkdir -p "$tools/bin"
+    printf '#!/bin/bash\nexec %q --library-path %q %q "$@"\n' "$libraries"/ld-linux-*.so.? "$libraries" \
+        "$root/usr/bin/bitcoind" >"$tools/bin/bitcoind" && chmod +x "$tools/bin/bitcoind"
+}
+
 # Without micromamba there is nothing to install, and the tests of the chart say that they were skipped.
 has_helm() { command -v helm >/dev/null || [[ -x $tools/helm/bin/helm ]] || ! command -v micromamba >/dev/null; }
 
@@ -193,7 +210,7 @@ cd "$(dirname "$0")/.."
 check=false
 wanted=$for_building$for_machine$for_testing
 # What is not installed as a package.
-parts=(python_tools machine promtool helm)
+parts=(python_tools machine promtool bitcoind helm)
 for option in "$@"; do
     case $option in
         --check) check=true ;;
@@ -246,6 +263,7 @@ for part in "${missing_parts[@]}"; do
         python_tools) install_python_tools ;;
         machine) install_machine || say "Virtual machines cannot run here: their parts could not be fetched." ;;
         promtool) install_promtool || say "The alerts cannot be tested here: promtool could not be fetched." ;;
+        bitcoind) install_bitcoind || say "The signer for Bitcoin cannot be tested here: no node could be fetched." ;;
         glibc) install_glibc || say "The archive cannot be tested here: glibc 2.34 could not be fetched." ;;
         helm) install_helm || say "The Helm chart cannot be tested here: helm could not be fetched." ;;
     esac

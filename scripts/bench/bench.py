@@ -81,6 +81,7 @@ GOALS = (
     ("CPU of a signature with caller, 50 rules and account, over without", "reported", "rules_ratio"),
     ("the same, over without plus its two operations on P-256", "≤ 1.6", "rules_floor_ratio"),
     ("CPU of a signature with a budget, over the same rule without", "≤ 1.05", "budget_ratio"),
+    ("latency of a signature through the signer, over a direct call", "≤ 1.5", "signer_ratio"),
     # The libraries for TLS have a fixed cost on both sides, so this ratio falls when the gateway gets faster.
     ("throughput with TLS over without", "≥ 0.75", "tls_ratio"),
     ("throughput with a token over without", "≥ 0.95", "token_ratio"),

@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Servers that a signer calls: py-evm behind JSON-RPC, and a gateway whose answers can be changed."""
+
+import collections.abc
+import contextlib
+import http.server
+import json
+import threading
+
+from instances import ask
+from web3 import EthereumTesterProvider, Web3
+
+
+class Hangup(Exception):
+    """Closes the connection without an answer."""
+
+
+class JSONServer(http.server.ThreadingHTTPServer):
+    """Serves answer(method, path, headers, body), which returns a status and bytes."""
+
+    request_queue_size = 256
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        protocol_version, wbufsize = "HTTP/1.1", -1
+
+        def do_POST(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            try:
+                status, answer = self.server.answer(self.command, self.path, self.headers, body)
+            except Hangup:
+                self.close_connection = True
+                return
+            self.send_response(status)
+            self.send_header("Content-Length", str(len(answer)))
+            self.end_headers()
+            self.wfile.write(answer)
+
+        do_GET = do_POST
+
+        def log_message(self, *_):
+            pass
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+
+    def handle_error(self, *_):
+        """A client may be gone."""
+
+    @contextlib.contextmanager
+    def running(self):
+        threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
+        try:
+            yield self
+        finally:
+            self.shutdown()
+            self.socket.close()
+
+
+def on_the_wire(value):
+    if isinstance(value, collections.abc.Mapping):
+        return {name: on_the_wire(each) for name, each in value.items()}
+    if isinstance(value, list | tuple):
+        return [*map(on_the_wire, value)]
+    if isinstance(value, bytes):
+        return "0x" + bytes(value).hex()
+    return hex(value) if type(value) is int else None if value == "" else value  # "" is the receiver of a deployment
+
+
+class EthereumNode(JSONServer):
+    """It mines each transaction at once. faults[method](parameters) answers in place of the chain."""
+
+    def __init__(self):
+        super().__init__()
+        self.web3, self.lock, self.faults, self.calls = Web3(EthereumTesterProvider()), threading.Lock(), {}, []
+        self.eth = self.web3.eth
+        self.id = self.eth.chain_id
+
+    def fund(self, address):
+        self.eth.send_transaction({"from": self.eth.accounts[0], "to": address, "value": 100 * 10**18})
+
+    def honest(self, method, parameters):
+        with self.lock:
+            return on_the_wire(self.web3.manager.request_blocking(method, parameters))
+
+    def count(self, method):
+        return sum(name == method for name, _ in self.calls)
+
+    def answer(self, _method, _path, _headers, body):
+        call = json.loads(body)
+        method, parameters = call["method"], call.get("params", [])
+        self.calls.append((method, parameters))
+        try:
+            outcome = {"result": self.faults[method](parameters) if method in self.faults
+                       else self.honest(method, parameters)}
+        except Hangup:
+            raise
+        except Exception as error:  # py-evm has no common base for its refusals
+            outcome = {"error": {"code": -32000, "message": str(error)}}
+        return 200, json.dumps({"jsonrpc": "2.0", "id": call["id"]} | outcome).encode()
+
+
+class HostileGateway(JSONServer):
+    """Passes calls on to an instance. changes[path](answer) replaces an answer."""
+
+    def __init__(self, instance):
+        super().__init__()
+        self.instance, self.changes, self.bodies = instance, {}, []
+
+    def answer(self, method, path, headers, body):
+        self.bodies.append((path, body))
+        passed = {name: headers[name] for name in ["Authorization"] if name in headers}
+        status, _, answer = ask(self.instance.port, method, path, body or None, passed)
+        return status, json.dumps(self.changes[path](json.loads(answer))).encode() if path in self.changes else answer

@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Start `renclave signer` for tests and benchmarks, and call it."""
+
+import contextlib
+import json
+import subprocess
+import urllib.parse
+from collections.abc import Iterator
+from typing import Any
+
+from instances import PATIENCE, Failure, ask
+from wallet_trial import Trial
+
+
+class Signer:
+    """A running signer."""
+
+    def __init__(self, process: subprocess.Popen, url: str) -> None:
+        self.process, self.url = process, url
+        parts = urllib.parse.urlsplit(url)
+        self.port, self.path = parts.port, parts.path
+
+    def ask(self, path: str = "", body: Any = None, **headers: str) -> tuple[int, Any]:
+        """A GET, or with a body a POST. Return the status, and the answer as JSON if it is JSON."""
+        text = body if isinstance(body, str | bytes | None) else json.dumps(body)
+        status, fields, answer = ask(self.port, "GET" if body is None else "POST", self.path + path, text, headers)
+        return status, json.loads(answer) if fields.get("Content-Type") == "application/json" else answer.decode()
+
+    def rpc(self, method: str, *parameters: Any) -> dict:
+        return self.ask("", {"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters})[1]
+
+    def result(self, method: str, *parameters: Any) -> Any:
+        answer = self.rpc(method, *parameters)
+        if "result" not in answer:
+            raise Failure(f"{method} failed: {answer}")
+        return answer["result"]
+
+    def reason(self, method: str, *parameters: Any) -> tuple[int, str]:
+        """The code and the reason of a call that fails."""
+        error = self.rpc(method, *parameters)["error"]
+        return error["code"], error["data"]["reason"]
+
+
+@contextlib.contextmanager
+def running_signer(trial: Trial, gateway: str, *arguments: str, **settings: str) -> Iterator[Signer]:
+    """It runs in the trial's folder, and logs to signer.log there."""
+    with (trial.folder / "signer.log").open("ab") as log, subprocess.Popen(
+            ["renclave", "signer", "--listen", "127.0.0.1:0", *arguments], cwd=trial.folder, stdout=subprocess.PIPE,
+            stderr=log, stdin=subprocess.DEVNULL, env=trial.environment(gateway) | settings, text=True) as process:
+        try:
+            if not (url := process.stdout.readline().strip()):
+                raise Failure(f"the signer did not start: {(trial.folder / 'signer.log').read_text()}")
+            yield Signer(process, url)
+        finally:
+            process.terminate()
+            try:
+                process.wait(PATIENCE)
+            except subprocess.TimeoutExpired:
+                process.kill()
