@@ -6,6 +6,7 @@
 #
 #   docker-compose up                           gateway and enclave, on port 3000
 #   docker-compose --profile host-only up       … and a gateway without an enclave, on 3001
+#   docker-compose --profile signer up          … and a signer on 8550; see docs/tools.md
 #   docker-compose --profile network-test up    … and a network test with its own targets
 #   docker-compose --profile fleet up           … and three instances on 9000 to 9002 that share a key, behind a load
 #                                               balancer
@@ -143,6 +144,36 @@ services:
       - "${PUBLISH_ADDRESS:-127.0.0.1}:3001:3000"
     networks:
       - renclave-net
+
+  # --- signer: JSON-RPC for a program, with the files in docker/signer ------------------------------------------------
+
+  renclave-v2-signer:
+    <<: [*image, *confined, *gateway]
+    profiles:
+      - signer
+    command: /app/bin/renclave signer --listen 0.0.0.0:8550 --token-file token ${SIGNER_ARGUMENTS:-hot.wallet}
+    # The owner of the files.
+    user: ${SIGNER_USER:-1000:1000}
+    working_dir: /signer
+    environment:
+      RENCLAVE_URL: http://renclave-v2:3000
+      RENCLAVE_TOKEN_FILE: gateway-token
+      RENCLAVE_QUORUM: quorum
+      RENCLAVE_CALLER: ${SIGNER_CALLER:-payouts}.pem
+      RENCLAVE_NODE:
+    healthcheck:
+      test: ["CMD", "/app/scripts/ask.sh", "GET", "http://127.0.0.1:8550/upcheck"]
+      interval: 10s
+      timeout: 3s
+      retries: 3
+    ports:
+      - "${PUBLISH_ADDRESS:-127.0.0.1}:8550:8550"
+    volumes:
+      - ./signer:/signer
+    networks:
+      - renclave-net
+    depends_on:
+      - renclave-v2
 
   # --- network-test: an isolated network, without published ports -----------------------------------------------------
   #

@@ -19,7 +19,7 @@ ENCLAVE = ["/app/bin/renclave-enclave-dev"]
 
 def main():
     path = sys.argv[1] if len(sys.argv) > 1 else "docker/docker-compose.yml"
-    profiles = ["--profile", "host-only", "--profile", "network-test", "--profile", "fleet"]
+    profiles = ["--profile", "host-only", "--profile", "network-test", "--profile", "fleet", "--profile", "signer"]
     command = ["docker-compose", "-f", path, *profiles, "config", "-q"]
     # Otherwise docker-compose reports each use to Docker Desktop.
     silent = {**os.environ, "METRICS_SOCKET_FILE": "/dev/null"}

@@ -40,7 +40,9 @@ server=debian/renclave-server/usr tools=debian/renclave/usr
 mkdir -p "$tools"/{bin,share/{man/man1,doc/renclave}}
 mv "$server"/bin/{renclave,genesis_key_generator} "$tools/bin"
 mv "$server"/share/man/man1/{renclave,genesis_key_generator}.1 "$tools/share/man/man1"
-mv "$server"/share/doc/renclave/{cli,key-management}.md "$tools/share/doc/renclave"
+install -m 644 -D -t "$tools/lib/systemd/system" "$server/lib/systemd/system/renclave-signer@.service"
+rm "$server/lib/systemd/system/renclave-signer@.service"
+mv "$server"/share/doc/renclave/{cli,key-management,tools}.md "$tools/share/doc/renclave"
 mv "$server"/share/doc/renclave{,-server}
 [[ ! -d $server/share/renclave ]] || mv "$server/share/renclave" "$tools/share"
 rm "$server"/share/doc/renclave-server/{LICENSE,THIRD-PARTY-NOTICES.md} # the file copyright replaces them

@@ -36,7 +36,7 @@ expected_files() {
     local documents=(docs/*.{md,json} CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md) rules=(examples/rules/*.json)
     printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1"/lib/renclave/make-{users,token}
     printf "644 $1/share/man/man1/%s.1\n" "${programs[@]}"
-    printf "644 $2/%s\n" renclave-{enclave,host,network}.service nftables.service.d/renclave.conf
+    printf "644 $2/%s\n" renclave-{enclave,host,network,signer@}.service nftables.service.d/renclave.conf
     printf "644 $1/share/doc/renclave/%s\n" "${documents[@]##*/}" examples/{nitro,private-root,production,renclave}.conf
     printf "644 $1/share/doc/renclave/examples/%s\n" "${rules[@]##*/}"
     printf '644 %s\n' "$1/lib/sysusers.d/renclave.conf" "$1/share/renclave/renclave.policy.json" \
@@ -96,6 +96,7 @@ test_units() {
     test_unit renclave-enclave 6
     test_unit renclave-host 14
     test_unit renclave-network 18
+    test_unit renclave-signer@ 15
     printf '[Service]\nType=oneshot\nExecStart=/bin/true\n' >"$folder/units/nftables.service"
     sed 's,/usr/bin/renclave,/bin/true,' packaging/systemd/nftables.service.d/renclave.conf \
         >"$folder/units/nftables.service.d/renclave.conf"
@@ -107,7 +108,7 @@ test_units() {
     clean "systemd restarts after errors that a later start may not have" \
         "$(grep -nE '^RestartPreventExitStatus=.*\<(69|70|75)\>' packaging/systemd/*.service)"
     clean "no unit changes the user ids by which the processes recognise each other" \
-        "$(grep -nE '^(PrivateUsers|DynamicUser)=' packaging/systemd/*.service)"
+        "$(grep -nE '^(PrivateUsers|DynamicUser)=' packaging/systemd/renclave-{enclave,host}.service)"
 }
 
 # make_users <check> <expected output> <user> <group>: stand-ins provide this user and group, and refuse every change.

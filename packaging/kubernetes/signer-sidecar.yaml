@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+#
+# An application with a signer in its pod, for Kubernetes 1.29 or newer. Only the pod reaches the signer, and only the
+# signer has the caller's key. Replace both images, and create the secret:
+#
+#   kubectl create secret generic payouts-signer --from-file=payouts.pem --from-file=hot.wallet \
+#       --from-file=quorum=treasury.quorum --from-file=gateway-token --from-literal=node=https://…
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: payouts
+spec:
+  # Two signers that send for one address would take each other's nonces.
+  replicas: 1
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels:
+      app: payouts
+  template:
+    metadata:
+      labels:
+        app: payouts
+    spec:
+      automountServiceAccountToken: false
+      securityContext:
+        fsGroup: 10000
+      containers:
+        - name: application
+          image: payouts
+          env:
+            - {name: RPC_URL, value: "http://127.0.0.1:8550"}
+      # It starts before the application, and stops after it.
+      initContainers:
+        - name: signer
+          restartPolicy: Always
+          image: docker-renclave-v2
+          workingDir: /signer
+          command: [/app/bin/renclave, signer, hot.wallet, --caller, payouts.pem, --quorum, quorum, --no-token]
+          env:
+            - {name: RENCLAVE_URL, value: "http://renclave:3000"}
+            - {name: RENCLAVE_TOKEN_FILE, value: gateway-token}
+            - {name: LOG_FORMAT, value: json}
+            - name: RENCLAVE_NODE
+              valueFrom:
+                secretKeyRef: {name: payouts-signer, key: node}
+          # A probe by HTTP would not reach loopback.
+          startupProbe: &upcheck
+            exec:
+              command: [/app/scripts/ask.sh, GET, "http://127.0.0.1:8550/upcheck"]
+            periodSeconds: 5
+            failureThreshold: 12
+          livenessProbe: *upcheck
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {memory: 512Mi}
+          securityContext:
+            runAsUser: 10002
+            runAsGroup: 10000
+            runAsNonRoot: true
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+            seccompProfile:
+              type: RuntimeDefault
+          volumeMounts:
+            - {name: signer, mountPath: /signer, readOnly: true}
+      volumes:
+        - name: signer
+          secret:
+            secretName: payouts-signer
+            defaultMode: 0400
