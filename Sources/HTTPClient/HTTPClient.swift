@@ -50,9 +50,11 @@ package final class HTTPClient: Sendable {
 
     /// Sends a request, and waits for its answer until the task is cancelled.
     ///
-    /// - Parameter tls: for an encrypted origin; nil for the system's authorities.
+    /// - Parameters:
+    ///   - tls: for an encrypted origin; nil for the system's authorities.
+    ///   - limit: after this time, it throws ``TimeLimitExceeded``.
     package func send(
-        _ request: JSONRequest, to origin: HTTPOrigin, tls: TLSConfiguration? = nil
+        _ request: JSONRequest, to origin: HTTPOrigin, tls: TLSConfiguration? = nil, within limit: Duration? = nil
     ) async throws -> HTTPReply {
         try Task.checkCancellation()
         let context = origin.isEncrypted ? try context(for: tls ?? .makeClientConfiguration()) : nil
@@ -62,6 +64,10 @@ package final class HTTPClient: Sendable {
         let exchange = ReplyCollector.Exchange(
             head: request.head(for: origin), body: request.body ?? [], outcome: outcome)
         connection.whenComplete { Self.begin(exchange, on: $0) }
+        let timer = limit.map {
+            connection.eventLoop.scheduleTask(in: TimeAmount($0)) { outcome.fail(TimeLimitExceeded()) }
+        }
+        defer { timer?.cancel() }
         let done = try await withTaskCancellationHandler {
             try await outcome.futureResult.get()
         } onCancel: {
@@ -117,10 +123,15 @@ package final class HTTPClient: Sendable {
         }
     }
 
+    /// Work that runs on an event loop gets a connection of that loop, so that no other thread must wake.
     private func takeIdle(to origin: HTTPOrigin, _ context: NIOSSLContext?) -> (any Channel)? {
-        idle.withLock { idle in
-            idle.lastIndex { $0.origin == origin && $0.tls === context && $0.isUsable }
-                .map { idle.remove(at: $0).channel }
+        let loop = MultiThreadedEventLoopGroup.currentEventLoop
+        return idle.withLock { idle in
+            idle.lastIndex {
+                $0.origin == origin && $0.tls === context && (loop == nil || $0.channel.eventLoop === loop)
+                    && $0.isUsable
+            }
+            .map { idle.remove(at: $0).channel }
         }
     }
 

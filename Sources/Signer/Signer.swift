@@ -42,12 +42,14 @@ package struct Signer: Sendable {
         announce: @escaping @Sendable (String) throws -> Void
     ) async throws {
         let accounts = try await Accounts(options, client: client, logger: logger)
+        let signer = Signer(options, accounts: accounts, client: client, logger: logger)
+        try await signer.checkNode()
         let listener: SignerListener
         do {
-            listener = try await SignerListener(
-                Signer(options, accounts: accounts, client: client, logger: logger), on: options.address.socket)
+            listener = try await SignerListener(signer, on: options.address.socket)
         } catch let error as IOError {
-            throw CommandFailure.system("The signer cannot listen on the address in --listen", error.errnoCode)
+            let address = "\(options.address.host):\(options.address.socket.port ?? 0)"
+            throw CommandFailure.system("The signer cannot listen on \(address) (--listen)", error.errnoCode)
         }
         for account in accounts.all {
             logger.info("account", metadata: ["address": "\(account.address)", "path": "\(account.path)"])
@@ -61,6 +63,16 @@ package struct Signer: Sendable {
         }
         try await ServiceGroup(services: [service], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger).run()
         logger.info("stopped")
+    }
+
+    /// A node on another chain is a mistake. One that is down may come back.
+    private func checkNode() async throws(CommandFailure) {
+        do {
+            _ = try await rpc.methods.chain.number()
+        } catch {
+            guard error.reason != Reason.badChainID.rawValue else { throw .failed(error.sentence) }
+            monitor.logger.warning("the node does not tell its chain", metadata: ["error": "\(error.sentence)"])
+        }
     }
 
     func answer(_ request: SignerRequest) async -> SignerResponse {

@@ -27,8 +27,12 @@ package struct GatewayClient: Sendable {
         _ body: @escaping @Sendable (GatewayClient) async throws -> Result
     ) async throws -> Result {
         let credentials = try GatewayCredentials(in: session)
-        return try await within(session.timeLimit, of: address) {
-            try await withClients(of: [address], timeLimit: nil, credentials: credentials) { try await body($0[0]) }
+        do {
+            return try await withTimeLimit(session.timeLimit) {
+                try await withClients(of: [address], timeLimit: nil, credentials: credentials) { try await body($0[0]) }
+            }
+        } catch is TimeLimitExceeded {
+            throw CommandFailure.silent(address, for: session.timeLimit)
         }
     }
 
@@ -51,18 +55,6 @@ package struct GatewayClient: Sendable {
         return try await body(
             addresses.map { GatewayClient(address: $0, http: http, exchangeLimit: timeLimit, credentials: credentials) }
         )
-    }
-
-    private static func within<Result: Sendable>(
-        _ timeLimit: Duration,
-        of address: GatewayAddress,
-        _ body: @escaping @Sendable () async throws -> Result
-    ) async throws -> Result {
-        do {
-            return try await withTimeLimit(timeLimit, body)
-        } catch is TimeLimitExceeded {
-            throw CommandFailure.unreachable(address, because: "no answer within \(timeLimit.components.seconds) s")
-        }
     }
 
     /// Makes an API call.
@@ -88,20 +80,21 @@ package struct GatewayClient: Sendable {
 
     private func exchange(_ request: JSONRequest) async throws(CommandFailure) -> GatewayAnswer {
         do {
-            guard let exchangeLimit else { return try await answer(to: request) }
-            return try await Self.within(exchangeLimit, of: address) { try await answer(to: request) }
-        } catch let failure as CommandFailure {
-            throw failure
+            let reply = try await http.send(request, to: address.origin, tls: credentials.tls, within: exchangeLimit)
+            return GatewayAnswer(
+                status: reply.status, requestIdentifier: reply.headers.first(name: "X-Request-Id"), body: reply.body)
+        } catch is TimeLimitExceeded {
+            throw .silent(address, for: exchangeLimit ?? .zero)
         } catch HTTPClientError.tooLong {
             throw .failed("\(address.text) sent more than \(Self.bodyLimit) bytes, which are not shown.")
         } catch {
             throw .unreachable(address, because: address.cause(of: error))
         }
     }
+}
 
-    private func answer(to request: JSONRequest) async throws -> GatewayAnswer {
-        let reply = try await http.send(request, to: address.origin, tls: credentials.tls)
-        return GatewayAnswer(
-            status: reply.status, requestIdentifier: reply.headers.first(name: "X-Request-Id"), body: reply.body)
+extension CommandFailure {
+    fileprivate static func silent(_ address: GatewayAddress, for time: Duration) -> Self {
+        .unreachable(address, because: "no answer within \(time.components.seconds) s")
     }
 }

@@ -36,12 +36,21 @@ struct Ledger: Sendable {
         fileprivate let before: [Counted]
     }
 
+    /// An array would hash each of its bytes alone, which shows in the cost of a signature.
+    private struct Operation: Hashable {
+        let bytes: [UInt8]
+
+        func hash(into hasher: inout Hasher) {
+            unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        }
+    }
+
     /// Of ``Counted``, in each of two generations. An operation that is forgotten counts again.
     static let generationSize = 8192
 
     private(set) var counts: [Budget.Identity: BudgetCount] = [:]
-    private var young: [[UInt8]: [Counted]] = [:]
-    private var old: [[UInt8]: [Counted]] = [:]
+    private var young: [Operation: [Counted]] = [:]
+    private var old: [Operation: [Counted]] = [:]
     private var youngSize = 0
     private var serial: UInt64 = 0
 
@@ -100,11 +109,11 @@ struct Ledger: Sendable {
 
     /// Takes back a reservation whose signature was not made. If a replacement has relied on it since, it stays.
     mutating func release(_ reservation: Reservation) {
-        guard young[reservation.operation]?.first?.serial == reservation.serial else { return }
+        guard young[Operation(bytes: reservation.operation)]?.first?.serial == reservation.serial else { return }
         for charge in reservation.charges {
             counts[charge.budget]?.remove(charge.amount, returningAt: charge.time ?? 0)
         }
-        young[reservation.operation] = reservation.before
+        young[Operation(bytes: reservation.operation)] = reservation.before
     }
 
     mutating func count(of budget: Budget.Identity, at now: Int64) -> BudgetCount {
@@ -125,13 +134,14 @@ struct Ledger: Sendable {
     // MARK: Operations that are counted
 
     private func counted(_ operation: [UInt8], at now: Int64) -> [Counted] {
-        (young[operation] ?? old[operation] ?? []).filter { $0.returnsAt > now }
+        let key = Operation(bytes: operation)
+        return (young[key] ?? old[key] ?? []).filter { $0.returnsAt > now }
     }
 
     mutating func remember(_ counted: [Counted], of operation: [UInt8]) {
         guard !counted.isEmpty else { return }
         if youngSize >= Self.generationSize { (old, young, youngSize) = (young, [:], 0) }
-        youngSize += counted.count - (young.updateValue(counted, forKey: operation)?.count ?? 0)
+        youngSize += counted.count - (young.updateValue(counted, forKey: Operation(bytes: operation))?.count ?? 0)
     }
 
     /// How many entries it keeps for operations.
@@ -140,7 +150,7 @@ struct Ledger: Sendable {
     /// The newest entries.
     func newest(_ count: Int, at now: Int64) -> [(operation: [UInt8], counted: Counted)] {
         let all = young.merging(old) { newer, _ in newer }.flatMap { operation, counted in
-            counted.filter { $0.returnsAt > now }.map { (operation: operation, counted: $0) }
+            counted.filter { $0.returnsAt > now }.map { (operation: operation.bytes, counted: $0) }
         }
         return all.sorted { $0.counted.serial < $1.counted.serial }.suffix(count)
     }

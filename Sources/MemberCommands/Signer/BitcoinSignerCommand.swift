@@ -92,8 +92,8 @@ struct BitcoinSignerCommand: MemberCommand {
         if given == ["displayaddress"], let desc { return .address(descriptor: desc) }
         if given.count == 2, given[0] == "signtx" { return .sign(psbt: given[1].unquoted) }
         throw .misuse(
-            "After the wallet must come enumerate, getdescriptors, displayaddress with --desc, or signtx and a PSBT.",
-            hint: "Bitcoin Core adds these. Name this command in its -signer.")
+            "Name a wallet, then enumerate, getdescriptors, displayaddress with --desc, or signtx and a PSBT.",
+            hint: "Bitcoin Core adds all but the wallet. Name this command in its -signer.")
     }
 }
 

@@ -47,7 +47,12 @@ struct Accounts: Sendable {
         self.logger = logger
     }
 
-    func account(_ node: JSONNode) throws -> Account { try account(EthereumAddress(node)) }
+    func account(_ node: JSONNode) throws -> Account {
+        guard (try? node.hex(count: 20)) != nil else {
+            throw node.refusal(.badEncoding, "must be an address: 0x and 40 hexadecimal digits")
+        }
+        return try account(EthereumAddress(node))
+    }
 
     func account(_ address: EthereumAddress) throws(SignerError) -> Account {
         guard let account = all.first(where: { $0.address == address }) else {

@@ -24,7 +24,7 @@ final class ChainIdentity: Sendable {
         if let number = confirmed.withLock({ $0 }) { return number }
         let stated = try await node.number("eth_chainId", bits: 64)
         if let named, stated != named {
-            throw SignerError(.nodeUnavailable, "The node is on chain \(stated), but --chain-id says \(named).")
+            throw SignerError(.failed, .badChainID, "The node is on chain \(stated), but --chain-id says \(named).")
         }
         return confirmed.withLock { number in
             number = number ?? stated

@@ -72,7 +72,7 @@ struct Node: Sendable {
 
     private func send(_ request: JSONRequest) async throws(SignerError) -> HTTPReply {
         do {
-            return try await withTimeLimit(timeLimit) { try await http.send(request, to: address.server.origin) }
+            return try await http.send(request, to: address.server.origin, within: timeLimit)
         } catch is TimeLimitExceeded {
             throw unavailable("did not answer within \(timeLimit.components.seconds) s")
         } catch HTTPClientError.tooLong {

@@ -5,6 +5,7 @@ import Chains
 import Client
 import Contract
 import Networks
+import Protocol
 import TextFormats
 
 /// Web3Signer's REST calls for Ethereum.
@@ -12,11 +13,15 @@ struct Web3SignerCalls: Sendable {
     let accounts: Accounts
     let chain: ChainIdentity
 
-    /// `GET /healthcheck`. The signer is up while the gateway is ready.
+    /// `GET /healthcheck`. The signer is up while it reaches an enclave with a quorum key.
     func health(of gateway: GatewayClient) async -> SignerResponse {
-        let isUp = (try? await gateway.call(Service.Readiness.call))?.status == 200
+        let call = EnclaveInformation.call
+        let state = try? await gateway.call(call).read(call, from: gateway.address) { body throws(RequestError) in
+            try body[EnclaveInformation.keys.state]
+        }
+        let isUp = state == .applicationReady
         let status = WrittenJSON.text(isUp ? "UP" : "DOWN")
-        let checks = WrittenJSON.list([.object([("id", .text("gateway")), ("status", status)])])
+        let checks = WrittenJSON.list([.object([("id", .text("enclave")), ("status", status)])])
         return SignerResponse(
             .object([("status", status), ("checks", checks), ("outcome", status)]), status: isUp ? 200 : 503)
     }

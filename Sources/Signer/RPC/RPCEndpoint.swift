@@ -12,6 +12,9 @@ struct RPCEndpoint: Sendable {
     private static let width = 4
     /// Once the answers of a batch are this long, its other calls are not made.
     private static let mostAnswerBytes = 32 << 20
+    private static let tooLong = SignerError(
+        .failed, .bodyTooLarge, "This call was not made, because the answers before it are too long.",
+        hint: "send smaller batches")
 
     /// Errors have the status 200 too, because libraries do not read the body of another.
     func answer(_ request: SignerRequest) async -> SignerResponse {
@@ -30,16 +33,13 @@ struct RPCEndpoint: Sendable {
     /// Calls are made in their order, so the transactions of a batch get their nonces in that order.
     private func answers(to calls: [RPCCall], for client: SignerRequest.Client) async -> [WrittenJSON] {
         let width = calls.allSatisfy { $0.method.map(NodeMethod.onlyReads) ?? false } ? Self.width : 1
-        let tooLong = SignerError(
-            .failed, .bodyTooLarge, "This call was not made, because the answers before it are too long.",
-            hint: "send smaller batches")
         var answers: [WrittenJSON] = []
         var byteCount = 0
         for start in stride(from: 0, to: calls.count, by: width) where client.isWaiting() {
             let group = Array(calls[start...].prefix(width))
             let outcomes =
                 byteCount < Self.mostAnswerBytes
-                ? await outcomes(of: group, for: client) : group.map { _ in .failure(tooLong) }
+                ? await outcomes(of: group, for: client) : group.map { _ in .failure(Self.tooLong) }
             for (call, outcome) in zip(group, outcomes) {
                 guard let identifier = call.identifier else { continue }
                 let answer = RPCCall.answer(identifier, outcome)

@@ -114,7 +114,7 @@ def test_a_gateway_that_fails_is_asked_once(signer, gateway):
     def hang_up(_):
         raise Hangup
 
-    gateway.changes |= {"/sign": hang_up, "/readyz": hang_up}
+    gateway.changes |= {"/sign": hang_up, "/enclave/info": hang_up}
     assert signer.reason("eth_sign", signer.address, "0x") == (-32000, "gateway_unavailable")
     assert len(gateway.bodies) == 1 and signer.ask("healthcheck")[0] == 503
 
@@ -134,7 +134,9 @@ def test_it_goes_on_after_a_restart_of_the_enclave_over_tls_with_tokens(trial):
         with running_signer(trial, instance.url, "--type", "hot", "--data", "1", "--caller", "app.pem") as signer:
             instance.restart("enclave")
             assert signer.ask("derive-address", {"chain": "ethereum"})[1]["reason"] == "bad_caller"
+            assert signer.ask("healthcheck")[0] == 503
             trial.unlock(instance)
+            assert signer.ask("healthcheck")[0] == 200
             assert [signer.ask("derive-address", {"chain": "ethereum"})[1]["address"]] == signer.result("eth_accounts")
 
 

@@ -104,10 +104,9 @@ def test_a_transaction_for_another_chain_is_refused(sender, node, gateway, metho
     assert sender.ask("sign", body)[1]["reason"] == "bad_chain_id" and not gateway.bodies
 
 
-def test_a_node_on_another_chain_than_the_option_gets_nothing(bench, node):
-    with bench.signer("--node", node.url, "--chain-id", "1") as signer:
-        assert signer.reason("eth_sendTransaction", payment(signer)) == (-32000, "node_unavailable")
-    assert [name for name, _ in node.calls] == ["eth_chainId"]
+def test_it_does_not_start_with_a_node_on_another_chain_than_its_option(bench, node):
+    command = f"renclave signer --type hot --data 1 --caller payouts.pem --node {node.url} --chain-id 1"
+    assert f"is on chain {node.id}" in bench.trial.run(bench.instance.url, command, code=1).stderr
 
 
 @pytest.mark.parametrize(("proofs", "version"), [(1, []), (128, [b"\1"])])
