@@ -6,15 +6,16 @@ package struct WholeUnits: Comparable, Sendable, CustomStringConvertible {
     /// More than the sum of many 256-bit amounts has, with 77 decimals.
     private static let mostDigits = 200
 
-    private let amount: Amount
-    private let decimals: Int
+    /// In the smallest unit that ``decimals`` gives.
+    package let smallestUnits: Amount
+    package let decimals: Int
 
     /// Zero.
     package static var zero: WholeUnits { WholeUnits(.zero, decimals: 0) }
 
     /// - Parameter amount: in the smallest unit.
     package init(_ amount: Amount, decimals: Int) {
-        self.amount = amount
+        smallestUnits = amount
         self.decimals = decimals
     }
 
@@ -28,11 +29,11 @@ package struct WholeUnits: Comparable, Sendable, CustomStringConvertible {
             Amount(bytes: Amount.converted(digits, from: 10, to: 256)), decimals: parts.count == 2 ? parts[1].count : 0)
     }
 
-    package var description: String { amount.text(decimals: decimals) }
+    package var description: String { smallestUnits.text(decimals: decimals) }
 
     /// In the smallest unit of an asset, rounded down.
     package func amount(decimals wanted: Int) -> Amount {
-        var result = amount
+        var result = smallestUnits
         for _ in stride(from: wanted, to: decimals, by: 1) { result = result.divided(by: 10).quotient }
         // A factor of up to 10^18 fits into 64 bits.
         for done in stride(from: decimals, to: wanted, by: 18) where result != .zero {
@@ -48,7 +49,7 @@ package struct WholeUnits: Comparable, Sendable, CustomStringConvertible {
 
     private static func aligned(_ one: WholeUnits, _ other: WholeUnits) -> (one: Amount, other: Amount, decimals: Int) {
         let decimals = max(one.decimals, other.decimals)
-        return (one.with(decimals: decimals).amount, other.with(decimals: decimals).amount, decimals)
+        return (one.with(decimals: decimals).smallestUnits, other.with(decimals: decimals).smallestUnits, decimals)
     }
 
     /// The sum.
@@ -66,7 +67,7 @@ package struct WholeUnits: Comparable, Sendable, CustomStringConvertible {
         return WholeUnits(both.one.reduced(by: both.other), decimals: both.decimals)
     }
 
-    package var isZero: Bool { amount.bytes.isEmpty }
+    package var isZero: Bool { smallestUnits.bytes.isEmpty }
 
     /// Compares the values.
     package static func == (one: WholeUnits, other: WholeUnits) -> Bool {

@@ -41,7 +41,7 @@ struct Handover: Sendable {
             let counted = entries.map(\.charge).map {
                 Ledger.Counted(budget: $0.budget, amount: $0.amount, returnsAt: now + ($0.time ?? 0), serial: 0)
             }
-            ledger.remember(counted, of: key)
+            ledger.remember(counted, of: CountedOperations.Name(key))
         }
         return Grant(terms: terms, endsAt: now + endsIn, lowestVersion: floor.lowestVersion, ledger: ledger)
     }

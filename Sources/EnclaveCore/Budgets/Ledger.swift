@@ -28,7 +28,7 @@ struct Ledger: Sendable {
 
     /// Amounts that are counted, for a signature that is being made.
     struct Reservation: Sendable {
-        let operation: [UInt8]
+        fileprivate let operation: CountedOperations.Name
         let serial: UInt64
         /// Each with the time at which it returns.
         let charges: [Charge]
@@ -36,22 +36,12 @@ struct Ledger: Sendable {
         fileprivate let before: [Counted]
     }
 
-    /// An array would hash each of its bytes alone, which shows in the cost of a signature.
-    private struct Operation: Hashable {
-        let bytes: [UInt8]
-
-        func hash(into hasher: inout Hasher) {
-            unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
-        }
-    }
-
     /// Of ``Counted``, in each of two generations. An operation that is forgotten counts again.
     static let generationSize = 8192
 
     private(set) var counts: [Budget.Identity: BudgetCount] = [:]
-    private var young: [Operation: [Counted]] = [:]
-    private var old: [Operation: [Counted]] = [:]
-    private var youngSize = 0
+    private var young = CountedOperations()
+    private var old = CountedOperations()
     private var serial: UInt64 = 0
 
     /// Counts what an operation adds to each budget: to all of them, or if one is short, to none.
@@ -60,7 +50,8 @@ struct Ledger: Sendable {
     mutating func reserve(
         _ costs: [(budget: Budget, amount: WholeUnits)], for operation: [UInt8], at now: Int64
     ) throws(OverBudget) -> Reservation {
-        let before = counted(operation, at: now)
+        let name = CountedOperations.Name(operation)
+        let before = counted(name, at: now)
         try requireRoom(for: costs, beyond: before, at: now)
         serial += 1
         var (after, charges) = (before, [Charge]())
@@ -78,15 +69,15 @@ struct Ledger: Sendable {
             }
         }
         for place in after.indices { after[place].serial = serial }
-        remember(after, of: operation)
-        return Reservation(operation: operation, serial: serial, charges: charges, before: before)
+        remember(after, of: name)
+        return Reservation(operation: name, serial: serial, charges: charges, before: before)
     }
 
     /// The same check, without counting anything.
     mutating func requireRoom(
         for costs: [(budget: Budget, amount: WholeUnits)], operation: [UInt8], at now: Int64
     ) throws(OverBudget) {
-        try requireRoom(for: costs, beyond: counted(operation, at: now), at: now)
+        try requireRoom(for: costs, beyond: counted(CountedOperations.Name(operation), at: now), at: now)
     }
 
     /// Of several short budgets, it names the one with the longest wait.
@@ -109,11 +100,11 @@ struct Ledger: Sendable {
 
     /// Takes back a reservation whose signature was not made. If a replacement has relied on it since, it stays.
     mutating func release(_ reservation: Reservation) {
-        guard young[Operation(bytes: reservation.operation)]?.first?.serial == reservation.serial else { return }
+        guard young.counted(reservation.operation)?.first?.serial == reservation.serial else { return }
         for charge in reservation.charges {
             counts[charge.budget]?.remove(charge.amount, returningAt: charge.time ?? 0)
         }
-        young[Operation(bytes: reservation.operation)] = reservation.before
+        young.set(reservation.before, of: reservation.operation)
     }
 
     mutating func count(of budget: Budget.Identity, at now: Int64) -> BudgetCount {
@@ -133,25 +124,24 @@ struct Ledger: Sendable {
 
     // MARK: Operations that are counted
 
-    private func counted(_ operation: [UInt8], at now: Int64) -> [Counted] {
-        let key = Operation(bytes: operation)
-        return (young[key] ?? old[key] ?? []).filter { $0.returnsAt > now }
+    private func counted(_ operation: CountedOperations.Name, at now: Int64) -> [Counted] {
+        (young.counted(operation) ?? old.counted(operation) ?? []).filter { $0.returnsAt > now }
     }
 
-    mutating func remember(_ counted: [Counted], of operation: [UInt8]) {
+    mutating func remember(_ counted: [Counted], of operation: CountedOperations.Name) {
         guard !counted.isEmpty else { return }
-        if youngSize >= Self.generationSize { (old, young, youngSize) = (young, [:], 0) }
-        youngSize += counted.count - (young.updateValue(counted, forKey: Operation(bytes: operation))?.count ?? 0)
+        if young.size >= Self.generationSize { old = exchange(&young, with: CountedOperations()) }
+        young.set(counted, of: operation)
     }
 
     /// How many entries it keeps for operations.
-    var rememberedCount: Int { [young, old].flatMap(\.values).map(\.count).reduce(0, +) }
+    var rememberedCount: Int { young.size + old.size }
 
     /// The newest entries.
     func newest(_ count: Int, at now: Int64) -> [(operation: [UInt8], counted: Counted)] {
-        let all = young.merging(old) { newer, _ in newer }.flatMap { operation, counted in
-            counted.filter { $0.returnsAt > now }.map { (operation: operation.bytes, counted: $0) }
+        let all = Set(young.names).union(old.names).flatMap { name in
+            counted(name, at: now).map { (name: name, counted: $0) }
         }
-        return all.sorted { $0.counted.serial < $1.counted.serial }.suffix(count)
+        return all.sorted { $0.counted.serial < $1.counted.serial }.suffix(count).map { ($0.name.bytes, $0.counted) }
     }
 }
