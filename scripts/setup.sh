@@ -49,12 +49,11 @@ systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
-nodejs|node|runs an example
-golang-go|go|runs an example
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_bench='
 wrk|wrk|puts load on the servers
+nodejs|node|runs two servers to compare with
 python3|python3|runs the benchmark
 python3-venv|-|creates the environment for tools from PyPI
 openssl|openssl|makes a certificate

@@ -34,7 +34,6 @@ class Trial:
     def environment(self, url):
         return {"PATH": f"{find_executables()}:{ROOT}/.build/python/bin:{ENVIRONMENT['PATH']}", "RENCLAVE_URL": url,
                 "RENCLAVE_QUORUM": str(self.folder / "trial.quorum"), "HOME": str(self.folder),
-                "GOCACHE": f"{ROOT}/.build/go",
                 "XDG_DATA_HOME": str(self.folder / "keys"), "XDG_STATE_HOME": str(self.folder / "state")}
 
     def unlock(self, instance):

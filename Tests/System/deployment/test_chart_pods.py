@@ -20,13 +20,6 @@ def until(what, condition):
     wait_until(what, condition, 0.1)
 
 
-def new_cluster(folder, stack):
-    if subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "ip", "link", "add", "test", "type", "bridge"],
-                      capture_output=True, check=False).returncode != 0:
-        pytest.skip("this machine cannot create namespaces and bridges")
-    return Cluster(folder, stack)
-
-
 def start_pods(cluster):
     pods = [Pod(cluster, VALUES, ordinal) for ordinal in range(3)]
     for pod in pods:
@@ -45,14 +38,14 @@ def key_checks(pods):
 
 @pytest.fixture
 def cluster(folder, stack):
-    return new_cluster(folder, stack)
+    return Cluster.if_possible(folder, stack)
 
 
 @pytest.fixture(scope="module")
 def keyless(shared_folder):
     """Three pods without a key."""
     with contextlib.ExitStack() as stack:
-        yield start_pods(new_cluster(shared_folder, stack))
+        yield start_pods(Cluster.if_possible(shared_folder, stack))
 
 
 @pytest.fixture

@@ -14,6 +14,7 @@ import signal
 import subprocess
 import tempfile
 
+import pytest
 from chart_objects import Release, render
 from instances import PATIENCE, find_executables
 
@@ -54,6 +55,13 @@ class Cluster:
         for ordinal, network in enumerate(self.networks):
             self.node.ip(f"link add pod{ordinal} master cluster up type veth peer name eth0 netns {network.pid}")
             network.ip(f"address add {address(ordinal)}/24 dev eth0", "link set eth0 up", "link set lo up")
+
+    @classmethod
+    def if_possible(cls, folder, stack):
+        probe = ["unshare", "--mount", "--net", "--pid", "--fork", "ip", "link", "add", "test", "type", "bridge"]
+        if subprocess.run(probe, capture_output=True, check=False).returncode != 0:
+            pytest.skip("this machine cannot create namespaces and bridges")
+        return cls(folder, stack)
 
 
 class Pod:

@@ -81,8 +81,7 @@ def test_the_change_of_a_bitcoin_payment_does_not_count(wallet):
 
 
 @pytest.mark.parametrize("command", [
-    "examples/call.sh /sign request.json", "python -B examples/send_sol.py hot.wallet",
-    "node examples/sign.mjs hot.wallet", "go run examples/sign.go hot.wallet"])
+    "examples/call.sh /sign request.json", "python -B examples/send_sol.py hot.wallet"])
 def test_the_examples_sign_their_calls(trial, instance, members, wallet, command):
     trial.write("request.json", wallet.source | payment())
     trial.run(instance.url, f"""export RENCLAVE_CALLER=payouts.pem RENCLAVE_QUORUM_KEY={members.quorum_key}

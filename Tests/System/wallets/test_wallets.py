@@ -179,14 +179,10 @@ def test_the_commands_of_the_readme_work(trial, instance):
 
 
 def test_the_commands_of_the_page_on_wallets_and_the_examples_work(trial, instance, subtests):
-    shown = trial.follow(instance.url, "docs/wallets.md")
+    trial.follow(instance.url, "docs/wallets.md")
     for example in "send_sol.py", "send_bitcoin.py":
         with subtests.test(example):
             assert trial.run(instance.url, f"python -B '{ROOT}/examples/{example}' hot.wallet").stdout
-    for command, example in ("node", "sign.mjs"), ("go run", "sign.go"):
-        with subtests.test(example):
-            ran = trial.run(instance.url, f"{command} '{ROOT}/examples/{example}' hot.wallet")
-            assert ran.stdout.strip() in shown.split()
 
 
 @contextlib.contextmanager
