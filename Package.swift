@@ -498,6 +498,13 @@ for target in package.targets where ["Client", "MemberCommands"].contains(target
     target.swiftSettings = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 }
 
+// `scripts/build.sh --debug` saves the time for indexing all other code.
+if let index = Context.environment["RENCLAVE_TEST_INDEX"] {
+    for target in package.targets where target.isTest {
+        target.swiftSettings = settings + [.unsafeFlags(["-index-store-path", index])]
+    }
+}
+
 for target in fuzzTargets {
     target.swiftSettings = settings + [.unsafeFlags(["-parse-as-library"])]
 }

@@ -46,6 +46,9 @@ release_flags() {
 
 debug_flags() {
     flags=(--explicit-target-dependency-import-check error --disable-index-store -Xswiftc -use-ld=lld)
+    # SwiftPM looks for tests in the index, so Package.swift has the test targets alone write it.
+    RENCLAVE_TEST_INDEX=$(swift build --show-bin-path)/index/store || exit 1
+    export RENCLAVE_TEST_INDEX
     # A backtrace needs only line numbers. For a debugger, use "swift build --scratch-path" with another folder.
     flags+=(-debug-info-format none -Xswiftc -gline-tables-only)
 }
