@@ -141,7 +141,7 @@ package struct GrantApprover: Sendable {
         return begun.first(where: open.contains) ?? open.first
     }
 
-    /// Why an earlier grant may still be in use; nil if there is none, or it has ended.
+    /// Why an earlier grant may still be in use; nil if all earlier grants are known to have ended.
     private func doubt(_ record: GrantMemory.Record?) -> GrantDoubt? {
         if let record, record.validUntil > now { return .lost(approvedAt: record.since, until: record.validUntil) }
         return knowsAllGrants(record) ? nil : .otherMembers

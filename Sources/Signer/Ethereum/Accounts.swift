@@ -18,6 +18,7 @@ struct Accounts: Sendable {
         let wallet: WalletSource
         let path: DerivationPath
         let isOfFirstWallet: Bool
+        let nonces = NonceBook()
     }
 
     static let network = Network.ethereum

@@ -41,8 +41,7 @@ extension Node {
     private func fillPrices(_ fields: inout TransactionFields) async throws {
         let (most, tip) = (try fields["maxFeePerGas"]?.quantity(), try fields["maxPriorityFeePerGas"]?.quantity())
         guard !fields.has("gasPrice"), most == nil || tip == nil else { return }
-        let base = try await baseFee()
-        guard let base, !fields.namesOldType else {
+        guard !fields.namesOldType, let base = try await baseFee() else {
             return fields.add("gasPrice", try await number("eth_gasPrice", bits: Self.priceBits))
         }
         let chosenTip = if let tip { tip } else { try await suggestedTip(over: base) }

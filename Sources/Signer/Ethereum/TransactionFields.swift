@@ -47,7 +47,6 @@ struct TransactionFields: Sendable {
 
     /// Sets a field that the client did not give.
     mutating func add(_ name: String, _ amount: Amount) {
-        added.removeAll { $0.name == name }
         added.append((name, .quantity(amount)))
     }
 

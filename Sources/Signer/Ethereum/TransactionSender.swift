@@ -9,22 +9,14 @@ import TextFormats
 /// `eth_sendTransaction`. An account sends one transaction at a time, and a nonce is used up only when the node has a
 /// transaction with it. So a failure leaves no gap.
 struct TransactionSender: Sendable {
-    private let accounts: Accounts
-    private let chain: ChainIdentity
-    private let node: Node
-    private let books: [EthereumAddress: NonceBook]
-
-    init(accounts: Accounts, chain: ChainIdentity, node: Node) {
-        self.accounts = accounts
-        self.chain = chain
-        self.node = node
-        books = Dictionary(uniqueKeysWithValues: accounts.all.map { ($0.address, NonceBook()) })
-    }
+    let accounts: Accounts
+    let chain: ChainIdentity
+    let node: Node
 
     /// - Returns: the transaction's hash.
     func send(_ given: TransactionFields, for client: SignerRequest.Client) async throws -> [UInt8] {
         let account = try accounts.account(given.required("from"))
-        guard let book = books[account.address] else { throw SignerError(.failed, .internal, "The signer failed.") }
+        let book = account.nonces
         let sidecar = try given.sidecar()
         var fields = try await node.fillingCosts(of: chain.completing(given), from: account.address)
 
@@ -61,7 +53,7 @@ struct TransactionSender: Sendable {
         throw SignerError(.failed, .requestTimeout, "The client stopped waiting, so its transaction was not sent.")
     }
 
-    /// Returns if the node has the transaction. Unless it says so at once, it is asked for it.
+    /// Throws unless the node has the transaction. After any unexpected answer, it looks the transaction up.
     private func deliver(
         _ signed: SignedTransaction, _ sidecar: TransactionFields.Sidecar?, at nonce: UInt64, in book: NonceBook
     ) async throws {

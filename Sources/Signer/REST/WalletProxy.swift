@@ -28,8 +28,11 @@ struct WalletProxy: Sendable {
         }
         let fields = try JSONBody(given.isEmpty ? Array("{}".utf8) : given, call.declaration.request)
         let usesDefault = call != .create && !Self.namesWallet(fields)
-        let added = call == .create ? try Self.nonce() : usesDefault ? defaultWallet(for: fields) : []
-        let body = try Self.adding(added, to: fields)
+        var added = JSONObject()
+        if usesDefault { defaultWallet(for: fields).write(to: &added) }
+        // Without a nonce, a gateway could repeat the answer for an old wallet.
+        if call == .create { added.write(WalletCalls.request.nonce, Hex.encode(try AttestationNonce.fresh())) }
+        let body = try Self.adding(added.finished(), to: fields)
         if call == .sign { try await requireOwnChain(in: fields) }
         let exchange = try await client.granted(call, body)
         switch call {
@@ -61,25 +64,16 @@ struct WalletProxy: Sendable {
         try await chain.require(EthereumTransaction(request.content).chainID)
     }
 
-    private func defaultWallet(for fields: JSONBody) -> [UInt8] {
+    private func defaultWallet(for fields: JSONBody) -> WalletSource {
         var wallet = wallet
         // Another passphrase gives a wallet with another id.
         if fields.has(WalletCalls.source.passphrase) { wallet.expected = nil }
-        var object = JSONObject()
-        wallet.write(to: &object)
-        return object.finished()
-    }
-
-    /// Without it, a gateway could repeat the answer for an old wallet.
-    private static func nonce() throws -> [UInt8] {
-        var object = JSONObject()
-        object.write(WalletCalls.request.nonce, Hex.encode(try AttestationNonce.fresh()))
-        return object.finished()
+        return wallet
     }
 
     /// The client's fields, and those of the object that the client did not give.
     private static func adding(_ object: [UInt8], to fields: JSONBody) throws -> [UInt8] {
-        let more = object.isEmpty ? [] : try JSONNode(body: object).object().written
+        let more = try JSONNode(body: object).object().written
         return WrittenJSON.object(fields.written + more.filter { fields[$0.name] == nil }).bytes
     }
 

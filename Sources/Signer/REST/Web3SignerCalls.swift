@@ -60,14 +60,3 @@ struct Web3SignerCalls: Sendable {
         return SignerResponse(text: "0x" + Hex.encode(signature))
     }
 }
-
-extension JSONNode {
-    /// Reads the body of a request.
-    init(body: [UInt8]) throws(RequestError) {
-        do {
-            try self.init(parsing: body)
-        } catch {
-            throw RequestError(.invalidJSON, message: "The body is not valid JSON: \(error.words(in: body.span)).")
-        }
-    }
-}

@@ -78,7 +78,7 @@ struct EthereumMethods: Sendable {
 
     /// Passes any other method to the node.
     func pass(_ method: String, _ parameters: JSONNode?) async throws -> WrittenJSON {
-        let name = method.cut(toScalars: 64).quoted
+        var name: String { method.cut(toScalars: 64).quoted }
         guard NodeMethod.isPassed(method) else {
             throw SignerError(
                 .unknownMethod, .notSupported, "The signer does not have the method \(name), and does not pass it on.",

@@ -15,9 +15,9 @@ struct RPCMessage: Sendable {
     init(_ body: [UInt8]) throws(SignerError) {
         let node: JSONNode
         do {
-            node = try JSONNode(parsing: body)
+            node = try JSONNode(body: body)
         } catch {
-            throw SignerError(.badJSON, .invalidJSON, "The body is not valid JSON: \(error.words(in: body.span)).")
+            throw SignerError(error, as: .badJSON)
         }
         isBatch = node.kind == .array
         guard let nodes = isBatch ? try? node.elements(atMost: Self.mostCalls) : [node], !nodes.isEmpty else {

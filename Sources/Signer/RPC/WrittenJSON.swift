@@ -67,6 +67,15 @@ extension JSONBody {
 }
 
 extension JSONNode {
+    /// Reads the body of a request.
+    init(body: [UInt8]) throws(RequestError) {
+        do {
+            try self.init(parsing: body)
+        } catch {
+            throw RequestError(.invalidJSON, message: "The body is not valid JSON: \(error.words(in: body.span)).")
+        }
+    }
+
     /// An object of which only these members are read.
     func members(_ names: [String]) throws(RequestError) -> JSONBody { try object(names) { _ in } }
 

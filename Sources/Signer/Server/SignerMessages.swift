@@ -20,14 +20,10 @@ struct SignerResponse: Sendable {
     let mediaType: String
     let body: [UInt8]
 
-    init(json: [UInt8], status: Int = 200) {
+    init(_ json: WrittenJSON, status: Int = 200) {
         self.status = status
         mediaType = "application/json"
-        body = json
-    }
-
-    init(_ json: WrittenJSON, status: Int = 200) {
-        self.init(json: json.bytes, status: status)
+        body = json.bytes
     }
 
     init(text: String, status: Int = 200) {
