@@ -2,45 +2,23 @@
 # Copyright (c) the renclave authors
 """A real node in regtest, whose wallet signs through `renclave bitcoin-signer`. It has no network."""
 
-import base64
 import json
 
 import pytest
-from instances import Server, ask, find_executables
+from bitcoin_node import BitcoinNode, NodeError
+from instances import find_executables
 from needs import find_tool, lacks_tool
 
-OFFLINE = ["-regtest", "-networkactive=0", "-listen=0", "-listenonion=0", "-discover=0", "-dns=0", "-dnsseed=0",
-           "-fixedseeds=0", "-natpmp=0", "-connect=0", "-rpcbind=127.0.0.1", "-rpcallowip=127.0.0.1"]
 KINDS = ["legacy", "p2sh-segwit", "bech32", "bech32m"]
 COMMAND = "renclave bitcoin-signer --type hot --data coins --caller payouts.pem"
 
 
-class NodeError(Exception):
-    pass
-
-
-class BitcoinNode(Server):
+class SigningNode(BitcoinNode):
     def __init__(self, program, bench):
         folder = bench.trial.folder
-        super().__init__("bitcoind", folder, {}, bench.trial.environment(bench.instance.url))
         signer = f"{find_executables()}/renclave bitcoin-signer {folder}/coins.wallet --caller {folder}/payouts.pem"
-        self.commands["node"] = [program, *OFFLINE, f"-datadir={folder}", f"-rpcport={self.port}", "-rpcuser=test",
-                                 "-rpcpassword=test", "-fallbackfee=0.0001", "-keypool=5", f"-signer={signer}"]
-
-    def call(self, method, *parameters, wallet="", **named):
-        _, _, answer = ask(self.port, "POST", f"/wallet/{wallet}" if wallet else "/",
-                           json.dumps({"method": method, "params": named or parameters, "id": 1}),
-                           {"Authorization": "Basic " + base64.b64encode(b"test:test").decode()})
-        answer = json.loads(answer or '{"error": "no answer"}')
-        if answer["error"]:
-            raise NodeError(answer["error"])
-        return answer["result"]
-
-    def is_ready(self):
-        try:
-            return self.call("getblockcount") >= 0
-        except NodeError:
-            return False
+        super().__init__(program, folder, "-fallbackfee=0.0001", "-keypool=5", f"-signer={signer}",
+                         settings=bench.trial.environment(bench.instance.url))
 
     def hot(self, method, *parameters, **named):
         return self.call(method, *parameters, wallet="hot", **named)
@@ -67,7 +45,7 @@ def bitcoin(bench):
         lacks_tool("bitcoind is missing")
     bench.load({"name": "coins", "callers": ["payouts"], "wallets": [bench.sealed("coins.wallet")["wallet_id"]],
                 "chain": "bitcoin_regtest", "max_value": "5 BTC", "max_fee": "0.001 BTC"})
-    with BitcoinNode(program, bench).running() as node:
+    with SigningNode(program, bench).running() as node:
         node.call("createwallet", "miner")
         node.miner = node.call("getnewaddress", wallet="miner")
         node.mine(101)
