@@ -11,6 +11,8 @@ from needs import find_tool, lacks_tool
 
 KINDS = ["legacy", "p2sh-segwit", "bech32", "bech32m"]
 COMMAND = "renclave bitcoin-signer --type hot --data coins --caller payouts.pem"
+# A wallet sets one lock time in ten up to 99 blocks back, and Bitcoin Knots relays nothing with the lock time 21.
+FIRST_HEIGHT = 21 + 100
 
 
 class SigningNode(BitcoinNode):
@@ -29,7 +31,9 @@ class SigningNode(BitcoinNode):
     def receive(self, kind, amount=1):
         """Return the new coin."""
         address = self.hot("getnewaddress", "", kind)
-        self.call("sendtoaddress", address, amount, wallet="miner")
+        sent = self.call("sendtoaddress", address, amount, wallet="miner")
+        assert sent in self.call("getrawmempool"), self.call(
+            "testmempoolaccept", [self.call("gettransaction", sent, wallet="miner")["hex"]])
         self.mine()
         coin, = self.hot("listunspent", 1, 9, [address])
         return coin
@@ -48,7 +52,7 @@ def bitcoin(bench):
     with SigningNode(program, bench).running() as node:
         node.call("createwallet", "miner")
         node.miner = node.call("getnewaddress", wallet="miner")
-        node.mine(101)
+        node.mine(FIRST_HEIGHT)
         node.call("createwallet", wallet_name="hot", disable_private_keys=True, external_signer=True)
         yield node
 
