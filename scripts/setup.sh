@@ -49,6 +49,7 @@ systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
+litecoind|litecoind|accepts the spends of Litecoin in a test
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_bench='
@@ -138,7 +139,7 @@ has_python_tools() { cmp -s "$python_list" "$python_tools/installed.txt"; }
 install_python_tools() {
     say "Installing the tools of $python_list into $python_tools."
     python3 -m venv --clear "$python_tools"
-    "$python_tools/bin/python" -m pip install --quiet --disable-pip-version-check -r "$python_list"
+    "$python_tools/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps -r "$python_list"
     cp "$python_list" "$python_tools/installed.txt"
 }
 
