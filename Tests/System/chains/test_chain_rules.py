@@ -1,0 +1,267 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Rules, budgets and the audit log hold on Tron, XRP, Stellar, Cosmos, Aptos and Sui."""
+
+import csv
+import io
+import random
+
+import aptos_account
+import cosmos_account
+import pytest
+import stellar_account
+import tron_account
+import xrp_account
+from chain_trial import PHRASE
+from rules_trial import entries
+from sui_account import SuiAccount
+
+ACCOUNTS = {account.chain: account for account in (
+    tron_account.TronAccount(), xrp_account.XRPAccount(), stellar_account.StellarAccount(),
+    cosmos_account.CosmosAccount(), aptos_account.AptosAccount(), SuiAccount())}
+ANN, EXCHANGE, THIEF = ({chain: account.stranger(random.Random(seed)) for chain, account in ACCOUNTS.items()}
+                        for seed in range(3))
+# The name and the decimals of the token with the symbol USD, and another token.
+TOKENS = {"tron": (tron_account.USDT, 6, THIEF["tron"]), "cosmos": (cosmos_account.USDC, 6, "uusd"),
+          "xrp": (f"USD.{xrp_account.ISSUER}", 15, f"USD.{THIEF['xrp']}"),
+          "stellar": (f"USDC:{stellar_account.ISSUER}", 7, f"USDC:{THIEF['stellar']}"),
+          "aptos": (aptos_account.USDC, 6, THIEF["aptos"])}
+WITH_MEMOS, STAKED = ("tron", "xrp", "stellar", "cosmos"), {
+    "tron": ANN["tron"], "cosmos": ACCOUNTS["cosmos"].validator(random.Random(0))}
+NAMES = {
+    "assets": [{"symbol": "USD", "chain": chain, "contract": token}
+               | ({} if chain in ("xrp", "stellar") else {"decimals": decimals})
+               for chain, (token, decimals, _) in TOKENS.items()],
+    "addresses": [{"name": f"Ann on {chain}", "chain": chain, "address": ANN[chain]} for chain in ACCOUNTS] + [
+        {"name": f"Exchange on {chain}", "chain": chain, "address": EXCHANGE[chain], "memo": "104577"}
+        for chain in WITH_MEMOS]}
+
+
+def coins(chain, amount):
+    return amount * 10**ACCOUNTS[chain].coin[1]
+
+
+def limits(chain, **fields):
+    symbol = ACCOUNTS[chain].coin[0]
+    return {"chain": chain, "max_value": f"100 {symbol}", "max_fee": f"20 {symbol}"} | fields
+
+
+def dollars(chain, **fields):
+    method = {"contract": "USD", "method": "transfer(address,uint256)"} if chain == "tron" else {}
+    return {"chain": chain, "max_amount": "50 USD", "max_fee": limits(chain)["max_fee"]} | method | fields
+
+
+def named(chain):
+    """Rules for coins and dollars to the named addresses."""
+    to = [entry["name"] for entry in NAMES["addresses"] if entry["chain"] == chain]
+    return [limits(chain, to=to)] + ([dollars(chain, to=to)] if chain in TOKENS else [])
+
+
+RULES = {
+    "named": [rule for chain in ACCOUNTS for rule in named(chain)],
+    "anyone": [*map(limits, ACCOUNTS), *map(dollars, TOKENS)],
+    "more": [limits("tron", memo=True, also=["staking"]),
+             limits("cosmos", memo=True, also=["staking"], chain_ids=["cosmoshub-4"]),
+             *(limits(chain, memo=True, also=["trust_lines", "trades"]) for chain in ("xrp", "stellar"))],
+    "unread": [{"chain": chain, "allows": ["unread"], "approvals": 2} for chain in ACCOUNTS],
+    "delegate": [{"chain": chain, "allows": ["delegate"], "approvals": 2} for chain in ACCOUNTS],
+    "budgets": [{"chain": chain, "budgets": [chain]} for chain in ACCOUNTS] + [
+        dollars(chain, budgets=["dollars"]) for chain in TOKENS]}
+BUDGETS = [{"name": chain, "limit": f"100 {account.coin[0]}", "window": "24h"} for chain, account in ACCOUNTS.items()]
+BUDGETS += [{"name": "dollars", "limit": "50 USD", "window": "24h"}]
+
+
+class Company:
+    """One instance. Rules are loaded only if a test wants others than the one before it."""
+
+    def __init__(self, shared):
+        self.shared, self.loaded = shared, None
+        self.wallet = shared.members.caller(shared.instance, seed_phrase=PHRASE)
+        self.subjects = {"callers": ["payouts"], "wallets": [self.wallet.call("/wallets")["wallet_id"]]}
+
+    def rules(self, name):
+        return [{"name": f"{name} {place}"} | self.subjects | rule for place, rule in enumerate(RULES[name])]
+
+    def load(self, name):
+        if name != self.loaded:
+            self.shared.members.load(self.shared.instance, *self.rules(name), **NAMES)
+            self.loaded = name
+
+    def load_budgets(self):
+        """Only the tool delivers a grant."""
+        members, self.loaded = self.shared.members, None
+        members.version += 1
+        members.trial.write("rules.json", members.document(*self.rules("budgets"), budgets=BUDGETS, **NAMES))
+        members.trial.run(self.shared.instance.url, "for name in alice bob; do renclave rules approve rules.json "
+                          "--as $name --yes; done; renclave rules load rules.json")
+
+    def sign(self, chain, transaction, **fields):
+        answer = self.wallet.call("/sign", chain=chain, transaction=transaction, **fields)
+        ACCOUNTS[chain].verify(transaction, answer)
+        return answer
+
+    def refuses(self, chain, transaction, reason="not_permitted"):
+        return self.wallet.refuses(reason, "/sign", chain=chain, transaction=transaction)
+
+    def sign_approved(self, chain, transaction):
+        wanted = self.refuses(chain, transaction, "approval_required")
+        self.sign(chain, transaction, **self.shared.members.approvals(wanted))
+
+
+@pytest.fixture(scope="module")
+def company(share, development_ceremony):
+    return Company(share(development_ceremony))
+
+
+@pytest.mark.parametrize("chain", ACCOUNTS)
+def test_coins_are_paid_within_the_limit_and_only_to_named_addresses(company, chain):
+    company.load("named")
+    account, most = ACCOUNTS[chain], coins(chain, 100)
+    company.sign(chain, account.payment(ANN[chain], most))
+    assert "fails: max_value" in company.refuses(chain, account.payment(ANN[chain], most + 1))["error"]
+    assert THIEF[chain] in company.refuses(chain, account.payment(THIEF[chain], 1))["error"]
+    company.refuses(chain, account.unread())
+    company.refuses(chain, account.handover(ANN[chain]))
+
+
+@pytest.mark.parametrize("chain", TOKENS)
+def test_only_the_named_token_is_paid_and_within_its_limit(company, chain):
+    company.load("named")
+    account, (token, decimals, other) = ACCOUNTS[chain], TOKENS[chain]
+    company.sign(chain, account.payment(ANN[chain], 50 * 10**decimals, token))
+    assert "fails: max_amount" in company.refuses(chain, account.payment(ANN[chain], 51 * 10**decimals, token))["error"]
+    company.refuses(chain, account.payment(ANN[chain], 1, other))
+    company.refuses(chain, account.payment(THIEF[chain], 1, token))
+
+
+@pytest.mark.parametrize("chain", WITH_MEMOS)
+def test_a_payment_to_an_exchange_needs_its_memo(company, chain):
+    company.load("named")
+    account = ACCOUNTS[chain]
+    company.sign(chain, account.payment(EXCHANGE[chain], 5, memo="104577"))
+    company.sign(chain, account.payment(EXCHANGE[chain], 5, TOKENS[chain][0], memo="104577"))
+    for to, memo in (EXCHANGE, "104578"), (EXCHANGE, ""), (ANN, "104577"):
+        company.refuses(chain, account.payment(to[chain], 5, **{"memo": memo} if memo else {}))
+
+
+def test_the_memos_of_xrp_do_not_stand_for_the_tag(company):
+    company.load("named")
+    memos = [{"Memo": {"MemoData": b"104577".hex()}}]
+    for tag in None, "7":
+        company.refuses("xrp", ACCOUNTS["xrp"].payment(EXCHANGE["xrp"], 5, memo=tag, Memos=memos))
+
+
+def test_send_max_counts_in_full_also_in_a_partial_payment(company):
+    company.load("named")
+    token = TOKENS["xrp"][0]
+
+    def payment(most, flags, token=token):
+        return ACCOUNTS["xrp"].payment(ANN["xrp"], 10**15, TOKENS["xrp"][0], Flags=flags,
+                                       SendMax=xrp_account.issued(token, most))
+
+    for flags in 0, 0x20000:
+        company.sign("xrp", payment("50", flags))
+        assert "fails: max_amount" in company.refuses("xrp", payment("50.00000000000001", flags))["error"]
+    company.refuses("xrp", payment("1", 0, f"USD.{ACCOUNTS['xrp'].address}"))
+
+
+def test_the_audit_log_verifies_and_tells_who_got_what(company):
+    company.load("named")
+    paid = []
+    for chain, account in ACCOUNTS.items():
+        payments = [(account.payment(ANN[chain], coins(chain, 3) // 2), account.coin[0])]
+        if chain in TOKENS:
+            payments.append((account.payment(ANN[chain], 15 * 10**(TOKENS[chain][1] - 1), TOKENS[chain][0]), "USD"))
+        for transaction, symbol in payments:
+            paid.append((company.sign(chain, transaction)["transaction_id"], ANN[chain], "1.5", symbol))
+            intent = entries(company.shared.instance)[-1]["intent"]
+            assert (intent["from"], intent["actions"][-1]["name"]) == (account.address, f"Ann on {chain}")
+    shown = company.shared.trial.run("", "renclave audit verify first.jsonl >&2; renclave audit show first.jsonl --csv")
+    assert [(row["transaction_id"], row["to"], row["amount"], row["symbol"])
+            for row in csv.DictReader(io.StringIO(shown.stdout)) if row["action"] == "pay"][-len(paid):] == paid
+
+
+def needing_a_word():
+    """Transactions that the rules "more" permit, and the rules "anyone" do not."""
+    rows = {f"{chain}-staking": ACCOUNTS[chain].staking(to, coins(chain, 100)) for chain, to in STAKED.items()}
+    for chain in "xrp", "stellar":
+        rows[f"{chain}-trust_lines"] = ACCOUNTS[chain].trust_line(TOKENS[chain][0])
+        rows[f"{chain}-trades"] = ACCOUNTS[chain].trade(ANN[chain], coins(chain, 100), TOKENS[chain][0])
+    rows["xrp-memo"] = ACCOUNTS["xrp"].payment(ANN["xrp"], 5, Memos=[{"Memo": {"MemoData": "AB"}}])
+    return rows | {f"{chain}-memo": ACCOUNTS[chain].payment(ANN[chain], 5, memo="hello")
+                   for chain in ("tron", "stellar", "cosmos")}
+
+
+NEEDING_A_WORD = needing_a_word()
+
+
+@pytest.mark.parametrize("name", NEEDING_A_WORD)
+def test_a_rule_without_the_word_does_not_permit(company, name):
+    company.load("anyone")
+    chain, word = name.split("-")
+    assert word in company.refuses(chain, NEEDING_A_WORD[name])["error"]
+
+
+@pytest.mark.parametrize("chain", ["xrp", "stellar"])
+def test_a_tag_passes_under_a_rule_for_any_receiver(company, chain):
+    company.load("anyone")
+    company.sign(chain, ACCOUNTS[chain].payment(THIEF[chain], 5, memo="7"))
+
+
+@pytest.mark.parametrize("name", NEEDING_A_WORD)
+def test_a_rule_with_the_word_permits(company, name):
+    company.load("more")
+    company.sign(name.split("-")[0], NEEDING_A_WORD[name])
+
+
+def test_stakes_and_trades_keep_the_limit_and_trust_lines_are_only_for_named_tokens(company):
+    company.load("more")
+    for chain, to in STAKED.items():
+        assert "max_value" in company.refuses(chain, ACCOUNTS[chain].staking(to, coins(chain, 100) + 1))["error"]
+    for chain in "xrp", "stellar":
+        account, (token, _, other) = ACCOUNTS[chain], TOKENS[chain]
+        assert "max_value" in company.refuses(chain, account.trade(ANN[chain], coins(chain, 100) + 1, token))["error"]
+        company.refuses(chain, account.trust_line(other))
+
+
+def test_a_rule_for_one_chain_id_of_cosmos_permits_no_other(company):
+    company.load("more")
+    account = ACCOUNTS["cosmos"]
+    parts = account.parts(account.send(ANN["cosmos"], 5))
+    company.sign("cosmos", account.document(parts))
+    assert "chain_ids" in company.refuses("cosmos", account.document(parts, chain_id="cosmoshub-44"))["error"]
+
+
+@pytest.mark.parametrize("chain", ACCOUNTS)
+def test_members_approve_what_is_unread_but_that_hands_over_no_account(company, chain):
+    company.load("unread")
+    company.sign_approved(chain, ACCOUNTS[chain].unread())
+    company.refuses(chain, ACCOUNTS[chain].handover(ANN[chain]))
+    for name in NEEDING_A_WORD:
+        if name.startswith(chain):
+            company.refuses(chain, NEEDING_A_WORD[name], "approval_required")
+
+
+@pytest.mark.parametrize("chain", ACCOUNTS)
+def test_members_approve_a_handover_under_a_rule_that_permits_nothing_unread(company, chain):
+    company.load("delegate")
+    company.sign_approved(chain, ACCOUNTS[chain].handover(ANN[chain]))
+    company.refuses(chain, ACCOUNTS[chain].unread())
+
+
+def test_budgets_count_coins_with_their_fees_and_one_counts_dollars_on_all_chains(company, subtests):
+    company.load_budgets()
+    for chain, account in ACCOUNTS.items():
+        with subtests.test(chain):
+            first = account.payment(ANN[chain], coins(chain, 60))
+            fee = company.wallet.call("/sign", chain=chain, transaction=first, dry_run=True)["intent"]["fee"]
+            for _ in range(2):
+                company.sign(chain, first)
+            refusal = company.refuses(chain, account.payment(ANN[chain], coins(chain, 40), sequence=1), "over_budget")
+            left = round(float(refusal["left"].split()[0]) * coins(chain, 1))
+            assert (refusal["budget"], left) == (chain, coins(chain, 40) - int(fee["amount"]))
+    for chain, (token, decimals, _) in TOKENS.items():
+        company.sign(chain, ACCOUNTS[chain].payment(ANN[chain], 10 * 10**decimals, token, sequence=2))
+    for chain, (token, _, _) in TOKENS.items():
+        refusal = company.refuses(chain, ACCOUNTS[chain].payment(ANN[chain], 1, token, sequence=3), "over_budget")
+        assert (refusal["budget"], refusal["left"]) == ("dollars", "0 USD")
