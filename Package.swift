@@ -434,6 +434,10 @@ var fuzzTargets: [Target] = [
     ),
 ]
 
+for name in ["Tron", "XRP", "Stellar", "Cosmos", "Aptos", "Sui"] {
+    fuzzTargets.append(.executableTarget(name: "Fuzz\(name)", dependencies: ["FuzzAccountKit", "FuzzKit"]))
+}
+
 for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path", "Rules"] {
     fuzzTargets.append(
         .executableTarget(
@@ -442,7 +446,7 @@ for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "
 }
 
 if Context.environment["RENCLAVE_FUZZ"] != nil {
-    package.targets += fuzzTargets + [.target(name: "FuzzKit")]
+    package.targets += fuzzTargets + [.target(name: "FuzzKit"), .target(name: "FuzzAccountKit", dependencies: signing)]
     for target in package.targets where target.name.hasPrefix("Fuzz") {
         target.path = "Fuzz/\(target.name)"
     }

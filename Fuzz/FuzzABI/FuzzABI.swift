@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ABI
-import Chains
+@testable import Chains
 import Client
 import FuzzKit
 import Intent
@@ -17,7 +17,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         (try? MethodSignature(signature.canonical))?.selector == signature.selector
             || signature.canonical.utf8.count > MethodSignature.mostBytes)
     let data = parts.count == 2 ? Array(parts[1]) : []
-    guard let (arguments, rest) = signature.decode(signature.selector + data, address: AddressFormats.all.ofArgument)
+    guard let (arguments, rest) = signature.decode(signature.selector + data, address: EVMFamily().address(inWord:))
     else { return 0 }
     precondition(ABIType.tuple(signature.parameters).encode(.tuple(arguments)) + rest == data)
     return 0

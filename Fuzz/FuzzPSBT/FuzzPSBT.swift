@@ -30,7 +30,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         let signed = try signable.sign(with: keys, entropy: EntropySource())
         precondition(signable.isAnswered(by: signed))
     } catch {
-        precondition((error as? RequestError)?.reason == .foreignKey)
+        precondition([.foreignKey, .wrongCoinType, .alreadySigned].contains((error as? RequestError)?.reason))
     }
     return 0
 }

@@ -12,9 +12,9 @@ extension MethodSignature {
     /// It is strict: encoding the arguments again gives the same bytes. So no contract can read them differently, and
     /// each byte is read once.
     ///
-    /// - Parameter address: makes an address of 20 bytes.
+    /// - Parameter address: makes an address of a word of 32 bytes, or refuses its padding.
     /// - Returns: nil for another method, and for dirty padding, an unusual offset or a false length.
-    package func decode(_ data: [UInt8], address: ([UInt8]) -> Address) -> (arguments: [NamedValue], rest: [UInt8])? {
+    package func decode(_ data: [UInt8], address: ([UInt8]) -> Address?) -> (arguments: [NamedValue], rest: [UInt8])? {
         guard data.starts(with: selector) else { return nil }
         var decoder = CallDecoder(data: data, position: selector.count)
         guard let arguments = try? decoder.fields(parameters, address) else { return nil }
@@ -40,13 +40,14 @@ private struct CallDecoder {
         self.position = position
     }
 
-    mutating func fields(_ fields: [ABIParameter], _ address: ([UInt8]) -> Address) throws -> [NamedValue] {
+    mutating func fields(_ fields: [ABIParameter], _ address: ([UInt8]) -> Address?) throws -> [NamedValue] {
         zip(fields, try sequence(fields.map(\.type), address)).map { NamedValue($0.name, $1) }
     }
 
     /// First each static value and the offset of each dynamic one, then the dynamic values in their order.
-    private mutating func sequence(_ types: some Collection<ABIType>, _ address: ([UInt8]) -> Address) throws -> [Value]
-    {
+    private mutating func sequence(
+        _ types: some Collection<ABIType>, _ address: ([UInt8]) -> Address?
+    ) throws -> [Value] {
         let start = position
         var heads: [Head] = []
         for type in types { heads.append(type.isDynamic ? .offset(try length()) : .value(try value(type, address))) }
@@ -60,12 +61,14 @@ private struct CallDecoder {
         }
     }
 
-    private mutating func value(_ type: ABIType, _ address: ([UInt8]) -> Address) throws -> Value {
+    private mutating func value(_ type: ABIType, _ address: ([UInt8]) -> Address?) throws -> Value {
         valueCount += 1
         try require(valueCount <= MethodSignature.mostValues)
         switch type {
         case .bool: return .truth(try unsigned(bits: 1) != .zero)
-        case .address: return .address(address(Array(try unsigned(bits: 160).word.suffix(20))))
+        case .address:
+            guard let address = address(try padded(32)) else { throw Mismatch() }
+            return .address(address)
         case .unsigned(let bits): return .number(Integer(try unsigned(bits: bits)))
         case .signed(let bits):
             let number = Integer(word: try padded(32))

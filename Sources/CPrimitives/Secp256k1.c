@@ -77,3 +77,11 @@ int renclave_k256_tweak_point(const uint8_t x[32], const uint8_t tweak[32], uint
            secp256k1_xonly_pubkey_from_pubkey(context, &key, NULL, &sum) &&
            secp256k1_xonly_pubkey_serialize(context, tweaked, &key);
 }
+
+int renclave_k256_tweak_key(const uint8_t key[33], const uint8_t tweak[32], uint8_t tweaked[33]) {
+    secp256k1_pubkey point;
+    size_t count = 33;
+    return started() && secp256k1_ec_pubkey_parse(context, &point, key, 33) &&
+           secp256k1_ec_pubkey_tweak_add(context, &point, tweak) &&
+           secp256k1_ec_pubkey_serialize(context, tweaked, &count, &point, SECP256K1_EC_COMPRESSED);
+}

@@ -13,30 +13,22 @@ protocol ChainFamily: Sendable {
     func address(of key: ExtendedKey) throws -> Address
     /// Reads an address that a rule names.
     func address(in node: JSONNode) throws(RequestError) -> Address
+    /// Reads a token that a rule names.
+    func token(in node: JSONNode) throws(RequestError) -> Address
+
+    /// The address in the 32 bytes of a method's argument; nil if they hold more than that.
+    func address(inWord word: [UInt8]) -> Address?
+
     /// Reads what is to be signed. The network's row permits its kind, and its path has the network's coin type.
     func read(_ request: SigningRequest) throws -> any Signable
 }
 
-/// A family whose transactions the enclave cannot read. Its keys sign digests, if a network's row says so.
-protocol UnreadFamily: ChainFamily {
-    /// The address of a key, as the family's wallet apps write it.
-    func text(of key: ExtendedKey) throws -> String
-}
+extension ChainFamily {
+    /// By default, a token has an address like any other.
+    func token(in node: JSONNode) throws(RequestError) -> Address { try address(in: node) }
 
-extension UnreadFamily {
-    func address(of key: ExtendedKey) throws -> Address {
-        let text = try text(of: key)
-        return Address(bytes: Array(text.utf8), text: text)
-    }
-
-    func address(in node: JSONNode) throws(RequestError) -> Address {
-        throw node.refusal(.notSupported, "cannot be judged, because the enclave reads no transactions of this chain")
-    }
-
-    func read(_ request: SigningRequest) throws -> any Signable {
-        guard request.kind == .digest else { throw request.unsupported }
-        return try SignableDigest(request)
-    }
+    /// By default, there are no methods with such arguments.
+    func address(inWord word: [UInt8]) -> Address? { nil }
 }
 
 extension Network {
@@ -47,9 +39,9 @@ extension Network {
         case .evm: EVMFamily()
         case .solana: SolanaFamily()
         case .tron: TronFamily()
-        case .cosmos(let prefix): CosmosFamily(prefix: prefix)
+        case .cosmos(let prefix, let denom): CosmosFamily(prefix: prefix, denom: denom)
         case .xrp: XRPFamily()
-        case .stellar: StellarFamily()
+        case .stellar(let passphrase): StellarFamily(passphrase: passphrase)
         case .aptos: AptosFamily()
         case .sui: SuiFamily()
         }
@@ -73,6 +65,9 @@ package protocol Signable: Sendable {
     /// The intent, with all that only the address of the signing key tells.
     func intent(signedBy address: Address) -> Intent
 
+    /// The address for which the key signs.
+    func address(of key: ExtendedKey) throws -> Address
+
     /// Refuses what is not for this wallet, and signs nothing.
     ///
     /// - Returns: the key that would sign; for a PSBT, that of its first input.
@@ -94,6 +89,9 @@ extension Signable {
     package var keyCount: Int { 1 }
     /// By default, members read the client's text.
     package var contentForMembers: String? { nil }
+    /// By default, a key signs for its own address.
+    package func address(of key: ExtendedKey) throws -> Address { try intent.network.address(of: key) }
+
     /// By default, the address only tells who pays.
     package func intent(signedBy address: Address) -> Intent { intent.signed(by: address) }
 }

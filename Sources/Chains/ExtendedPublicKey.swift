@@ -51,7 +51,7 @@ package struct ExtendedPublicKey {
     /// For an account whose PSBTs the enclave signs: the descriptors of the receiving and the change addresses
     /// (BIP380).
     package func descriptors(fingerprint: [UInt8]) -> [String] {
-        guard case .bitcoin(let format) = network.family, network.signs.contains(.transaction), path.steps.count == 3
+        guard case .bitcoin(let format) = network.family, path.steps.count == 3
         else { return [] }
         let origin = Hex.encode(fingerprint) + path.description.dropFirst().map { $0 == "'" ? "h" : $0 }
         let key = "[\(origin)]\(text(version: format.accountVersion))"

@@ -37,24 +37,39 @@ extension Network {
     package func warning(forAccountAt path: DerivationPath) -> String? {
         // BIP45, BIP48 and BIP87 name the keys of multisig wallets.
         let isMultisig = [45, 48, 87].contains(path.purpose)
-        return signs(at: path) && path.hasRoomForAddresses && !isMultisig ? nil : warning(for: path)
+        // BIP48's fourth step is 2' for P2WSH, the one kind of them that the enclave signs.
+        let isP2WSH = path.purpose == 48 && path.steps.dropFirst(3) == [2 | DerivationPath.hardened]
+        let isSigned = !isMultisig || isP2WSH && family.hasDescriptors
+        return signs(at: path) && path.hasRoomForAddresses && isSigned ? nil : warning(for: path)
     }
 
-    private func signs(at path: DerivationPath) -> Bool {
-        guard path.coinType == coinType, !signs.isEmpty else { return false }
-        // A digest is signed with ECDSA, and Taproot needs Schnorr.
-        guard case .bitcoin(let format) = family, format.scriptKind(at: path) == .p2tr else { return true }
-        return signs.contains(.transaction)
-    }
+    private func signs(at path: DerivationPath) -> Bool { path.coinType == coinType }
 
     private func warning(for path: DerivationPath) -> String {
         "the enclave cannot sign for the path \(path) on \(name): to spend its money, you must export the phrase"
     }
 }
 
-extension AddressFormats {
-    /// Those of all networks.
-    package static let all = AddressFormats(
-        read: { node, network in try network.code.address(in: node) },
-        ofArgument: { bytes in (try? EthereumAddress(bytes))?.neutral ?? Address(bytes: [], text: "?") })
+/// The ways in which all networks write addresses.
+package struct ChainAddresses: AddressFormats {
+    package init() {}
+
+    /// Asks the network's family.
+    package func address(in node: JSONNode, on network: Network) throws -> Address {
+        try network.code.address(in: node)
+    }
+
+    /// Asks the network's family.
+    package func token(in node: JSONNode, on network: Network) throws -> Address { try network.code.token(in: node) }
+
+    /// Asks the network's family.
+    package func address(inWord word: [UInt8], on network: Network) -> Address? { network.code.address(inWord: word) }
+
+    /// Only Bitcoin's family has descriptors.
+    package func sharedWallet(in node: JSONNode, on network: Network) throws -> SharedWallet {
+        guard case .bitcoin(let format) = network.family else {
+            throw node.refusal(.badRules, "does not apply to this chain")
+        }
+        return try MultisigDescriptor(node, format: format).neutral
+    }
 }

@@ -61,9 +61,7 @@ package struct SigningRequest: Sendable {
 
     var unsupported: RequestError {
         let kinds = network.signs.filter { $0 != .authorization }.map { "\"\($0.rawValue)\"" }.joined(separator: " or ")
-        return content.refusal(
-            .notSupported, "cannot be signed for \(network.name)",
-            hint: kinds.isEmpty ? "this chain has addresses only" : "send \(kinds)")
+        return content.refusal(.notSupported, "cannot be signed for \(network.name)", hint: "send \(kinds)")
     }
 }
 

@@ -8,6 +8,12 @@ package enum Action: Sendable {
     case allow(Transfer)
     /// Returns to the account that it comes from.
     case change(Transfer)
+    /// Locks coins with the receiver, or lends it what they yield. They stay the wallet's own.
+    case stake(Transfer)
+    /// Returns staked coins, or their rewards, to the wallet.
+    case unstake(Unstaking)
+    /// Lets the account hold up to this much of a token.
+    case trust(Money)
     /// What a known method pays or allows follows as an action of its own.
     case call(ContractCall)
     case deploy(code: [UInt8], value: Amount)
@@ -31,6 +37,22 @@ package struct Transfer: Sendable {
         self.receiver = receiver
         self.place = place
         self.remark = remark
+    }
+}
+
+/// Coins that return from staking.
+package struct Unstaking: Sendable {
+    /// nil if only the network knows how much.
+    package let money: Money?
+    /// The validator or the borrower, if the transaction names one.
+    package let source: Address?
+    /// What returns, and from where.
+    package let words: Wording
+
+    package init(_ money: Money?, from source: Address?, _ words: Wording) {
+        self.money = money
+        self.source = source
+        self.words = words
     }
 }
 
@@ -95,6 +117,12 @@ package struct Memo: Sendable {
         case output
         /// The bytes after a method's arguments.
         case callData
+        /// A number beside the receiver, in decimal digits.
+        case tag
+        /// The transaction's one field for a text.
+        case note
+        /// A field beside the tag. Receivers do not find their customers by it.
+        case attachment
     }
 
     package let bytes: [UInt8]

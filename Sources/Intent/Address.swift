@@ -52,17 +52,13 @@ package struct OwnedAccounts: Sendable {
 }
 
 /// How networks write addresses. Rules know no chain, so the program that reads them provides this.
-package struct AddressFormats: Sendable {
+package protocol AddressFormats: Sendable {
     /// Reads an address that a rule names.
-    package let read: @Sendable (JSONNode, Network) throws -> Address
-    /// Makes an address of the 20 bytes in a method's argument.
-    package let ofArgument: @Sendable ([UInt8]) -> Address
-
-    package init(
-        read: @escaping @Sendable (JSONNode, Network) throws -> Address,
-        ofArgument: @escaping @Sendable ([UInt8]) -> Address
-    ) {
-        self.read = read
-        self.ofArgument = ofArgument
-    }
+    func address(in node: JSONNode, on network: Network) throws -> Address
+    /// Reads a token that a rule names.
+    func token(in node: JSONNode, on network: Network) throws -> Address
+    /// The address in the 32 bytes of a method's argument; nil if they hold more than that.
+    func address(inWord word: [UInt8], on network: Network) -> Address?
+    /// Reads a descriptor that a rule names.
+    func sharedWallet(in node: JSONNode, on network: Network) throws -> SharedWallet
 }

@@ -57,3 +57,10 @@ package enum ForeignText {
         return [(label, what + (isCut ? "; CUT, only its start is shown:" : ":"))] + shown.map { ("", "| \($0)") }
     }
 }
+
+extension Collection<UInt8> {
+    /// Whether each byte is a letter or a digit of ASCII, or one of these characters. Such a text imitates nothing.
+    package func isAlphanumeric(or others: String = "") -> Bool {
+        allSatisfy { $0 &- 0x30 < 10 || ($0 | 0x20) &- 0x61 < 26 || others.utf8.contains($0) }
+    }
+}

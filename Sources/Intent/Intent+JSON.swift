@@ -17,12 +17,20 @@ extension Intent {
         let fee = places.upperBound == actions.count ? fee : nil
         return .fields([
             "kind": .string(kind.rawValue), "chain": .string(network.name),
-            "chain_id": chainID.map { $0.bitCount <= 53 ? .number($0.low) : .string("\($0)") },
+            "chain_id": chainID?.json,
             "from": payer.map { .string($0.description) },
             "primary_type": typedMessage.map { .string(String($0.primaryType.unicodeScalars.prefix(64))) },
             "actions": .array(actions[places].map { .object($0.members(speller)) }),
             "fee": fee.map { .object(speller.members(Money($0.amount, .coin))) },
         ])
+    }
+}
+
+extension ChainID {
+    /// A number, if every JSON library reads it exactly.
+    fileprivate var json: JSONValue {
+        guard let number, number.bitCount <= 53 else { return .string(description) }
+        return .number(number.low)
     }
 }
 
@@ -37,6 +45,11 @@ extension Action {
             return action("allow", to: transfer.receiver.address) + speller.members(transfer.money)
         case .change(let transfer):
             return action("change", to: transfer.receiver.address) + speller.members(transfer.money)
+        case .stake(let transfer):
+            return action("stake", to: transfer.receiver.address) + speller.members(transfer.money)
+        case .unstake(let unstaking):
+            return action("unstake", to: unstaking.source) + (unstaking.money.map(speller.members) ?? [])
+        case .trust(let limit): return action("trust") + speller.members(limit)
         case .call(let call):
             let selector = "0x" + Hex.encode(Array(call.data.prefix(4)))
             let coins = call.value == .zero ? [] : speller.members(Money(call.value, .coin))

@@ -23,6 +23,8 @@ package struct Intent: Sendable {
         case nonce(Amount)
         /// An unspent output.
         case coin([UInt8])
+        /// An unspent output, in a transaction that spends from a multisig wallet.
+        case sharedCoin([UInt8], SharedWallet.Spending)
         case none
     }
 
@@ -35,7 +37,7 @@ package struct Intent: Sendable {
 
     package let network: Network
     /// nil on a network without chain ids, and for what is valid on every chain.
-    package let chainID: Amount?
+    package let chainID: ChainID?
     /// The path of the key that signs; nil if each input has its own.
     package let path: String?
     /// The account that pays; nil if that is the key's own, which only the wallet knows.
@@ -49,7 +51,7 @@ package struct Intent: Sendable {
     package let details: [Detail]
 
     package init(
-        network: Network, chainID: Amount?, path: String?, payer: Address?, subject: Subject, actions: [Action],
+        network: Network, chainID: ChainID?, path: String?, payer: Address?, subject: Subject, actions: [Action],
         features: Set<Feature>, order: [Detail], details: [Detail]
     ) {
         self.network = network
@@ -142,15 +144,20 @@ extension Intent {
         key.append(0)
         switch claim {
         case .nonce(let nonce):
-            guard let payer, let chainID else { return nil }
+            guard let payer, let chainID = chainID?.number else { return nil }
             key.append(UInt8(clamping: chainID.bytes.count))
             key += chainID.bytes
             key += payer.bytes
             key += nonce.bytes
-        case .coin(let output): key += output
+        case .coin(let output), .sharedCoin(let output, _): key += output
         case .none: return nil
         }
         return key
+    }
+
+    /// nil unless it spends from a multisig wallet.
+    package var sharedSpending: SharedWallet.Spending? {
+        if case .transaction(_, _, .sharedCoin(_, let spending)) = subject { spending } else { nil }
     }
 
     /// nil unless it is typed data.
@@ -163,7 +170,7 @@ extension Intent {
         actions.compactMap { action in
             switch action {
             case .pay(let transfer), .allow(let transfer): transfer
-            case .change, .call, .deploy, .delegate, .memo, .unread: nil
+            case .change, .stake, .unstake, .trust, .call, .deploy, .delegate, .memo, .unread: nil
             }
         }
     }
@@ -175,7 +182,7 @@ extension Intent {
             case .pay(let transfer), .allow(let transfer): transfer.money
             case .call(let call): Money(call.value, .coin)
             case .deploy(_, let value): Money(value, .coin)
-            case .change, .delegate, .memo, .unread: nil
+            case .change, .stake, .unstake, .trust, .delegate, .memo, .unread: nil
             }
         }
     }
@@ -199,6 +206,19 @@ extension Intent {
     /// The data that moves nothing.
     package var memos: [Memo] {
         actions.compactMap { if case .memo(let memo) = $0 { memo } else { nil } }
+    }
+
+    /// The memos by which a receiver can tell its customers apart.
+    package var customerMarks: [[UInt8]] { memos.filter { $0.carrier != .attachment }.map(\.bytes) }
+
+    /// What is locked or lent.
+    package var stakes: [Transfer] {
+        actions.compactMap { if case .stake(let transfer) = $0 { transfer } else { nil } }
+    }
+
+    /// The tokens that the account is to hold.
+    package var trusted: [Asset] {
+        actions.compactMap { if case .trust(let limit) = $0 { limit.asset } else { nil } }
     }
 
     /// All that the enclave cannot read, apart from call data and code.

@@ -9,12 +9,13 @@ package struct Names: Sendable {
     package struct KnownAsset: Hashable, Sendable {
         package let symbol: String
         package let network: String
-        package let chainID: Amount?
+        /// nil for every chain of the network.
+        package let chainID: ChainID?
         /// nil for the chain's coin.
         package let contract: Address?
         package let decimals: Int
 
-        package init(_ symbol: String, on network: Network, chainID: Amount?, contract: Address?, decimals: Int) {
+        package init(_ symbol: String, on network: Network, chainID: ChainID?, contract: Address?, decimals: Int) {
             self.symbol = symbol
             self.network = network.name
             self.chainID = chainID
@@ -25,9 +26,12 @@ package struct Names: Sendable {
         /// As an intent has it.
         package var asset: Asset { contract.map { .token(contract: $0, decimals: nil) } ?? .coin }
 
-        /// Whether it is what an intent moves. Typed data without a chain id is valid on every chain.
-        package func matches(_ other: Asset, chainID: Amount?) -> Bool {
-            guard chainID == nil || chainID == self.chainID else { return false }
+        /// Whether it exists on a chain. Typed data without a chain id is valid on every chain.
+        package func isOn(_ chain: ChainID?) -> Bool { chain == nil || chainID == nil || chain == chainID }
+
+        /// Whether it is what an intent moves.
+        package func matches(_ other: Asset, chainID: ChainID?) -> Bool {
+            guard isOn(chainID) else { return false }
             return other == .coin ? contract == nil : contract != nil && contract == other.contract
         }
     }
@@ -62,7 +66,7 @@ package struct Names: Sendable {
     /// The assets of a network. A coin needs no entry, unless the network has many chains.
     package func assets(on network: Network) -> [KnownAsset] {
         let listed = assets.filter { $0.network == network.name }
-        guard !network.family.hasChainIDs, !listed.contains(where: { $0.contract == nil }) else { return listed }
+        guard !network.family.hasManyCoins, !listed.contains(where: { $0.contract == nil }) else { return listed }
         return listed + [
             KnownAsset(network.coin.symbol, on: network, chainID: nil, contract: nil, decimals: network.coin.decimals)
         ]

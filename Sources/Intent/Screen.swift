@@ -75,11 +75,11 @@ package struct Screen {
     private var background: [Statement] {
         let contents = intent.actions.flatMap { action -> [Detail] in
             switch action {
-            case .pay, .allow, .change, .delegate: []
+            case .pay, .allow, .change, .stake, .unstake, .trust, .delegate: []
             case .call(let call) where call.method == nil: [Detail("Unknown data", data: call.data)]
             case .call(let call): call.arguments.flatMap { NamedValue("argument \($0.name)", $0.value).details }
             case .deploy(let code, _): [Detail("Code", data: code)]
-            case .memo(let memo): [Detail("Memo", text: memo.bytes)]
+            case .memo(let memo): [Detail(memo.carrier == .tag ? "Tag" : "Memo", text: memo.bytes)]
             case .unread(let unread): [unread.detail]
             }
         }
@@ -90,6 +90,9 @@ package struct Screen {
         var reasons: [String] = []
         for action in intent.actions {
             if let why = action.warning, !reasons.contains(why) { reasons.append(why) }
+        }
+        if intent.features.contains(.trades) {
+            reasons.append("this trades on the ledger: others can keep nearly all that is paid")
         }
         return reasons.map { ("WARNING", $0) }
     }
@@ -105,6 +108,9 @@ package struct Screen {
         case .pay(let transfer): ("Pay", text(transfer))
         case .allow(let transfer): ("Allow", text(transfer))
         case .change(let transfer): ("Change", text(transfer))
+        case .stake(let transfer): ("Stake", text(transfer))
+        case .unstake(let unstaking): ("Unstake", text(unstaking.words))
+        case .trust(let limit): ("Trust", "the account may hold up to \(text(limit))")
         case .call(let call):
             ("Call", "\(call.method ?? "an UNKNOWN method") of \(speller.text(call.contract))\(attached(call.value))")
         case .deploy(_, let value): ("Deploy", "a new contract\(attached(value))")
@@ -170,7 +176,7 @@ extension Action {
     /// Why this can do more than its line tells.
     fileprivate var warning: String? {
         switch self {
-        case .pay, .change, .memo: nil
+        case .pay, .change, .stake, .unstake, .trust, .memo: nil
         case .allow(let transfer):
             transfer.money.isUnlimited
                 ? "UNLIMITED allowance: the spender can take ALL of this token, now and later" : nil

@@ -6,12 +6,12 @@ package import Networks
 /// Puts the values of one intent into words, with the symbols and names of the rules.
 package struct Speller {
     private let network: Network
-    private let chainID: Amount?
+    private let chainID: ChainID?
     private let assets: [Names.KnownAsset]
     private let names: Names
     private let memos: [[UInt8]]
 
-    package init(_ network: Network, chainID: Amount?, names: Names, memos: [[UInt8]] = []) {
+    package init(_ network: Network, chainID: ChainID?, names: Names, memos: [[UInt8]] = []) {
         self.network = network
         self.chainID = chainID
         self.names = names
@@ -20,16 +20,16 @@ package struct Speller {
     }
 
     package init(_ intent: Intent, names: Names) {
-        self.init(intent.network, chainID: intent.chainID, names: names, memos: intent.memos.map(\.bytes))
+        self.init(intent.network, chainID: intent.chainID, names: names, memos: intent.customerMarks)
     }
 
     /// The symbol and the decimals of an asset, if members vouch for them or the network has only one coin.
     package func unit(of asset: Asset) -> Coin? {
-        if asset == .coin, !network.family.hasChainIDs { return network.coin }
+        if asset == .coin, !network.family.hasManyCoins { return network.coin }
         let entries = assets.filter { $0.matches(asset, chainID: chainID) }
         let units = Set(entries.map { Coin($0.symbol, decimals: $0.decimals) })
         if units.count == 1 { return units.first }
-        return asset == .coin && chainID == Amount(1) ? network.coin : nil
+        return asset == .coin && chainID == .number(Amount(1)) ? network.coin : nil
     }
 
     /// The name of an address. One with a memo has its name only beside that memo.
@@ -44,7 +44,7 @@ package struct Speller {
         let unit = unit(of: money.asset)
         guard case .token(let contract, let decimals) = money.asset else {
             let number = amount.text(decimals: network.coin.decimals)
-            let wei = network.family.hasChainIDs ? " (\(amount) wei)" : ""
+            let wei = network.family.hasManyCoins ? " (\(amount) wei)" : ""
             return "\(number) \(unit?.symbol ?? "of the chain's coin")\(wei)"
         }
         let mark = money.isUnlimited ? "UNLIMITED: " : ""

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// Networks that share their code. Each family has a folder or a file in `Chains`.
+/// Networks that share their code. Each family has a folder in `Chains`.
 package enum Family: Sendable {
     case bitcoin(BitcoinFormat)
     case evm
     case solana
     case tron
-    case cosmos(prefix: String)
+    /// With the start of its addresses, and the name of its coin's smallest unit.
+    case cosmos(prefix: String, denom: String)
     case xrp
-    case stellar
+    /// Every signature covers the network's passphrase.
+    case stellar(passphrase: String)
     case aptos
     case sui
 
@@ -23,6 +25,24 @@ package enum Family: Sendable {
         case byInstruction
     }
 
+    /// Where a transaction has room for data that moves nothing.
+    package enum Memos: Sendable {
+        case nowhere
+        /// Only after a method's arguments.
+        case inCallData
+        /// In an instruction, which every rule permits.
+        case inInstruction
+        /// In an output, which every rule without receivers permits.
+        case inOutput
+        /// In a field of its own.
+        case inField
+    }
+
+    /// How a transaction names its chain, if a network has several.
+    package enum ChainIDs: Sendable {
+        case numbers, texts
+    }
+
     package var curve: Curve {
         switch self {
         case .bitcoin, .evm, .tron, .cosmos, .xrp: .secp256k1
@@ -32,9 +52,33 @@ package enum Family: Sendable {
 
     package var tokens: Tokens {
         switch self {
-        case .evm: .byMethod
-        case .solana: .byInstruction
-        case .bitcoin, .tron, .cosmos, .xrp, .stellar, .aptos, .sui: .unknown
+        case .evm, .tron: .byMethod
+        case .solana, .cosmos, .xrp, .stellar, .aptos: .byInstruction
+        case .bitcoin, .sui: .unknown
+        }
+    }
+
+    /// The decimals of every token; nil if each has its own.
+    package var tokenDecimals: Int? {
+        switch self {
+        case .xrp: Self.xrpTokenDecimals
+        case .stellar: Self.stellarDecimals
+        case .bitcoin, .evm, .solana, .tron, .cosmos, .aptos, .sui: nil
+        }
+    }
+
+    /// XRP's tokens have floating amounts of 16 digits, so that this is the precision of one whole token.
+    package static let xrpTokenDecimals = 15
+    /// Of the coin, and of all tokens.
+    package static let stellarDecimals = 7
+
+    package var memos: Memos {
+        switch self {
+        case .evm: .inCallData
+        case .solana: .inInstruction
+        case .bitcoin: .inOutput
+        case .tron, .cosmos, .xrp, .stellar: .inField
+        case .aptos, .sui: .nowhere
         }
     }
 
@@ -44,7 +88,18 @@ package enum Family: Sendable {
         case .evm: [.blobs, .authorizations]
         case .solana: [.accounts]
         case .bitcoin: [.foreignInputs]
-        case .tron, .cosmos, .xrp, .stellar, .aptos, .sui: []
+        case .tron, .cosmos: [.staking]
+        case .xrp, .stellar: [.trustLines, .trades]
+        case .aptos, .sui: []
+        }
+    }
+
+    /// nil if rules cannot tell chains apart.
+    package var chainIDs: ChainIDs? {
+        switch self {
+        case .evm: .numbers
+        case .cosmos: .texts
+        case .bitcoin, .solana, .tron, .xrp, .stellar, .aptos, .sui: nil
         }
     }
 
@@ -55,9 +110,19 @@ package enum Family: Sendable {
         return [SolanaProgram.system, .token, .token2022].map(\.rawValue)
     }
 
-    /// Whether one network stands for many chains, each with its id and its own coin.
-    package var hasChainIDs: Bool {
+    /// Whether one network stands for many chains, each with its own coin.
+    package var hasManyCoins: Bool {
         if case .evm = self { true } else { false }
+    }
+
+    /// Whether the enclave tells the creation of a contract from other unread transactions.
+    package var readsDeployments: Bool {
+        if case .evm = self { true } else { false }
+    }
+
+    /// Whether several keys can hold coins together, as a descriptor says.
+    package var hasDescriptors: Bool {
+        if case .bitcoin(let format) = self { format.witnessPrefix != nil } else { false }
     }
 }
 
@@ -71,6 +136,12 @@ package enum Feature: String, CaseIterable, Sendable {
     case accounts
     /// Bitcoin's inputs that another wallet signs.
     case foreignInputs = "foreign_inputs"
+    /// Locking and releasing coins that stay the wallet's own, and lending what they yield.
+    case staking
+    /// Letting the account hold a token.
+    case trustLines = "trust_lines"
+    /// A payment that goes through the ledger's market, where the caller can be the other side.
+    case trades
 }
 
 /// The programs of Solana whose instructions the enclave reads, by their addresses.
@@ -101,4 +172,6 @@ package struct BitcoinFormat: Sendable {
     package let accountVersion: UInt32
     /// Those that differ by the path's purpose (SLIP-132).
     package let accountVersions: [UInt32: UInt32]
+    /// The most that an output can hold, in millions of coins.
+    package let mostMillions: UInt64
 }

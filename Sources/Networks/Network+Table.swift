@@ -9,15 +9,17 @@ extension Network {
             family: .bitcoin(
                 BitcoinFormat(
                     keyPrefix: 0x00, scriptPrefix: 0x05, witnessPrefix: "bc", accountVersion: xpub,
-                    accountVersions: [49: 0x049D_7CB2, 84: 0x04B2_4746])),
+                    accountVersions: [49: 0x049D_7CB2, 84: 0x04B2_4746], mostMillions: 21)),
             coinType: 0, firstPath: .addresses(purpose: 84), coin: Coin("BTC", decimals: 8),
             signs: [.transaction, .message]),
         Network(
-            name: "bitcoin_testnet", family: .bitcoin(testFormat(scriptPrefix: 0xC4, witnessPrefix: "tb")),
+            name: "bitcoin_testnet",
+            family: .bitcoin(testFormat(scriptPrefix: 0xC4, witnessPrefix: "tb", mostMillions: 21)),
             coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test BTC", decimals: 8),
             signs: [.transaction, .message], relatives: testNetworks),
         Network(
-            name: "bitcoin_regtest", family: .bitcoin(testFormat(scriptPrefix: 0xC4, witnessPrefix: "bcrt")),
+            name: "bitcoin_regtest",
+            family: .bitcoin(testFormat(scriptPrefix: 0xC4, witnessPrefix: "bcrt", mostMillions: 21)),
             coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test BTC", decimals: 8),
             signs: [.transaction, .message], relatives: testNetworks),
         Network(
@@ -25,46 +27,61 @@ extension Network {
             family: .bitcoin(
                 BitcoinFormat(
                     keyPrefix: 0x30, scriptPrefix: 0x32, witnessPrefix: "ltc", accountVersion: xpub,
-                    accountVersions: [44: 0x019D_A462, 49: 0x01B2_6EF6, 84: 0x04B2_4746])),
-            coinType: 2, firstPath: .addresses(purpose: 84), coin: Coin("LTC", decimals: 8), signs: [.digest]),
+                    accountVersions: [44: 0x019D_A462, 49: 0x01B2_6EF6, 84: 0x04B2_4746], mostMillions: 84)),
+            coinType: 2, firstPath: .addresses(purpose: 84), coin: Coin("LTC", decimals: 8),
+            signs: [.transaction, .digest]),
         Network(
-            name: "litecoin_testnet", family: .bitcoin(testFormat(scriptPrefix: 0x3A, witnessPrefix: "tltc")),
-            coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test LTC", decimals: 8), signs: [],
+            name: "litecoin_testnet",
+            family: .bitcoin(testFormat(scriptPrefix: 0x3A, witnessPrefix: "tltc", mostMillions: 84)),
+            coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test LTC", decimals: 8), signs: [.transaction],
+            relatives: testNetworks),
+        Network(
+            name: "litecoin_regtest",
+            family: .bitcoin(testFormat(scriptPrefix: 0x3A, witnessPrefix: "rltc", mostMillions: 84)),
+            coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test LTC", decimals: 8), signs: [.transaction],
             relatives: testNetworks),
         Network(
             name: "dogecoin",
             family: .bitcoin(
                 BitcoinFormat(
                     keyPrefix: 0x1E, scriptPrefix: 0x16, witnessPrefix: nil, accountVersion: 0x02FA_CAFD,
-                    accountVersions: [:])),
-            coinType: 3, firstPath: .addresses(purpose: 44), coin: Coin("DOGE", decimals: 8), signs: [.digest]),
+                    accountVersions: [:], mostMillions: 10_000)),
+            coinType: 3, firstPath: .addresses(purpose: 44), coin: Coin("DOGE", decimals: 8),
+            signs: [.transaction, .digest]),
         ethereum,
         Network(
             name: "tron", family: .tron, coinType: 195, firstPath: .addresses(purpose: 44),
-            coin: Coin("TRX", decimals: 6), signs: [.digest]),
+            coin: Coin("TRX", decimals: 6), signs: [.transaction, .message, .digest]),
         Network(
-            name: "cosmos", family: .cosmos(prefix: "cosmos"), coinType: 118, firstPath: .addresses(purpose: 44),
-            coin: Coin("ATOM", decimals: 6), signs: [.digest],
+            name: "cosmos", family: .cosmos(prefix: "cosmos", denom: "uatom"), coinType: 118,
+            firstPath: .addresses(purpose: 44),
+            coin: Coin("ATOM", decimals: 6), signs: [.transaction, .digest],
             relatives: "osmosis and every other chain with coin type 118"),
         Network(
-            name: "osmosis", family: .cosmos(prefix: "osmo"), coinType: 118, firstPath: .addresses(purpose: 44),
-            coin: Coin("OSMO", decimals: 6), signs: [.digest],
+            name: "osmosis", family: .cosmos(prefix: "osmo", denom: "uosmo"), coinType: 118,
+            firstPath: .addresses(purpose: 44),
+            coin: Coin("OSMO", decimals: 6), signs: [.transaction, .digest],
             relatives: "cosmos and every other chain with coin type 118"),
         Network(
             name: "xrp", family: .xrp, coinType: 144, firstPath: .addresses(purpose: 44),
-            coin: Coin("XRP", decimals: 6), signs: [.digest]),
+            coin: Coin("XRP", decimals: 6), signs: [.transaction, .digest]),
         Network(
             name: "solana", family: .solana, coinType: 501, firstPath: .hardened(zeros: 2),
             coin: Coin("SOL", decimals: 9), signs: [.transaction, .message]),
         Network(
-            name: "stellar", family: .stellar, coinType: 148, firstPath: .hardened(zeros: 1),
-            coin: Coin("XLM", decimals: 7), signs: [.digest]),
+            name: "stellar", family: .stellar(passphrase: "Public Global Stellar Network ; September 2015"),
+            coinType: 148, firstPath: .hardened(zeros: 1), coin: Coin("XLM", decimals: Family.stellarDecimals),
+            signs: [.transaction, .digest]),
+        Network(
+            name: "stellar_testnet", family: .stellar(passphrase: "Test SDF Network ; September 2015"),
+            coinType: 148, firstPath: .hardened(zeros: 1), coin: Coin("test XLM", decimals: Family.stellarDecimals),
+            signs: [.transaction]),
         Network(
             name: "aptos", family: .aptos, coinType: 637, firstPath: .hardened(zeros: 3),
-            coin: Coin("APT", decimals: 8), signs: []),
+            coin: Coin("APT", decimals: 8), signs: [.transaction]),
         Network(
             name: "sui", family: .sui, coinType: 784, firstPath: .hardened(zeros: 3),
-            coin: Coin("SUI", decimals: 9), signs: [.digest]),
+            coin: Coin("SUI", decimals: 9), signs: [.transaction, .digest]),
     ]
 
     /// Every EVM chain.
@@ -77,10 +94,10 @@ extension Network {
 
     private static let testNetworks = "every test network with coin type 1"
 
-    private static func testFormat(scriptPrefix: UInt8, witnessPrefix: String) -> BitcoinFormat {
+    private static func testFormat(scriptPrefix: UInt8, witnessPrefix: String, mostMillions: UInt64) -> BitcoinFormat {
         BitcoinFormat(
             keyPrefix: 0x6F, scriptPrefix: scriptPrefix, witnessPrefix: witnessPrefix, accountVersion: 0x0435_87CF,
-            accountVersions: [49: 0x044A_5262, 84: 0x045F_1CF6])
+            accountVersions: [49: 0x044A_5262, 84: 0x045F_1CF6], mostMillions: mostMillions)
     }
 
     /// The network with this name.

@@ -18,7 +18,7 @@ package struct Network: Sendable {
     package let coinType: UInt32
     package let firstPath: FirstPath
     package let coin: Coin
-    /// A digest could hide anything, so it is absent where the enclave reads transactions.
+    /// A digest could hide anything. Only the networks that were released with it have it.
     package let signs: [SigningKind]
     /// The other chains that have the same keys. A signature does not say for which of them it is.
     package var relatives: String?

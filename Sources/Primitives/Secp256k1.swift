@@ -58,4 +58,11 @@ package enum Secp256k1 {
         var sum = [UInt8](repeating: 0, count: 32)
         return unsafe renclave_k256_tweak_point(x, tweak, &sum) == 1 ? sum : nil
     }
+
+    /// A public key of 33 bytes plus the tweak's multiple of the generator; nil if the key is invalid.
+    package static func tweaked(key: [UInt8], by tweak: [UInt8]) -> [UInt8]? {
+        guard key.count == 33, tweak.count == 32 else { return nil }
+        var sum = [UInt8](repeating: 0, count: 33)
+        return unsafe renclave_k256_tweak_key(key, tweak, &sum) == 1 ? sum : nil
+    }
 }

@@ -66,9 +66,9 @@ package enum Quantity: Hashable, Sendable {
     /// In the smallest unit on a chain; nil if the symbol names no asset there.
     ///
     /// - Parameter chainID: nil for what is valid on every chain. All entries must then agree.
-    package func amount(on chainID: Amount?) -> Amount? {
+    package func amount(on chainID: ChainID?) -> Amount? {
         if case .units(let amount) = self { return amount }
-        let amounts = Set(entries.filter { chainID == nil || $0.asset.chainID == chainID }.map(\.amount))
+        let amounts = Set(entries.filter { $0.asset.isOn(chainID) }.map(\.amount))
         return amounts.count == 1 ? amounts.first : nil
     }
 
@@ -96,6 +96,6 @@ extension RuleScope {
         guard let limit, let coin = network?.coin else { return withoutLimit }
         guard case .units(let amount) = limit else { return "at most \(limit.text)" }
         let text = "at most \(amount.text(decimals: coin.decimals)) \(coin.symbol)"
-        return hasChainIDs ? "\(text), or the chain's coin" : text
+        return hasManyCoins ? "\(text), or the chain's coin" : text
     }
 }

@@ -10,7 +10,7 @@ import Protocol
 package struct Rule: Sendable {
     /// What the rule is for, after caller, wallet, kind and chain. These are judged before any call data is decoded.
     private static let placeConditions: [any ContentCondition.Type] = [
-        Recipients.self, ChainIDs.self, PrimaryType.self, Domain.self, TargetContract.self,
+        Recipients.self, ChainIDs.self, PrimaryType.self, Domain.self, TargetContract.self, Descriptor.self,
     ]
     /// What may be done there. Conditions are judged in their order, and a refusal names the first that fails.
     private static let effectConditions: [any ContentCondition.Type] = [
@@ -24,6 +24,7 @@ package struct Rule: Sendable {
     private let places: [any Condition]
     private let effects: [any Condition]
     private let arguments: Arguments?
+    private let descriptor: Descriptor?
 
     package var conditions: [any Condition] { places + effects }
 
@@ -64,22 +65,26 @@ package struct Rule: Sendable {
         return nil
     }
 
-    /// An operation with what only this rule knows: the arguments of its method, and what they spend.
+    /// An operation with what only this rule knows: the arguments of its method and what they spend, or the change of
+    /// its multisig wallet.
     package func reading(_ use: WalletUse) -> WalletUse {
+        if let descriptor { return descriptor.reading(use) }
         guard let intent = use.intent, let signature = scope.method?.signature else {
             return arguments?.reading(use) ?? use
         }
-        let actions = intent.actions.flatMap { $0.read(by: signature, scope.vocabulary.formats) }
+        let actions = intent.actions.flatMap { $0.read(by: signature, scope.vocabulary.formats, on: intent.network) }
         let named = use.with(intent.read(as: actions))
         return arguments?.reading(named) ?? named
     }
 
-    /// The same, if the rule names this very method of this very contract, for whichever caller and wallet.
+    /// The same, if the rule names this very method of this very contract, or this very multisig wallet, for
+    /// whichever caller and wallet.
     func explanation(of use: WalletUse) -> WalletUse? {
         func hold(_ conditions: [any Condition], for use: WalletUse) -> Bool {
             conditions.allSatisfy { $0.objection(to: use, by: "") == nil }
         }
-        guard scope.method?.signature != nil, hold(places.filter { !($0 is Callers || $0 is NamedWallets) }, for: use)
+        guard scope.method?.signature != nil || descriptor != nil,
+            hold(places.filter { !($0 is Callers || $0 is NamedWallets) }, for: use)
         else { return nil }
         let read = reading(use)
         return hold(effects.filter { $0 is Method || $0 is Receivers && scope.toNamesContracts }, for: read)
@@ -128,12 +133,16 @@ extension Rule {
         places = try subjects + Self.placeConditions.map(read)
         effects = try Self.effectConditions.map(read)
         arguments = scope.has(Arguments.self) ? effects.lazy.compactMap { $0 as? Arguments }.first : nil
+        descriptor = scope.has(Descriptor.self) ? places.lazy.compactMap { $0 as? Descriptor }.first : nil
     }
 
     private static func requireSoundKinds(_ object: JSONBody, _ scope: RuleScope) throws {
         if scope.kinds.contains(.delegate) {
             _ = try object.required(
                 "approvals", hint: "delegate hands over the account, so members must approve each time")
+        }
+        if scope.permitsUnread {
+            _ = try object.required("approvals", hint: "no limit holds for unread, so members must approve each time")
         }
         if scope.kinds.contains(.delegate), scope.isForSafe, scope.method?.signature != nil {
             throw try object.required(Method.name).refusal(
@@ -168,6 +177,7 @@ extension Rule {
     }
 
     private static func hint(forUseless field: String, in scope: RuleScope) -> String? {
+        if scope.permitsUnread { return "unread permits every call, program, memo and word of \"also\"" }
         guard scope.tokens == .byMethod, scope.allowsTransactions else { return nil }
         guard let method = scope.method else { return "a rule for tokens needs \"contract\" and \"method\"" }
         guard !method.isOfToken, [Receivers.name, TokenLimit.name].contains(field) else { return nil }

@@ -13,11 +13,13 @@ package enum OperationKind: Hashable, Sendable {
     case deploy
     /// Anything that hands over an account.
     case delegate
+    /// Any transaction that does not hand over an account, also one that the enclave cannot read.
+    case unread
     case export
 
     /// The kinds that `allows` can name.
     package static let allowable =
-        SigningKind.allCases.filter { $0 != .authorization }.map(sign) + [deploy, delegate, export]
+        SigningKind.allCases.filter { $0 != .authorization }.map(sign) + [deploy, delegate, unread, export]
 
     /// What an operation is, whether or not it hands over an account.
     package init(subjectOf use: WalletUse) {
@@ -34,6 +36,7 @@ package enum OperationKind: Hashable, Sendable {
         case .delegate, .sign(.authorization): "delegate"
         case .sign(let kind): kind.rawValue
         case .deploy: "deploy"
+        case .unread: "unread"
         case .export: "export"
         }
     }
@@ -69,13 +72,14 @@ package enum NamedMethod: Equatable, Sendable {
 
 /// What a rule is about. The meaning of its other fields depends on this.
 package struct RuleScope: Sendable {
+    /// With `unread`, it always has transactions too.
     package let kinds: Set<OperationKind>
     /// nil for a rule that allows only exports.
     package let network: Network?
     /// How many members must approve each operation.
     package let approvals: Int
     /// nil for any.
-    package let chainIDs: Set<Amount>?
+    package let chainIDs: Set<ChainID>?
     package let method: NamedMethod?
     package let primaryType: String?
     /// Whether `programs` has `"*"`.
@@ -89,13 +93,15 @@ package struct RuleScope: Sendable {
     private let object: JSONBody
 
     init(_ object: JSONBody, kinds: Set<OperationKind>, approvals: Int, vocabulary: Vocabulary) throws {
-        self.kinds = kinds
+        self.kinds = kinds.contains(.unread) ? kinds.union([.sign(.transaction)]) : kinds
         self.approvals = approvals
         self.vocabulary = vocabulary
         fields = Set(object.names)
-        network = try object[OnNetwork.name].map(NetworkName().read)
-        chainIDs = try object[ChainIDs.name]?.set { try $0.amount(bits: 64) }
-        method = try object[Method.name].map(NamedMethod.init)
+        let network = try object[OnNetwork.name].map(NetworkName().read)
+        self.network = network
+        chainIDs = try object[ChainIDs.name]?.set { try ChainID($0, on: network) }
+        let permitsAnyCall = kinds.contains(.unread) && network?.family.tokens == .byMethod
+        method = try object[Method.name].map(NamedMethod.init) ?? (permitsAnyCall ? .any : nil)
         primaryType = try object[PrimaryType.name]?.string()
         permitsAnyProgram = try object[Programs.name]?.set { try $0.string() }.contains("*") ?? false
         budgets = try object[Budgets.name].map(vocabulary.budgets(namedBy:)) ?? []
@@ -103,17 +109,22 @@ package struct RuleScope: Sendable {
     }
 
     /// What is signed or exported under the rule. `delegate` stands for the one subject that can hand over an account.
-    package var subjects: Set<OperationKind> { Set(kinds.map { $0 == .delegate ? subjectOfDelegate : $0 }) }
+    package var subjects: Set<OperationKind> {
+        Set(kinds.map { $0 == .delegate ? subjectOfDelegate : $0 }).subtracting([.unread])
+    }
+
+    /// Whether it is the members' last resort: any call, program, memo and feature.
+    package var permitsUnread: Bool { kinds.contains(.unread) }
 
     /// What the rule permits to hand over an account.
     package var subjectOfDelegate: OperationKind {
         if primaryType != nil { return .sign(.typedData) }
-        return network?.family.corePrograms == nil ? .sign(.authorization) : .sign(.transaction)
+        return network?.signs.contains(.authorization) == false ? .sign(.transaction) : .sign(.authorization)
     }
 
     func has(_ condition: any Condition.Type) -> Bool { fields.contains(condition.name) }
 
-    var hasChainIDs: Bool { network?.family.hasChainIDs == true }
+    var hasManyCoins: Bool { network?.family.hasManyCoins == true }
     var tokens: Family.Tokens { network?.family.tokens ?? .unknown }
     var allowsTransactions: Bool { subjects.contains(where: \.isTransaction) }
     var allowsTypedData: Bool { subjects.contains(.sign(.typedData)) }
@@ -169,7 +180,7 @@ package struct RuleScope: Sendable {
     }
 
     /// The rule's `contract`.
-    func contract() throws -> Address? { try object[TargetContract.name].map(address) }
+    func contract() throws -> Address? { try object[TargetContract.name].map(contract) }
 
     /// The rule's `to`.
     func payees() throws -> Set<Payee>? { try object[Receivers.name]?.set(payee) }

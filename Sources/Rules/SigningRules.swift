@@ -35,7 +35,7 @@ package struct SigningRules: Sendable {
     package var vocabularyStatements: [Statement] { vocabulary.statements }
 
     /// - Throws: ``RequestError`` with the reason `badRules`.
-    package init(_ bytes: [UInt8], addresses: AddressFormats) throws {
+    package init(_ bytes: [UInt8], addresses: any AddressFormats) throws {
         do {
             guard bytes.count <= Limits.rulesBytes else {
                 throw RequestError(.badRules, message: "The rules have more than \(Limits.rulesBytes) bytes.")
@@ -48,7 +48,7 @@ package struct SigningRules: Sendable {
         }
     }
 
-    private init(_ bytes: [UInt8], _ node: JSONNode, _ addresses: AddressFormats) throws {
+    private init(_ bytes: [UInt8], _ node: JSONNode, _ addresses: any AddressFormats) throws {
         let object = try node.object([
             "format", "quorum_key", "namespace", "version", "valid_until", "callers", "assets", "addresses", "budgets",
             "rules",
@@ -159,9 +159,10 @@ package struct SigningRules: Sendable {
         return nearest
     }
 
-    /// An operation with the arguments of its method, if a rule names that method of that contract.
+    /// An operation with the arguments of its method, if a rule names that method of that contract; or with its
+    /// change, if a rule names its multisig wallet.
     package func explained(_ use: WalletUse) -> WalletUse {
-        guard use.intent?.calls.isEmpty == false else { return use }
+        guard let intent = use.intent, !intent.calls.isEmpty || intent.sharedSpending != nil else { return use }
         return rules.lazy.compactMap { $0.explanation(of: use) }.first ?? use
     }
 
@@ -173,14 +174,16 @@ package struct SigningRules: Sendable {
     /// Whether any rule permits transactions with a feature.
     package func permits(_ feature: Feature) -> Bool {
         rules.contains {
-            $0.scope.has(Features.self)
+            ($0.scope.has(Features.self) || $0.scope.permitsUnread)
                 && $0.conditions.contains { ($0 as? Features)?.permitted.contains(feature) == true }
         }
     }
 
     /// The most accounts that deciding on an intent would derive.
     package func cost(of intent: Intent) -> Int {
-        guard intent.transfers.contains(where: { $0.receiver.accounts != nil }) else { return 0 }
+        guard intent.sharedSpending != nil || intent.transfers.contains(where: { $0.receiver.accounts != nil }) else {
+            return 0
+        }
         return rules.filter { $0.scope.network == intent.network }.flatMap(\.conditions).map { $0.cost(of: intent) }
             .reduce(0, +)
     }

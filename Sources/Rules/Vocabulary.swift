@@ -13,13 +13,13 @@ struct Vocabulary: Sendable {
 
     let names: Names
     let budgets: [Budget]
-    let formats: AddressFormats
+    let formats: any AddressFormats
 
-    init(_ document: JSONBody, formats: AddressFormats) throws {
+    init(_ document: JSONBody, formats: any AddressFormats) throws {
         var assets: [Names.KnownAsset] = []
         for node in try document["assets"]?.elements(atMost: Self.mostEntries) ?? [] {
             let new = try Self.asset(node, formats)
-            let neighbours = assets.filter { $0.network == new.network && $0.chainID == new.chainID }
+            let neighbours = assets.filter { $0.network == new.network && $0.isOn(new.chainID) }
             guard !neighbours.contains(where: { $0.contract == new.contract || $0.symbol == new.symbol }) else {
                 throw node.refusal(.badRules, "has the symbol or the contract of an earlier asset on its chain")
             }
@@ -54,7 +54,7 @@ struct Vocabulary: Sendable {
         return budgets.filter { names.contains($0.name) }
     }
 
-    private static func asset(_ node: JSONNode, _ formats: AddressFormats) throws -> Names.KnownAsset {
+    private static func asset(_ node: JSONNode, _ formats: any AddressFormats) throws -> Names.KnownAsset {
         let object = try node.object(["symbol", "chain", "chain_id", "contract", "decimals"])
         let written = try object.required("symbol")
         let symbol = try written.string()
@@ -63,10 +63,11 @@ struct Vocabulary: Sendable {
             throw written.refusal(.badRules, "must have 1 to 16 letters, digits, points or hyphens")
         }
         let network = try NetworkName().read(object.required("chain"))
-        if !network.family.hasChainIDs, let identifier = object["chain_id"] {
+        if network.family.chainIDs == nil, let identifier = object["chain_id"] {
             throw identifier.refusal(.badRules, "does not apply to this chain")
         }
-        let chainID = network.family.hasChainIDs ? try object.required("chain_id").amount(bits: 64) : nil
+        let chain = network.family.hasManyCoins ? try object.required("chain_id") : object["chain_id"]
+        let chainID = try chain.map { try ChainID($0, on: network) }
         guard let contract = object["contract"] else {
             if let decimals = object["decimals"], try decimals.number(in: 0...77) != network.coin.decimals {
                 throw decimals.refusal(
@@ -78,26 +79,40 @@ struct Vocabulary: Sendable {
         guard network.family.tokens != .unknown else {
             throw contract.refusal(.badRules, "does not apply to this chain")
         }
-        guard network.family.hasChainIDs || symbol != network.coin.symbol else {
+        guard network.family.hasManyCoins || symbol != network.coin.symbol else {
             throw written.refusal(.badRules, "is that of the chain's coin")
         }
         return Names.KnownAsset(
-            symbol, on: network, chainID: chainID, contract: try formats.read(contract, network),
-            decimals: try object.required("decimals").number(in: 0...77))
+            symbol, on: network, chainID: chainID, contract: try formats.token(in: contract, on: network),
+            decimals: try decimals(ofToken: object, on: network))
     }
 
-    private static func address(_ node: JSONNode, _ formats: AddressFormats) throws -> Names.KnownAddress {
+    private static func decimals(ofToken object: JSONBody, on network: Network) throws -> Int {
+        guard let fixed = network.family.tokenDecimals else {
+            return try object.required("decimals").number(in: 0...77)
+        }
+        if let stated = object["decimals"], try stated.number(in: 0...77) != fixed {
+            throw stated.refusal(
+                .badRules, "must be \(fixed), as for every token on \(network.name)", hint: "leave it out")
+        }
+        return fixed
+    }
+
+    private static func address(_ node: JSONNode, _ formats: any AddressFormats) throws -> Names.KnownAddress {
         let object = try node.object(["name", "chain", "address", "memo"])
         let written = try object.required("name")
         let name = try written.visibleName()
         let network = try NetworkName().read(object.required("chain"))
-        guard name != "self", (try? formats.read(written, network)) == nil else {
+        guard name != "self", (try? formats.address(in: written, on: network)) == nil else {
             throw written.refusal(.badRules, "must not be an address, or \"self\"")
         }
-        let memo = try object["memo"]?.utf8()
+        // A tag may be written as the number that it is.
+        let memo = try object["memo"].map {
+            $0.kind == .number ? Array("\(try $0.amount(bits: 64))".utf8) : try $0.utf8()
+        }
         guard memo?.isEmpty != true else { throw try object.required("memo").refusal(.badRules, "must not be empty") }
         return Names.KnownAddress(
-            name, on: network, address: try formats.read(object.required("address"), network), memo: memo)
+            name, on: network, address: try formats.address(in: object.required("address"), on: network), memo: memo)
     }
 
     /// What members vouch for with these entries.
@@ -121,7 +136,9 @@ extension RuleScope {
     private static let shortestAddress = 26
 
     /// An address, the name of one, or the symbol of a token.
-    func payee(_ node: JSONNode) throws -> Payee {
+    func payee(_ node: JSONNode) throws -> Payee { try payee(node, read: vocabulary.formats.address(in:on:)) }
+
+    private func payee(_ node: JSONNode, read: (JSONNode, Network) throws -> Address) throws -> Payee {
         guard let network else { throw NetworkName.missing }
         let text = try node.string()
         if let known = vocabulary.names.addresses.first(where: { $0.name == text && $0.network == network.name }) {
@@ -130,7 +147,7 @@ extension RuleScope {
         let contracts = Set(assets(named: text).compactMap(\.contract))
         if let contract = contracts.first, contracts.count == 1 { return Payee(contract, memo: nil) }
         do {
-            return Payee(try vocabulary.formats.read(node, network), memo: nil)
+            return Payee(try read(node, network), memo: nil)
         } catch  where text.utf8.count < Self.shortestAddress && !text.hasPrefix("0x") {
             throw node.refusal(
                 .badRules, "is neither an address nor a name that \"addresses\" has for \(network.name)",
@@ -139,8 +156,14 @@ extension RuleScope {
     }
 
     /// The same where no memo can be demanded.
-    func address(_ node: JSONNode) throws -> Address {
-        let payee = try payee(node)
+    func address(_ node: JSONNode) throws -> Address { try withoutMemo(payee(node), node) }
+
+    /// A contract or a token, its name, or its symbol.
+    func contract(_ node: JSONNode) throws -> Address {
+        try withoutMemo(payee(node, read: vocabulary.formats.token(in:on:)), node)
+    }
+
+    private func withoutMemo(_ payee: Payee, _ node: JSONNode) throws -> Address {
         guard payee.memo == nil else {
             throw node.refusal(.badRules, "names an address with a memo, which only \"to\" can demand")
         }
@@ -163,7 +186,7 @@ extension RuleScope {
         throw node.refusal(
             .badRules,
             "has the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which no asset has on this rule's chains",
-            hint: hasChainIDs
+            hint: hasManyCoins
                 ? #"add it to "assets", such as {"symbol":"ETH","chain":"ethereum","chain_id":1}"#
                 : #"add it to "assets", with "chain", "contract" and "decimals""#)
     }

@@ -59,6 +59,27 @@ struct FixtureTests {
         #expect(Set(published + own) == Set(Network.all.map(\.name)))
     }
 
+    @Test("the table of chains in docs/wallets.md has each network once, with its path, its coin and what it signs")
+    func table() throws {
+        let page = Vectors.ownFolder.appending(path: "../../docs/wallets.md")
+        let lines = try String(contentsOf: page, encoding: .utf8).split(
+            separator: "\n", omittingEmptySubsequences: false)
+        let rows = lines.drop { !$0.hasPrefix("| `chain` | first path |") }.dropFirst(2).prefix { $0.hasPrefix("|") }
+        let expected = Network.all.map { network in
+            let kinds = network.signs.map { "`\($0.rawValue)`" }.joined(separator: ", ")
+            let coin = "\(network.coin.symbol), \(network.coin.decimals)"
+            return "| `\(network.name)` | `\(network.defaultPath)` | \(coin) | \(kinds) |"
+        }
+        #expect(rows.map(String.init) == expected)
+    }
+
+    @Test("only the networks that were released with digests sign them")
+    func digests() {
+        let released = ["litecoin", "dogecoin", "tron", "cosmos", "osmosis", "xrp", "stellar", "sui"]
+        #expect(Network.all.filter { $0.signs.contains(.digest) }.map(\.name) == released)
+        #expect(Network.all.allSatisfy { $0.signs.contains(.transaction) })
+    }
+
     private func answer(_ fields: JSONBody, of fixture: Fixture) throws -> [String: String] {
         let body = try JSONNode(parsing: fields.required("request").written).object()
         guard SigningKind.allCases.contains(where: { body[$0.rawValue] != nil }) else {
@@ -77,7 +98,7 @@ struct FixtureTests {
         return [
             "signature": texts.signature, "psbt": texts.psbt, "signed_transaction": texts.transaction,
             "transaction_id": texts.identifier, "hint": signable.hint,
-            "address": try request.network.address(of: signable.key(in: keys)).description,
+            "address": try signable.address(of: signable.key(in: keys)).description,
         ].compactMapValues(\.self)
     }
 
@@ -154,6 +175,9 @@ extension Action {
         case .pay(let transfer): "pay \(text(transfer))"
         case .allow(let transfer): "allow \(text(transfer))"
         case .change(let transfer): "change \(text(transfer))"
+        case .stake(let transfer): "stake \(text(transfer))"
+        case .unstake(let unstaking): "unstake \(unstaking.words.plainText)"
+        case .trust(let limit): "trust \(limit.amount) of \(limit.asset.contract?.description ?? "the coin")"
         case .call(let call): "call \(call.method ?? "unread") of \(call.contract) with \(call.value)"
         case .deploy(let code, let value): "deploy \(code.count) bytes with \(value)"
         case .delegate(let delegation): "delegate to \(delegation.target?.description ?? "another")"

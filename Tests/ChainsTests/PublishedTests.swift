@@ -67,7 +67,7 @@ struct PublishedTests {
                 #expect(digest == row.sighash.hex)
                 guard row.private_key.exists, case let key = row.private_key.hex else { continue }
                 let signature = try Secp256k1.sign(digest: digest, scalar: key.span)
-                #expect(SpentCoin.der(signature) + [1] == row.signature.hex)
+                #expect(signature.asDER + [1] == row.signature.hex)
             }
         }
     }
@@ -81,7 +81,12 @@ struct PublishedTests {
         for row in file.invalid.list { #expect(refusal { try PSBT(row.psbt.base64) } != nil, "\(row.reason.string)") }
         for row in name == "psbt" ? file.signer_must_refuse.list : [] {
             #expect(
-                refusal { try BitcoinSpending(PSBT(row.psbt.base64), foreignInputs: [], on: .bitcoinTestnet) } != nil)
+                refusal {
+                    try SigningRequest(
+                        .transaction, JSONNode(parsing: JSONValue.string(row.psbt.string).compact()),
+                        on: .bitcoinTestnet, path: nil
+                    ).read()
+                } != nil)
         }
     }
 

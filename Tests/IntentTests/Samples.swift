@@ -27,7 +27,8 @@ extension Intent {
     /// A transaction on Solana whose fee is 5000.
     init(_ actions: [Action], details: [Detail] = [], on network: String = "solana", chainID: UInt64? = nil) {
         self.init(
-            network: Network.all.filter { $0.name == network }[0], chainID: chainID.map(Amount.init), path: nil,
+            network: Network.all.filter { $0.name == network }[0], chainID: chainID.map { .number(Amount($0)) },
+            path: nil,
             payer: nil,
             subject: .transaction(Fee(Amount(5000), isExact: false, remark: ""), .untilUsed, .none), actions: actions,
             features: [], order: [],

@@ -9,14 +9,22 @@ import Rules
 import Synchronization
 import Testing
 
+private struct PlainNames: AddressFormats {
+    func address(in node: JSONNode, on network: Network) throws -> Address { .named(try node.string()) }
+    func token(in node: JSONNode, on network: Network) throws -> Address { .named(try node.string()) }
+    func address(inWord word: [UInt8], on network: Network) -> Address? { Address(bytes: word.suffix(20), text: "?") }
+
+    func sharedWallet(in node: JSONNode, on network: Network) throws -> SharedWallet {
+        SharedWallet(text: try node.string(), threshold: 1, keyCount: 1) { _ in false }
+    }
+}
+
 /// These tests build intents by hand, and read addresses as plain names: rules know no chain.
 @Suite("each condition of a rule")
 struct ConditionTests {
     private static func rules(_ rule: RuleDraft) throws -> SigningRules {
         let subjects: RuleDraft = ["callers": ["payouts"], "seed_types": ["hot"]]
-        let formats = AddressFormats(
-            read: { node, _ in .named(try node.string()) }, ofArgument: { Address(bytes: $0, text: "?") })
-        return try SigningRules(Array(World.document([subjects.merging(rule) { $1 }]).utf8), addresses: formats)
+        return try SigningRules(Array(World.document([subjects.merging(rule) { $1 }]).utf8), addresses: PlainNames())
     }
 
     private static func use(
@@ -24,7 +32,8 @@ struct ConditionTests {
         lifetime: Intent.Lifetime = .untilUsed, subject: Intent.Subject? = nil, seedType: String = "hot"
     ) -> WalletUse {
         let intent = Intent(
-            network: Network.all.filter { $0.name == network }[0], chainID: chainID.map(Amount.init), path: nil,
+            network: Network.all.filter { $0.name == network }[0], chainID: chainID.map { .number(Amount($0)) },
+            path: nil,
             payer: nil,
             subject: subject ?? .transaction(Fee(Amount(fee), isExact: true, remark: ""), lifetime, .none),
             actions: actions,

@@ -14,7 +14,8 @@ from collections.abc import Iterator
 from typing import Any
 
 CASES = pathlib.Path(__file__).resolve().parents[2] / "Tests/Fixtures/chains"
-TARGETS = {"evm": "FuzzEthereum", "bitcoin": "FuzzPSBT", "solana": "FuzzSolana"}
+TARGETS = {"evm": "FuzzEthereum", "bitcoin": "FuzzPSBT", "solana": "FuzzSolana", "tron": "FuzzTron", "xrp": "FuzzXRP",
+           "stellar": "FuzzStellar", "cosmos": "FuzzCosmos", "aptos": "FuzzAptos", "sui": "FuzzSui"}
 
 
 def content(value: str | dict[str, Any]) -> bytes:

@@ -95,5 +95,6 @@ enum renclave_outcome renclave_k256_schnorr(
     const uint8_t digest[32], const uint8_t scalar[32], const uint8_t tweak[32], const uint8_t randomness[32],
     uint8_t signature[64]);
 int renclave_k256_tweak_point(const uint8_t x[32], const uint8_t tweak[32], uint8_t tweaked[32]);
+int renclave_k256_tweak_key(const uint8_t key[33], const uint8_t tweak[32], uint8_t tweaked[33]);
 
 #endif

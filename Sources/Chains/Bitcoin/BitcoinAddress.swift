@@ -10,6 +10,9 @@ extension BitcoinFormat {
     /// The kind of address that wallet apps make of the key at a path.
     func scriptKind(at path: DerivationPath) -> ScriptKind { witnessPrefix == nil ? .p2pkh : ScriptKind(path) }
 
+    /// The scripts of one key that the network protects. Without SegWit, anyone can spend the others.
+    var scriptKinds: [ScriptKind] { witnessPrefix == nil ? [.p2pkh] : ScriptKind.allCases }
+
     /// The script of an address. Writing the address again checks its network and its checksum.
     func script(of text: String) -> [UInt8]? {
         let hash = Array((Base58.usual.decode(text) ?? []).dropFirst().prefix(20))
@@ -21,12 +24,9 @@ extension BitcoinFormat {
     private func witnessScript(of written: String) -> [UInt8]? {
         guard let witnessPrefix, written.utf8.allSatisfy({ $0 < 0x80 }) else { return nil }
         let text = written == written.uppercased() ? written.lowercased() : written
-        let groups = text.utf8.prefix(90).dropFirst(witnessPrefix.count + 1).dropLast(6).map {
-            UInt8(Base32.bech32Alphabet.firstIndex(of: $0) ?? 0)
-        }
-        let version = groups.first ?? 0
-        let rest = Array(groups.dropFirst())
-        let program = Array(Base32.regrouped(rest, from: 5, to: 8).prefix(5 * rest.count / 8))
+        let digits = text.utf8.prefix(90).dropFirst(witnessPrefix.count + 1).dropLast(6)
+        let version = UInt8(digits.first.flatMap(Base32.bech32Alphabet.firstIndex) ?? 0)
+        let program = Base32.bytes(in: digits.dropFirst())
         let script = [version == 0 ? 0 : 0x50 + version] + program.sized
         return address(of: script) == text ? script : nil
     }

@@ -21,13 +21,14 @@ struct SignablePSBT: Signable {
         let original = try PSBT(request.content)
         let psbt = try request.foreignInputs.fingerprint.map(original.withoutOthers) ?? original
         let foreign = request.foreignInputs == .refused ? [] : psbt.foreignInputs
-        let spending = try BitcoinSpending(psbt, foreignInputs: Set(foreign), on: request.network)
+        let spending = try BitcoinSpending(psbt, foreignInputs: Set(foreign), on: request.network, format: format)
         let transaction = original.transaction
-        let lowest = transaction.inputs.map(\.outpoint).min { $0.lexicographicallyPrecedes($1) }
+        let lowest = transaction.inputs.map(\.outpoint).min { $0.lexicographicallyPrecedes($1) } ?? []
+        let claim: Intent.Claim = spending.shared.map { .sharedCoin(lowest, $0) } ?? .coin(lowest)
         let fee = Fee(Amount(spending.fee), isExact: true, remark: " (\(spending.fee) satoshis)")
         intent = Intent(
             network: request.network, chainID: nil, path: nil, payer: format.neutral(spending.coins[0].output.script),
-            subject: .transaction(fee, .untilUsed, lowest.map(Intent.Claim.coin) ?? .none),
+            subject: .transaction(fee, .untilUsed, claim),
             actions: spending.outputs.enumerated().flatMap { $1.actions(format, place: "outputs[\($0)]") },
             features: spending.foreignCoins.isEmpty ? [] : [.foreignInputs],
             order: [Detail("Lock time", "\(transaction.lockTime); version \(transaction.version)")],
@@ -42,20 +43,25 @@ struct SignablePSBT: Signable {
     var contentForMembers: String? { spending.psbt.inputs == original.inputs ? nil : Base64.encode(payload) }
 
     var keyCount: Int {
-        let searches = spending.coins.contains(where: \.origin.beginsAtAccount) ? KeyFinder.standardAccounts.count : 0
+        let lacksAccount = spending.coins.contains { ($0 as? SpentCoin)?.origin.beginsAtAccount == true }
+        let searches = lacksAccount ? KeyFinder.standardAccounts.count : 0
         return spending.coins.count + spending.outputs.count { $0.own != nil } + searches
     }
 
     func key(in keys: Keychain) throws -> ExtendedKey {
         var finder = try checkedChange(keys)
-        for coin in spending.coins.dropFirst() { _ = try finder.key(of: coin) }
-        return try finder.key(of: spending.coins[0])
+        for coin in spending.coins.dropFirst() { _ = try coin.key(by: &finder) }
+        return try spending.coins[0].key(by: &finder)
+    }
+
+    func address(of key: ExtendedKey) throws -> Address {
+        try spending.shared?.inputs.first?.address ?? intent.network.address(of: key)
     }
 
     /// The first input comes first, because a PSBT of another wallet should be refused for that.
     private func checkedChange(_ keys: Keychain) throws -> KeyFinder {
         var finder = KeyFinder(keys, coinType: intent.network.coinType, path: namedPath)
-        _ = try finder.key(of: spending.coins[0])
+        _ = try spending.coins[0].key(by: &finder)
         for (index, output) in spending.outputs.enumerated() {
             guard let own = output.own else { continue }
             _ = try finder.key(own.origin, holding: own.kind, field: "transaction.outputs[\(index)]")
@@ -69,12 +75,14 @@ struct SignablePSBT: Signable {
         let hashes = SignatureHashes(original.transaction, spent: spending.spentOutputs)
         var signed = original
         var final = original.transaction
-        for coin in spending.coins {
-            let signature = try coin.signature(by: finder.key(of: coin), hashes, entropy)
-            coin.add(signature, to: &signed.inputs[coin.index], &final.inputs[coin.index])
+        let areComplete = try spending.coins.map { coin in
+            try coin.sign(
+                with: coin.key(by: &finder), hashes, entropy, into: &signed.inputs[coin.index],
+                &final.inputs[coin.index])
         }
         signed.close()
         let psbt = Base64.encode(signed.encoded)
+        guard !areComplete.contains(false) else { return SignedTexts(psbt: psbt) }
         for coin in spending.foreignCoins {
             guard let unlocking = coin.unlocking else { return SignedTexts(psbt: psbt) }
             final.inputs[coin.index].script = unlocking.script
@@ -99,12 +107,6 @@ struct SignablePSBT: Signable {
     }
 }
 
-extension KeyFinder {
-    fileprivate mutating func key(of coin: SpentCoin) throws -> ExtendedKey {
-        try key(coin.origin, holding: coin.kind, field: coin.field)
-    }
-}
-
 extension BitcoinSpending {
     fileprivate var details: [Detail] {
         func source(_ index: Int) -> Wording {
@@ -112,7 +114,7 @@ extension BitcoinSpending {
             return "from \(Hex.encode(input.previous.reversed())):\(input.index), sequence \(input.sequence)"
         }
         let own = coins.map {
-            Detail("Spend", "\(Money(Amount($0.output.amount), .coin)) at \($0.origin), \(source($0.index))")
+            Detail("Spend", "\(Money(Amount($0.output.amount), .coin)) at \($0.place), \(source($0.index))")
         }
         return own
             + foreignCoins.map {

@@ -43,6 +43,7 @@ enum ScriptKind: CaseIterable {
     static func payToKey(hash: [UInt8]) -> [UInt8] { [0x76, 0xA9, 20] + hash + [0x88, 0xAC] }
     static func payToScript(hash: [UInt8]) -> [UInt8] { [0xA9, 20] + hash + [0x87] }
     static func witnessProgram(for key: [UInt8]) -> [UInt8] { [0, 20] + ChainHash.hash160(key) }
+    static func witnessProgram(ofScript script: [UInt8]) -> [UInt8] { [0, 32] + SHA256.digest(script) }
     static func tweak(for key: [UInt8], tree: [UInt8]) -> [UInt8] {
         ChainHash.tagged("TapTweak", key.suffix(32) + tree)
     }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Intent
 import Networks
 
 /// The money in a PSBT: the coins that it spends, who gets them, and the fee.
@@ -22,32 +23,73 @@ struct BitcoinSpending: Sendable {
 
     /// Limits the work: each input without a witness hashes the whole transaction. Nodes relay no larger ones.
     private static let most = (inputs: 1000, outputs: 2500, bytes: 100_000)
+    /// Each costs a derivation of every key of the multisig wallet. Further outputs are payments.
+    private static let mostSharedChange = 100
 
     let psbt: PSBT
-    let coins: [SpentCoin]
+    /// At least one.
+    let coins: [any OwnCoin]
     let foreignCoins: [ForeignCoin]
     let outputs: [Output]
+    /// nil unless the coins are those of a multisig wallet.
+    let shared: SharedWallet.Spending?
     /// In satoshis.
     let fee: UInt64
 
-    init(_ psbt: PSBT, foreignInputs foreign: Set<Int>, on network: Network) throws {
+    init(_ psbt: PSBT, foreignInputs foreign: Set<Int>, on network: Network, format: BitcoinFormat) throws {
         try Self.requireRelayable(psbt.transaction)
-        let coins = try psbt.inputs.indices.filter { !foreign.contains($0) }.map {
-            try SpentCoin($0, of: psbt, on: network)
+        let paid = try Self.sum(psbt.transaction.outputs, format)
+        let coins = try psbt.inputs.indices.filter { !foreign.contains($0) }.map { index -> any OwnCoin in
+            try SharedCoin(index, of: psbt, format: format) ?? SpentCoin(index, of: psbt, on: network, format: format)
+        }
+        let (singles, sharedCoins) = (coins.compactMap { $0 as? SpentCoin }, coins.compactMap { $0 as? SharedCoin })
+        guard singles.isEmpty || sharedCoins.isEmpty else {
+            throw RequestError(
+                .notSupported, "transaction", "spends from a multisig wallet and from single keys together",
+                hint: "spend them in two transactions")
         }
         foreignCoins = try foreign.sorted().map { try ForeignCoin($0, of: psbt) }
+        let spent = try Self.sum(coins.map(\.output) + foreignCoins.map(\.output), format)
         // BIP143 signs only the amount of its own input. Two PSBTs that each lie about the other input would together
         // pay the difference as a fee. A signature for P2PKH covers no amount at all.
-        let signsAllAmounts = coins.allSatisfy { $0.kind == .p2tr || psbt.inputs.count == 1 && $0.kind != .p2pkh }
+        let isAllTaproot = sharedCoins.isEmpty && singles.allSatisfy { $0.kind == .p2tr }
+        let signsAllAmounts = isAllTaproot || psbt.inputs.count == 1 && singles.first?.kind != .p2pkh
         let unproven = coins.filter { !$0.isProven }.map(\.field) + foreignCoins.filter { !$0.isProven }.map(\.field)
         if !signsAllAmounts, let field = unproven.first { throw SpentCoin.unproven(field) }
-        outputs = try Self.outputs(of: psbt, spending: coins)
-        let spent = (coins.map(\.output) + foreignCoins.map(\.output)).map(\.amount).reduce(0, +)
-        let paid = psbt.transaction.outputs.map(\.amount).reduce(0, +)
+        outputs = try Self.outputs(of: psbt, spending: singles, format)
+        shared = sharedCoins.isEmpty ? nil : try Self.spending(of: sharedCoins, in: psbt, format)
         guard paid <= spent else { throw RequestError.malformed("pays more than its inputs hold") }
         fee = spent - paid
         self.psbt = psbt
         self.coins = coins
+    }
+
+    private static func sum(_ outputs: [BitcoinTransaction.Output], _ format: BitcoinFormat) throws -> UInt64 {
+        guard outputs.allSatisfy({ $0.amount <= format.mostMillions * 100_000_000_000_000 }),
+            let sum = Int64(exactly: outputs.map { UInt128($0.amount) }.reduce(0, +))
+        else {
+            throw RequestError(.outOfRange, "transaction", "has an amount above \(format.mostMillions) million coins")
+        }
+        return UInt64(sum)
+    }
+
+    /// Only the rule that names the wallet can confirm its change, so here every output is a payment.
+    private static func spending(
+        of coins: [SharedCoin], in psbt: PSBT, _ format: BitcoinFormat
+    ) throws -> SharedWallet.Spending {
+        let change = try psbt.transaction.outputs.enumerated().compactMap { index, output in
+            try origins(ofOutput: index, in: psbt).first(where: \.endsWhereWalletsLook)?.place(
+                of: format.neutral(output.script))
+        }
+        return SharedWallet.Spending(
+            inputs: coins.map(\.claim), amount: Amount(try sum(coins.map(\.output), format)),
+            change: Array(change.prefix(mostSharedChange)))
+    }
+
+    private static func origins(ofOutput index: Int, in psbt: PSBT) throws -> [KeyOrigin] {
+        try KeyOrigin.all(
+            in: psbt.outputs[index], plain: PSBT.OutputKey.derivation.rawValue,
+            taproot: PSBT.OutputKey.taprootDerivation.rawValue, field: "transaction.outputs[\(index)]")
     }
 
     /// The output that each input spends, in their order.
@@ -71,12 +113,13 @@ struct BitcoinSpending: Sendable {
 
     /// Change never moves money between accounts: what an account receives beyond its own inputs is a payment.
     /// Otherwise one tiny input would let a caller send everything to an account that no one else can find.
-    private static func outputs(of psbt: PSBT, spending coins: [SpentCoin]) throws -> [Output] {
+    private static func outputs(of psbt: PSBT, spending coins: [SpentCoin], _ format: BitcoinFormat) throws -> [Output]
+    {
         var brought: [BitcoinAccount: UInt64] = [:]
         for coin in coins { brought[coin.origin.account(holding: coin.kind), default: 0] += coin.output.amount }
         return try psbt.transaction.outputs.enumerated().map { index, output in
-            let claims = try changeClaims(of: index, in: psbt, fingerprint: coins[0].origin.fingerprint)
-            for claim in claims {
+            let claims = try changeClaims(of: index, in: psbt, fingerprint: coins.first?.origin.fingerprint)
+            for claim in claims where format.scriptKinds.contains(claim.kind) {
                 let account = claim.origin.account(holding: claim.kind)
                 guard let left = brought[account] else { continue }
                 let change = min(output.amount, left)
@@ -89,13 +132,10 @@ struct BitcoinSpending: Sendable {
 
     /// The claims that an output is at a place of this wallet where wallet apps look for its kind of script.
     private static func changeClaims(
-        of index: Int, in psbt: PSBT, fingerprint: [UInt8]
+        of index: Int, in psbt: PSBT, fingerprint: [UInt8]?
     ) throws -> [(origin: KeyOrigin, kind: ScriptKind)] {
         let script = psbt.transaction.outputs[index].script
-        return try KeyOrigin.all(
-            in: psbt.outputs[index], plain: PSBT.OutputKey.derivation.rawValue,
-            taproot: PSBT.OutputKey.taprootDerivation.rawValue, field: "transaction.outputs[\(index)]"
-        ).compactMap { origin in
+        return try origins(ofOutput: index, in: psbt).compactMap { origin in
             guard origin.fingerprint == fingerprint, origin.isWhereWalletsLook else { return nil }
             // Below an account's key, the signer checks that the kind is that of the account's purpose.
             let kinds = origin.beginsAtAccount ? ScriptKind.allCases : [ScriptKind(origin.path)]

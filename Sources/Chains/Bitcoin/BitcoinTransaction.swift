@@ -21,14 +21,11 @@ struct BitcoinTransaction: Sendable {
     }
 
     struct Output: Equatable {
-        /// In satoshis, at most all that will ever exist.
+        /// In satoshis.
         let amount: UInt64
         let script: [UInt8]
 
-        init(amount: UInt64, script: [UInt8]) throws {
-            guard amount <= 2_100_000_000_000_000 else {
-                throw RequestError(.outOfRange, "transaction", "has an amount above 21 million coins")
-            }
+        init(amount: UInt64, script: [UInt8]) {
             self.amount = amount
             self.script = script
         }

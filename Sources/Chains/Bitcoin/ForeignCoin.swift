@@ -40,7 +40,7 @@ extension PSBT {
         for index in inputs.indices {
             let origins = try KeyOrigin.all(
                 in: inputs[index], plain: InputKey.derivation.rawValue, taproot: InputKey.taprootDerivation.rawValue,
-                field: "transaction.inputs[\(index)]")
+                field: "transaction.inputs[\(index)]", atMost: MultisigScript.mostKeys)
             guard !origins.contains(where: { $0.mayBelong(toWallet: fingerprint) }) else { continue }
             narrowed.inputs[index].removeAll(where: \.isDerivationOfInput)
         }

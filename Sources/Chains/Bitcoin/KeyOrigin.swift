@@ -15,8 +15,10 @@ struct KeyOrigin: Sendable, CustomStringConvertible {
     let path: DerivationPath
 
     /// The claims among the entries with these two types. Scripts of one key need one, so only the first few count.
-    static func all(in map: [PSBT.Entry], plain: UInt8, taproot: UInt8, field: String) throws -> [KeyOrigin] {
-        try map.filter { $0.type == plain || $0.type == taproot && $0.value.first == 0 }.prefix(4).map { entry in
+    static func all(
+        in map: [PSBT.Entry], plain: UInt8, taproot: UInt8, field: String, atMost limit: Int = 4
+    ) throws -> [KeyOrigin] {
+        try map.filter { $0.type == plain || $0.type == taproot && $0.value.first == 0 }.prefix(limit).map { entry in
             // For Taproot, the zero says that the key is in no script.
             try TransactionReader.whole(Array(entry.value.dropFirst(entry.type == taproot ? 1 : 0))) { reader in
                 KeyOrigin(
@@ -53,9 +55,12 @@ struct KeyOrigin: Sendable, CustomStringConvertible {
     }
 
     /// Whether wallet apps look for money here: on branch 0 or 1 of an account, at an index of up to 100,000.
-    var isWhereWalletsLook: Bool {
+    var isWhereWalletsLook: Bool { (path.steps.count == 5 || beginsAtAccount) && endsWhereWalletsLook }
+
+    /// The same, wherever its account is.
+    var endsWhereWalletsLook: Bool {
         let steps = path.steps
-        return (steps.count == 5 || beginsAtAccount) && steps[steps.count - 2] <= 1 && steps[steps.count - 1] <= 100_000
+        return steps.count >= 2 && steps[steps.count - 2] <= 1 && steps[steps.count - 1] <= 100_000
     }
 
     /// The balance to which the key belongs, if it holds coins in this kind of script.
@@ -102,6 +107,9 @@ struct KeyFinder {
         self.coinType = coinType
         named = path?.account
     }
+
+    /// That of the wallet's master key.
+    var fingerprint: [UInt8] { keys.fingerprint }
 
     /// The wallet's key, if the claim is true.
     mutating func key(_ origin: KeyOrigin, holding kind: ScriptKind, field: String) throws -> ExtendedKey {

@@ -8,19 +8,40 @@ import Primitives
 import Protocol
 import Wallets
 
-/// An input of a PSBT: the output that it spends, and the key that can.
-struct SpentCoin: Sendable {
+/// An input of a PSBT that the wallet signs.
+protocol OwnCoin: Sendable {
+    var index: Int { get }
+    var field: String { get }
+    var output: BitcoinTransaction.Output { get }
+    /// Whether the previous transaction proves the amount.
+    var isProven: Bool { get }
+    /// Where the wallet has it, for a screen.
+    var place: String { get }
+
+    /// The wallet's key, if the PSBT's claim is true.
+    func key(by finder: inout KeyFinder) throws -> ExtendedKey
+
+    /// Puts a signature into the PSBT and into the final transaction.
+    ///
+    /// - Returns: false if others must still sign this input.
+    func sign(
+        with key: ExtendedKey, _ hashes: SignatureHashes, _ entropy: EntropySource, into map: inout [PSBT.Entry],
+        _ input: inout BitcoinTransaction.Input
+    ) throws -> Bool
+}
+
+/// An input that one key can spend.
+struct SpentCoin: OwnCoin {
     let index: Int
     let field: String
     let output: BitcoinTransaction.Output
-    /// Whether the previous transaction proves the amount.
     let isProven: Bool
     let origin: KeyOrigin
     let kind: ScriptKind
     private let tree: [UInt8]
     private let sighash: UInt8
 
-    init(_ index: Int, of psbt: PSBT, on network: Network) throws {
+    init(_ index: Int, of psbt: PSBT, on network: Network, format: BitcoinFormat) throws {
         let map = psbt.inputs[index]
         let field = "transaction.inputs[\(index)]"
         let signatures: [PSBT.InputKey] = [.signature, .taprootSignature, .leafSignature, .finalScript, .finalWitness]
@@ -32,6 +53,9 @@ struct SpentCoin: Sendable {
         tree = map[.treeRoot] ?? []
         (origin, kind) = try Self.owner(of: output.script, map, field)
         try origin.require(on: network, field: field)
+        guard format.scriptKinds.contains(kind) else {
+            throw RequestError(.notSupported, field, "is a SegWit input, which \(network.name) does not have")
+        }
         let redeemScript = kind == .nestedP2WPKH ? ScriptKind.witnessProgram(for: origin.key) : nil
         guard map[.redeemScript] == nil || map[.redeemScript] == redeemScript, map[.witnessScript] == nil else {
             throw RequestError(.wrongUTXO, field, "has a script that does not belong to the coin that it spends")
@@ -39,11 +63,18 @@ struct SpentCoin: Sendable {
         switch (map[.sighash], kind) {
         case (nil, .p2tr), ([0, 0, 0, 0], .p2tr): sighash = 0
         case (nil, _), ([1, 0, 0, 0], _): sighash = 1
-        default:
-            throw RequestError(
-                .badSighash, field, "asks for a signature that does not cover the whole transaction",
-                hint: "use the sighash type ALL, or DEFAULT for Taproot")
+        default: throw Self.badSighash(field)
         }
+    }
+
+    var place: String { origin.description }
+
+    func key(by finder: inout KeyFinder) throws -> ExtendedKey { try finder.key(origin, holding: kind, field: field) }
+
+    static func badSighash(_ field: String) -> RequestError {
+        RequestError(
+            .badSighash, field, "asks for a signature that does not cover the whole transaction",
+            hint: "use the sighash type ALL, or DEFAULT for Taproot")
     }
 
     static func unproven(_ field: String) -> RequestError {
@@ -81,18 +112,18 @@ struct SpentCoin: Sendable {
         }
         throw RequestError(
             .foreignKey, field, "has no derivation of a key that can spend it alone",
-            hint: "add the BIP32 derivation; only P2WPKH, P2SH-P2WPKH, P2PKH and Taproot's key path can be signed. "
-                + "Another wallet's input needs a rule with \"also\": [\"foreign_inputs\"]")
+            hint: "add the BIP32 derivation; only P2WPKH, P2SH-P2WPKH, P2PKH, Taproot's key path and P2WSH multisig "
+                + "can be signed. Another wallet's input needs a rule with \"also\": [\"foreign_inputs\"]")
     }
 
     /// The signature as a script needs it, with its type.
-    func signature(by key: ExtendedKey, _ hashes: SignatureHashes, _ entropy: EntropySource) throws -> [UInt8] {
+    private func signature(by key: ExtendedKey, _ hashes: SignatureHashes, _ entropy: EntropySource) throws -> [UInt8] {
         guard kind == .p2tr else {
             let script = ScriptKind.payToKey(hash: ChainHash.hash160(origin.key))
             let digest =
                 kind == .p2pkh
                 ? hashes.legacy(index, script: script) : hashes.segwit(index, script: script, amount: output.amount)
-            return Self.der(try key.sign(digest)) + [sighash]
+            return try key.signAsDER(digest) + [sighash]
         }
         let signature = try key.signSchnorr(
             hashes.taproot(index, type: sighash), tweak: ScriptKind.tweak(for: origin.key, tree: tree),
@@ -100,17 +131,11 @@ struct SpentCoin: Sendable {
         return sighash == 0 ? signature : signature + [sighash]
     }
 
-    /// r and s as a sequence of two signed integers (BIP66).
-    static func der(_ signature: [UInt8]) -> [UInt8] {
-        let integers = [0..<32, 32..<64].flatMap { half -> [UInt8] in
-            let bytes = Amount(bytes: Array(signature[half])).bytes
-            return [0x02] + (bytes.first ?? 0x80 >= 0x80 ? [0] + bytes : bytes).sized
-        }
-        return [0x30] + integers.sized
-    }
-
-    /// Puts the signature into the PSBT and into the final transaction.
-    func add(_ signature: [UInt8], to map: inout [PSBT.Entry], _ input: inout BitcoinTransaction.Input) {
+    func sign(
+        with key: ExtendedKey, _ hashes: SignatureHashes, _ entropy: EntropySource, into map: inout [PSBT.Entry],
+        _ input: inout BitcoinTransaction.Input
+    ) throws -> Bool {
+        let signature = try signature(by: key, hashes, entropy)
         let type: PSBT.InputKey = kind == .p2tr ? .taprootSignature : .signature
         map.append(PSBT.Entry(type: type.rawValue, key: kind == .p2tr ? [] : origin.key, value: signature))
         switch kind {
@@ -125,5 +150,6 @@ struct SpentCoin: Sendable {
                 map.append(PSBT.Entry(type: PSBT.InputKey.redeemScript.rawValue, value: program))
             }
         }
+        return true
     }
 }

@@ -88,7 +88,7 @@ struct SignableAuthorization: Signable {
         let words: Wording = clears ? "ends the account's delegation" : "lets the code at \(target) act as this account"
         path = request.path
         intent = Intent(
-            network: request.network, chainID: authorization.chainID, path: "\(path)", payer: nil,
+            network: request.network, chainID: .number(authorization.chainID), path: "\(path)", payer: nil,
             subject: .authorization,
             actions: [.delegate(Delegation(to: target, instruction: nil, words))], features: [],
             order: [Detail("Nonce", "\(authorization.nonce)")], details: [])

@@ -14,6 +14,10 @@ struct EVMFamily: ChainFamily {
 
     func address(in node: JSONNode) throws(RequestError) -> Address { try EthereumAddress(node).neutral }
 
+    func address(inWord word: [UInt8]) -> Address? {
+        word.prefix(12).allSatisfy { $0 == 0 } ? (try? EthereumAddress(word.suffix(20)))?.neutral : nil
+    }
+
     func read(_ request: SigningRequest) throws -> any Signable {
         switch request.kind {
         case .transaction: return try SignableEthereumTransaction(request)

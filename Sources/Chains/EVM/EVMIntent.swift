@@ -17,7 +17,7 @@ struct SignableEthereumTransaction: Signable {
     init(_ request: SigningRequest) throws {
         let transaction = try EthereumTransaction(request.content)
         intent = Intent(
-            network: request.network, chainID: transaction.chainID, path: "\(request.path)",
+            network: request.network, chainID: .number(transaction.chainID), path: "\(request.path)",
             payer: transaction.sender?.neutral,
             subject: .transaction(transaction.fee, .untilUsed, .nonce(transaction.nonce)),
             actions: transaction.actions, features: transaction.features,

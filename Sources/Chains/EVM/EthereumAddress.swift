@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
-import Intent
+package import Intent
 import Primitives
 import Protocol
 import TextFormats
@@ -16,6 +16,11 @@ package struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
     package init(_ bytes: [UInt8]) throws(RequestError) {
         guard bytes.count == 20 else { throw .malformed("has an address that does not have 20 bytes") }
         self.bytes = bytes
+    }
+
+    /// A made-up address, for samples.
+    package init(filledWith byte: UInt8) {
+        bytes = Array(repeating: byte, count: 20)
     }
 
     init(of key: ExtendedKey) throws {
@@ -50,5 +55,5 @@ package struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
     package var description: String { "0x" + String(decoding: digits, as: UTF8.self) }
 
     /// As an intent has it.
-    var neutral: Address { Address(bytes: bytes, text: description) }
+    package var neutral: Address { Address(bytes: bytes, text: description) }
 }

@@ -6,11 +6,13 @@ import Intent
 
 extension [Action] {
     /// What an account does by calling another. The three methods of ERC-20 that move or release tokens are read.
-    static func ofCall(to target: Address, value: Amount, data: [UInt8]) -> [Action] {
+    static func ofCall(
+        to target: Address, value: Amount, data: [UInt8], in family: some ChainFamily = EVMFamily()
+    ) -> [Action] {
         guard !data.isEmpty else {
             return [.pay(Transfer(Money(value, .coin), to: Receiver(target), place: nil, remark: ""))]
         }
-        let known = TokenCall(data)
+        let known = TokenCall(data, in: family)
         let call = ContractCall(
             contract: target, data: data, value: value, method: known?.method.rawValue, arguments: [])
         return [.call(call)] + (known?.actions(token: target) ?? [])
@@ -30,9 +32,9 @@ private struct TokenCall {
     private let amount: Amount
     private let rest: [UInt8]
 
-    init?(_ data: [UInt8]) {
+    init?(_ data: [UInt8], in family: some ChainFamily) {
         guard let known = Self.signatures.first(where: { data.starts(with: $0.signature.selector) }),
-            let (arguments, rest) = known.signature.decode(data, address: AddressFormats.all.ofArgument),
+            let (arguments, rest) = known.signature.decode(data, address: family.address(inWord:)),
             let to = arguments.dropLast().last?.value.asAddress, let amount = arguments.last?.value.asAmount
         else { return nil }
         method = known.method

@@ -23,6 +23,12 @@ package struct Base58: Sendable {
     /// The text of the bytes and four bytes of checksum.
     func checked(_ bytes: [UInt8]) -> String { encode(bytes + ChainHash.hash256(bytes).prefix(4)) }
 
+    /// The bytes of a text with a valid checksum.
+    func decodeChecked(_ text: String) -> [UInt8]? {
+        let bytes = Array((decode(text) ?? []).dropLast(4))
+        return checked(bytes) == text ? bytes : nil
+    }
+
     /// The bytes of a text. The work grows with the square of its length, so that has a limit.
     package func decode(_ text: String, atMost limit: Int = 128) -> [UInt8]? {
         let digits = text.utf8.prefix(limit).compactMap { alphabet.firstIndex(of: $0).map(UInt8.init) }
@@ -56,6 +62,12 @@ enum Base32 {
         return count > 0 ? result + [UInt8(bits << (other - count))] : result
     }
 
+    /// The whole bytes in some characters. Only writing them again shows whether the text was valid.
+    static func bytes(in characters: some Collection<UInt8>, _ alphabet: [UInt8] = bech32Alphabet) -> [UInt8] {
+        let groups = characters.map { UInt8(alphabet.firstIndex(of: $0) ?? 0) }
+        return Array(regrouped(groups, from: 5, to: 8).prefix(5 * groups.count / 8))
+    }
+
     /// Bech32 (BIP173), or Bech32m (BIP350) for a witness version above 0.
     static func bech32(_ prefix: String, version: UInt8? = nil, _ bytes: [UInt8]) -> String {
         let groups = (version.map { [$0] } ?? []) + regrouped(bytes)
@@ -80,17 +92,6 @@ enum Base32 {
         return "\(plain)#\(text(checksum(groups, length: 8, constant: 1, generator: generator)))"
     }
 
-    /// The address of a Stellar account (SEP-23): a version, the key, and their CRC-16/XMODEM.
-    static func stellar(_ key: [UInt8]) -> String {
-        let bytes = [0x30] + key
-        var check: UInt16 = 0
-        for byte in bytes {
-            check ^= UInt16(byte) << 8
-            for _ in 0..<8 { check = check << 1 ^ (check >> 15) * 0x1021 }
-        }
-        return text(regrouped(bytes + check.littleEndianBytes), Array("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".utf8))
-    }
-
     private static func checksum(_ groups: [UInt8], length: Int, constant: UInt64, generator: [UInt64]) -> [UInt8] {
         let top = UInt64(5 * (length - 1))
         var sum: UInt64 = 1
@@ -103,7 +104,7 @@ enum Base32 {
         return (0..<length).reversed().map { UInt8(truncatingIfNeeded: sum >> (5 * $0)) & 31 }
     }
 
-    private static func text(_ groups: [UInt8], _ alphabet: [UInt8] = bech32Alphabet) -> String {
+    static func text(_ groups: [UInt8], _ alphabet: [UInt8] = bech32Alphabet) -> String {
         String(decoding: groups.map { alphabet[Int($0)] }, as: UTF8.self)
     }
 }

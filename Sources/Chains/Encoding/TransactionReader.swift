@@ -18,8 +18,12 @@ struct TransactionReader {
     static func whole<Value>(_ bytes: [UInt8], _ read: (inout TransactionReader) throws -> Value) throws -> Value {
         var reader = TransactionReader(bytes)
         let value = try read(&reader)
-        guard reader.rest.isEmpty else { throw RequestError(.trailingBytes, "transaction", "has bytes after its end") }
+        try reader.requireEnd()
         return value
+    }
+
+    func requireEnd() throws {
+        guard rest.isEmpty else { throw RequestError(.trailingBytes, "transaction", "has bytes after its end") }
     }
 
     mutating func take(_ count: Int) throws -> [UInt8] {
@@ -38,12 +42,67 @@ struct TransactionReader {
         try take(Number.bitWidth / 8).reversed().reduce(0) { $0 << 8 | Number($1) }
     }
 
+    /// A big-endian number.
+    mutating func bigEndian<Number: FixedWidthInteger & UnsignedInteger>(_: Number.Type = Number.self) throws -> Number
+    {
+        try number(Number.self).byteSwapped
+    }
+
+    /// A number with seven bits in each byte, the lowest first (LEB128).
+    mutating func varint() throws -> UInt64 {
+        let (number, isShortest) = try anyVarint()
+        guard isShortest else { throw RequestError.notShortest }
+        return number
+    }
+
+    /// The same, for a caller that refuses a longer form itself.
+    mutating func anyVarint() throws -> (number: UInt64, isShortest: Bool) {
+        var number: UInt64 = 0
+        for shift in stride(from: 0, to: 64, by: 7) {
+            let byte = try byte()
+            guard shift < 63 || byte <= 1 else { break }
+            number |= UInt64(byte & 0x7F) << shift
+            if byte < 0x80 { return (number, byte != 0 || shift == 0) }
+        }
+        throw RequestError.malformed("has a number of more than 64 bits")
+    }
+
+    /// Bytes after their length as a ``varint()``.
+    mutating func counted() throws -> [UInt8] { try take(Int(clamping: varint())) }
+
+    /// Reads one part, whose name a refusal then tells.
+    mutating func part<Value>(_ name: String, _ read: (inout TransactionReader) throws -> Value) throws -> Value {
+        do {
+            return try read(&self)
+        } catch let error as RequestError {
+            throw RequestError(
+                error.reason, field: error.field, message: "\(error.message) This is in \(name).", hint: error.hint)
+        }
+    }
+
+    /// Reads one thing, and gives its bytes too.
+    mutating func recording<Value>(_ read: (inout TransactionReader) throws -> Value) throws -> (Value, [UInt8]) {
+        let before = rest
+        let value = try read(&self)
+        return (value, Array(before.prefix(before.count - rest.count)))
+    }
+
     /// Elements of at least one byte each.
     mutating func list<Element>(_ count: Int, _ read: (inout TransactionReader) throws -> Element) throws -> [Element] {
         var elements: [Element] = []
         for _ in 0..<count { elements.append(try read(&self)) }
         return elements
     }
+}
+
+extension [UInt8] {
+    /// Seven bits in each byte, the lowest first (LEB128).
+    package static func varint(_ number: UInt64) -> [UInt8] {
+        number < 0x80 ? [UInt8(number)] : [UInt8(number & 0x7F) | 0x80] + varint(number >> 7)
+    }
+
+    /// The bytes after their length as a varint.
+    package var counted: [UInt8] { Self.varint(UInt64(count)) + self }
 }
 
 extension RequestError {
@@ -54,6 +113,11 @@ extension RequestError {
 
     static var notShortest: RequestError { malformed("has a number or a length that is not in its shortest form") }
 
+    /// A choice in the format that the reader does not know, and so cannot find the end of.
+    static func unknown(_ what: String, _ number: some BinaryInteger) -> RequestError {
+        malformed("has an unknown \(what), number \(number)")
+    }
+
     static func alreadySigned(_ field: String = "transaction") -> RequestError {
         RequestError(.alreadySigned, field, "has a signature", hint: "send the unsigned transaction")
     }
@@ -62,4 +126,18 @@ extension RequestError {
 extension JSONNode {
     /// The characters of a string without its white space, which files and shells add to hexadecimal digits and base64.
     func characters() throws(RequestError) -> [UInt8] { try utf8().filter { !SavedText.isWhiteSpace($0) } }
+
+    /// The bytes of a transaction in hexadecimal digits.
+    func hexTransaction() throws(RequestError) -> [UInt8] {
+        let text = try characters()
+        guard let bytes = Hex.decode(text.span) else { throw refusal(.badEncoding, "must be hexadecimal digits") }
+        return bytes
+    }
+
+    /// The bytes of a transaction in base64.
+    func base64Transaction() throws(RequestError) -> [UInt8] {
+        let text = try characters()
+        guard let bytes = Base64.decode(text.span) else { throw refusal(.badEncoding, "must be base64") }
+        return bytes
+    }
 }

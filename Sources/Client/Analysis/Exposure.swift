@@ -24,7 +24,7 @@ package struct Exposure: Sendable {
     /// nil for an export.
     package let network: Network?
     /// nil for every chain of the network.
-    package let chainID: Amount?
+    package let chainID: ChainID?
     package let stake: Stake
     /// In the smallest unit; nil for no limit.
     package let most: Amount?
@@ -95,7 +95,7 @@ extension RuleShape {
     /// Of a part.
     var subject: OperationKind { subjects.first ?? .export }
     /// Of a part; nil for every chain.
-    var chainID: Amount? { chainIDs?.first }
+    var chainID: ChainID? { chainIDs?.first }
 
     /// The rule for one caller, with one subject and one chain in each part.
     fileprivate func parts(for caller: String) -> [RuleShape] {
@@ -112,7 +112,7 @@ extension RuleShape {
     }
 
     /// A limit with a symbol holds only on the chains of that symbol.
-    private func chainsOfLimits(for subject: OperationKind) -> [Amount?] {
+    private func chainsOfLimits(for subject: OperationKind) -> [ChainID?] {
         var limits = subject == .sign(.typedData) ? [] : [coinLimit, feeLimit]
         if subject == .sign(.transaction), scope.method?.isOfToken == true { limits.append(tokenLimit) }
         var assets = limits.compactMap { $0?.entries.map(\.asset) }
@@ -131,7 +131,7 @@ extension RuleShape {
 
     /// On Ethereum, only a call has room for one.
     private var canCarryMemo: Bool {
-        guard scope.network?.family.tokens == .byMethod else { return true }
+        guard scope.network?.family.memos == .inCallData else { return true }
         guard subject == .sign(.typedData) else { return scope.method != nil }
         return scope.isForSafe && (scope.method != nil || tokens != .zero)
     }
@@ -143,7 +143,7 @@ extension RuleShape {
             seedTypes.sorted { $0.lexicographicallyPrecedes($1) }.map { (types: Set([$0]), ids: Set<[UInt8]>()) }
             + wallets.sorted { $0.lexicographicallyPrecedes($1) }.map { (types: [], ids: [$0]) }
         let single = samplePayees?.filter { $0.memo == nil || canCarryMemo }.map { Optional(Set([$0])) } ?? [nil]
-        let receivers = scope.network?.family.hasChainIDs == true || single.count == 1 ? single : single + [payees]
+        let receivers = scope.network?.family.hasManyCoins == true || single.count == 1 ? single : single + [payees]
         return (0..<names.count * receivers.count).lazy.map { number in
             var part = self
             (part.seedTypes, part.wallets) = names[number / receivers.count]
@@ -162,6 +162,7 @@ extension RuleShape {
         case .sign(.message): return [(.everything("a message, which can move a smart account's money"), nil)]
         case .sign(.digest): return [(.everything("a digest, which can stand for any payment"), nil)]
         case .sign(.authorization), .delegate: return [(.everything("a delegation"), nil)]
+        case .unread: return [(.everything("what the enclave does not read"), nil)]
         case .deploy: return [(.coin, coinsWithFee)]
         case .sign(.typedData):
             guard scope.judgesEffectsOfTypedData else {
@@ -192,7 +193,7 @@ extension RuleShape {
             return contract ?? domain?["verifyingContract"]?.asAddress
         }
         let named = Set(
-            (tokenLimit?.entries ?? []).filter { chainID == nil || $0.asset.chainID == chainID }.map(\.asset.contract))
+            (tokenLimit?.entries ?? []).filter { $0.asset.isOn(chainID) }.map(\.asset.contract))
         guard named.isEmpty else { return named.count == 1 ? named.first ?? nil : nil }
         return type == nil ? contract : nil
     }
@@ -245,7 +246,7 @@ extension RuleShape {
 }
 
 extension ArgumentBound.Choice {
-    fileprivate func amount(on chainID: Amount?) -> Amount? {
+    fileprivate func amount(on chainID: ChainID?) -> Amount? {
         switch self {
         case .value(let value): value.asAmount
         case .amount(let quantity): quantity.amount(on: chainID)
@@ -260,5 +261,7 @@ extension OperationKind {
 
 extension Network {
     /// On Solana, one signature.
-    var lowestFee: Amount { family.tokens == .byInstruction ? Amount(5000) : .zero }
+    var lowestFee: Amount {
+        if case .solana = family { Amount(5000) } else { .zero }
+    }
 }

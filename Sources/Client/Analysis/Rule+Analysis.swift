@@ -37,12 +37,27 @@ extension Rule {
         if isTyped, scope.hasLimits, !isKnownType {
             warnings.append("has limits, but the enclave cannot read this type of typed_data, so none matches")
         }
-        if scope.network?.family.tokens == .byMethod, scope.method == nil, !scope.isForSafe,
+        if scope.network?.family.memos == .inCallData, scope.method == nil, !scope.isForSafe,
             shape.payees?.contains(where: { $0.memo != nil }) == true
         {
             warnings.append("names an address with a memo, which only a call of a token can carry on this chain")
         }
-        guard approvals == 0 else { return warnings }
+        if scope.network?.family.memos == .nowhere, shape.payees?.contains(where: { $0.memo != nil }) == true {
+            warnings.append("names an address with a memo, which no transaction can carry on this chain")
+        }
+        return warnings + (approvals == 0 ? risks(of: shape, isKnownType: isKnownType) : [])
+    }
+
+    /// Those of a rule without approvals.
+    private func risks(of shape: RuleShape, isKnownType: Bool) -> [String] {
+        var warnings: [String] = []
+        let isTyped = scope.subjects.contains(.sign(.typedData))
+        if shape.features.contains(.staking), shape.payees == nil {
+            warnings.append("allows staking without approvals or \"to\". Any amount can be locked for anyone")
+        }
+        if shape.features.contains(.trades), shape.payees != nil {
+            warnings.append("allows trades without approvals. A trade can give the money to anyone, despite \"to\"")
+        }
         if isTyped, !scope.judgesEffectsOfTypedData, shape.arguments.isEmpty {
             warnings.append("allows typed_data without approvals. A permit can give away all tokens")
         }

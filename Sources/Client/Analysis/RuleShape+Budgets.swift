@@ -36,7 +36,7 @@ extension RuleShape {
         guard !named.isEmpty, tokens != .zero else { return [part] }
         let tokens = scope.budgets.flatMap(\.assets).filter { entry in
             entry.contract != nil && entry.network == scope.network?.name
-                && (chainID == nil || entry.chainID == chainID)
+                && entry.isOn(chainID)
                 && named.contains { $0.contract == nil || $0.contract == entry.contract }
         }
         guard !tokens.isEmpty else {

@@ -14,12 +14,13 @@ struct RuleShape {
     var seedTypes: Set<[UInt8]>
     var wallets: Set<[UInt8]>
     var subjects: Set<OperationKind>
-    var chainIDs: Set<Amount>?
+    var chainIDs: Set<ChainID>?
     var payees: Set<Payee>?
     let recipients: Set<[UInt8]>
     let contract: Address?
     let domain: [NamedValue]?
     let arguments: [ArgumentBound]
+    let descriptor: String?
     var permitsMemos: Bool
     var features: Set<Feature>
     let programs: Set<Address>?
@@ -37,8 +38,9 @@ struct RuleShape {
         recipients = rule.condition(Recipients.self).keys
         contract = rule.condition(TargetContract.self).address
         domain = rule.condition(Domain.self).fields
-        chainIDs = scope.chainIDs ?? domain?["chainId"]?.asAmount.map { [$0] }
+        chainIDs = scope.chainIDs ?? domain?["chainId"]?.asAmount.map { [.number($0)] }
         arguments = rule.condition(Arguments.self).bounds
+        descriptor = rule.condition(Descriptor.self).wallet?.text
         permitsMemos = rule.condition(Memos.self).arePermitted
         features = rule.condition(Features.self).permitted
         programs = rule.condition(Programs.self).permitted
@@ -63,7 +65,7 @@ extension RuleShape {
                 return false
             }
             switch subject {
-            case .sign(.message), .sign(.digest), .export, .delegate: return true
+            case .sign(.message), .sign(.digest), .export, .delegate, .unread: return true
             case .sign(.authorization):
                 return coversReceivers(of: other) && (contract == nil || contract == other.contract)
             case .sign(.typedData): return coversTypedData(of: other)
@@ -114,19 +116,35 @@ extension RuleShape {
     }
 
     private func coversTransactions(of other: RuleShape) -> Bool {
-        let expires = scope.network?.family.tokens == .byInstruction && !scope.permitsAnyProgram
-        guard !expires || scope.approvals == 0 || other.scope.approvals > 0 && !other.scope.permitsAnyProgram else {
-            return false
+        guard waitsAsLong(as: other), coversFeatures(of: other), coversCoins(of: other) else { return false }
+        guard scope.permitsUnread || !other.scope.permitsUnread, programs.covers(other.programs) else { return false }
+        guard
+            descriptor == other.descriptor
+                || descriptor == nil && scope.permitsUnread && coinLimit == nil && payees == nil
+        else { return false }
+        if scope.method == .any {
+            guard scope.network?.family.memos == .inCallData || coversMemos(of: other) else { return false }
+            return contract == nil || contract == other.contract && other.scope.method != nil
         }
-        guard features.isSuperset(of: other.features), programs.covers(other.programs), coversCoins(of: other) else {
-            return false
-        }
-        if scope.method == .any { return contract == nil || contract == other.contract && other.scope.method != nil }
         guard scope.method == other.scope.method, coversArguments(of: other), coversReceivers(of: other),
             coversMemos(of: other)
         else { return false }
         guard other.scope.movesTokens else { return true }
         return scope.movesTokens && coversTokens(of: other) && (contract == nil || contract == other.contract)
+    }
+
+    /// On Solana, most rules with approvals refuse a transaction that expires.
+    private func waitsAsLong(as other: RuleShape) -> Bool {
+        func refusesExpiring(_ scope: RuleScope) -> Bool {
+            scope.approvals > 0 && !scope.permitsAnyProgram && !scope.permitsUnread
+        }
+        return scope.network?.family.corePrograms == nil || !refusesExpiring(scope) || refusesExpiring(other.scope)
+    }
+
+    /// With approvals, trust lines may be for any token.
+    private func coversFeatures(of other: RuleShape) -> Bool {
+        if other.features.contains(.trustLines), other.scope.approvals > 0, scope.approvals == 0 { return false }
+        return features.isSuperset(of: other.features)
     }
 
     private func coversCoins(of other: RuleShape) -> Bool {
@@ -140,8 +158,10 @@ extension RuleShape {
     }
 
     private func coversMemos(of other: RuleShape) -> Bool {
-        guard !permitsMemos, scope.network?.family.tokens != .byInstruction else { return true }
-        if scope.network?.family.tokens == .unknown, payees == nil { return true }
+        guard !permitsMemos, scope.network?.family.memos != .inInstruction else { return true }
+        if scope.network?.family.memos == .inOutput, payees == nil { return true }
+        // A rule without receivers permits any tag.
+        if scope.network?.family.memos == .inField, payees != nil, other.payees == nil { return false }
         let demanded = Set(payees?.compactMap(\.memo) ?? [])
         return !other.permitsMemos && demanded.isSuperset(of: other.payees?.compactMap(\.memo) ?? [])
     }
@@ -173,7 +193,7 @@ extension RuleShape {
     }
 
     /// The chains on which the rule can match; `[nil]` if it does not name them.
-    var knownChains: [Amount?] { chainIDs?.sorted() ?? [nil] }
+    var knownChains: [ChainID?] { chainIDs?.sorted() ?? [nil] }
 
     private func covers(_ mine: Quantity?, _ theirs: Quantity?, of other: RuleShape) -> Bool {
         guard let mine, mine != theirs else { return true }
@@ -227,6 +247,7 @@ extension RuleShape {
         let sharesContract = contract == nil || other.contract == nil || contract == other.contract
         return sharedSubjects(other).contains { subject in
             guard subject == .sign(.transaction) || subject == .sign(.typedData) else { return true }
+            guard descriptor == other.descriptor else { return false }
             guard scope.kinds.contains(subject) == other.scope.kinds.contains(subject), payees.meets(other.payees)
             else { return false }
             guard scope.method == nil, other.scope.method == nil, subject == .sign(.transaction) else {

@@ -62,6 +62,7 @@ package struct Movement: Sendable {
         case "fee": return "fee of at most \(money ?? "")"
         case "call": return "call \(method ?? "") of \(target ?? "")" + (money.map { ", with \($0)" } ?? "")
         case "unread", "delegate": return action.uppercased() + (target.map { " \($0)" } ?? "")
+        case "unstake": return [action, money, target.map { "from \($0)" }].compactMap(\.self).joined(separator: " ")
         default: return [action, money, target.map { "to \($0)" }].compactMap(\.self).joined(separator: " ")
         }
     }
@@ -114,7 +115,10 @@ package struct MovementTotals: Sendable {
 
     /// Counts a movement. Change, and actions without an amount, do not count.
     package mutating func add(_ movement: Movement) {
-        let labels = ["pay": "Paid", "call": "Paid", "deploy": "Paid", "allow": "Allowed", "fee": "Fees, at most"]
+        let labels = [
+            "pay": "Paid", "call": "Paid", "deploy": "Paid", "allow": "Allowed", "stake": "Staked",
+            "fee": "Fees, at most",
+        ]
         guard let label = labels[movement.action], let amount = movement.amount, amount != .zero else { return }
         let key = [label, movement.place, movement.asset]
         // The newest entry that has a symbol names the asset.

@@ -10,7 +10,7 @@ package struct FirstRules {
     /// A test network, so that a document that no one has edited moves no real money.
     package static let sepolia: UInt64 = 11_155_111
     /// Ethereum.
-    package static var usualNetwork: Network { Network.all.filter(\.family.hasChainIDs)[0] }
+    package static var usualNetwork: Network { Network.all.filter(\.family.hasManyCoins)[0] }
 
     package let text: String
 
@@ -22,13 +22,15 @@ package struct FirstRules {
         let fingerprint = manifest.quorumKey.fingerprint
         let end = Moment(milliseconds: session.clock().milliseconds + 90 * 86_400_000).text.prefix(10)
         let chain = chainID ?? Self.sepolia
-        let hasChainIDs = network.family.hasChainIDs
+        let hasManyCoins = network.family.hasManyCoins
         let symbol = network.coin.symbol
         let subjects =
             #""callers": ["\#(name)"], "seed_types": ["hot"], "chain": "\#(network.name)""#
-            + (hasChainIDs ? #", "chain_ids": [\#(chain)]"# : "")
-        let coin = hasChainIDs ? #"{"symbol": "\#(symbol)", "chain": "\#(network.name)", "chain_id": \#(chain)}"# : ""
-        let (small, rest) = Self.conditions(on: network)
+            + (hasManyCoins ? #", "chain_ids": [\#(chain)]"# : "")
+        let coin = hasManyCoins ? #"{"symbol": "\#(symbol)", "chain": "\#(network.name)", "chain_id": \#(chain)}"# : ""
+        let (value, fee) = Self.limits(on: network)
+        let small = #""max_value": "\#(value) \#(symbol)", "max_fee": "\#(fee) \#(symbol)""#
+        let rest = network.family.readsDeployments ? #""allows": ["unread", "deploy"]"# : #""allows": ["unread"]"#
         text = """
             {
               "format": "renclave/rules/v1",
@@ -50,18 +52,15 @@ package struct FirstRules {
             """
     }
 
-    private static func conditions(on network: Network) -> (small: String, rest: String) {
-        let symbol = network.coin.symbol
-        let also = #""also": [\#(network.family.features.map { "\"\($0.rawValue)\"" }.joined(separator: ", "))]"#
-        switch network.family.tokens {
-        case .byMethod:
-            return (
-                #""max_value": "0.1 \#(symbol)", "max_fee": "0.01 \#(symbol)""#,
-                #""allows": ["transaction", "deploy"], "method": "*", \#(also)"#
-            )
-        case .byInstruction:
-            return (#""max_value": "1 \#(symbol)", "max_fee": "0.01 \#(symbol)""#, #""programs": ["*"], \#(also)"#)
-        case .unknown: return (#""max_value": "0.005 \#(symbol)", "max_fee": "0.0002 \#(symbol)""#, also)
+    /// Amounts for small payments, and a fee that a usual transaction stays below.
+    private static func limits(on network: Network) -> (value: String, fee: String) {
+        switch network.family {
+        case .evm: ("0.1", "0.01")
+        case .solana: ("1", "0.01")
+        case .bitcoin(let format): format.witnessPrefix == nil ? ("1000", "5") : ("0.005", "0.0002")
+        case .tron: ("500", "5")
+        case .cosmos, .aptos, .sui: ("10", "0.1")
+        case .xrp, .stellar: ("100", "0.1")
         }
     }
 }

@@ -9,6 +9,6 @@ package import Rules
 extension SigningRules {
     /// Reads a document as the enclave does.
     package init(_ bytes: [UInt8]) throws {
-        try self.init(bytes, addresses: .all)
+        try self.init(bytes, addresses: ChainAddresses())
     }
 }

@@ -27,7 +27,7 @@ struct EthereumSample {
     }
 
     private static func made(_ byte: UInt8) -> Address {
-        AddressFormats.all.ofArgument(Array(repeating: byte, count: 20))
+        EthereumAddress(filledWith: byte).neutral
     }
 
     private var payee: Payee { part.samplePayees?.first ?? Payee(Self.thief, memo: nil) }
@@ -47,7 +47,7 @@ struct EthereumSample {
         let price = JSONValue.string("\(fee.divided(by: gas).quotient)")
         let usesPayer = part.arguments.contains { $0.choices?.contains(.payer) == true }
         return .fields([
-            "chainId": .string("\(part.chainID ?? Self.unusualChain)"), "nonce": 0,
+            "chainId": .string("\(part.chainID?.number ?? Self.unusualChain)"), "nonce": 0,
             "from": usesPayer ? .string("\(Self.payer)") : nil, "to": isDeployment ? nil : .string("\(target)"),
             "value": .string("\(part.coins ?? Self.plenty)"), "gas": .number(gas),
             "maxFeePerGas": price, "maxPriorityFeePerGas": price, "maxFeePerBlobGas": hasBlob ? 0 : nil,
@@ -133,7 +133,7 @@ struct EthereumSample {
         else { return nil }
         let domain =
             part.domain ?? [
-                NamedValue("chainId", .number(Integer(part.chainID ?? Self.unusualChain))),
+                NamedValue("chainId", .number(Integer(part.chainID?.number ?? Self.unusualChain))),
                 NamedValue("verifyingContract", .address(part.contract ?? Self.thief)),
             ]
         let declared = structs.map { name, fields in

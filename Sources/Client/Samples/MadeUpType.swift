@@ -48,7 +48,7 @@ struct MadeUpType {
         entries.filter { $0.path.first == step }.map { ($0.path.dropFirst(), $0.type) }
     }
 
-    private static func type(of bound: ArgumentBound, on chainID: Amount?) -> String {
+    private static func type(of bound: ArgumentBound, on chainID: ChainID?) -> String {
         let number = bound.negativeNumber(on: chainID) == nil ? "uint256" : "int256"
         guard bound.choices != nil, bound.lowest == nil, bound.highest == nil, bound.spends.isEmpty else {
             return number
@@ -67,7 +67,7 @@ extension ArgumentBound {
     }
 
     /// The highest number that the entry permits, if that is below zero.
-    func negativeNumber(on chainID: Amount?) -> Integer? {
+    func negativeNumber(on chainID: ChainID?) -> Integer? {
         let listed = listedValues.compactMap { if case .number(let number) = $0 { number } else { nil as Integer? } }
         let highest = [listed.max(), highest?.value(on: chainID)].compactMap(\.self).min()
         return highest?.isNegative == true ? highest : nil

@@ -37,7 +37,7 @@ enum SampleRequest {
         case .sign(.message): value = .string("any text")
         case .sign(.digest): value = .hex(Array(repeating: 0xAB, count: 32))
         case .sign(.typedData): value = EthereumSample(part).typedData
-        case .sign(.authorization), .delegate: value = nil
+        case .sign(.authorization), .delegate, .unread: value = nil
         case .sign(.transaction), .deploy:
             name = SigningKind.transaction.rawValue
             value = transaction(of: part)

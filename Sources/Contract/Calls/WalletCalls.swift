@@ -54,13 +54,12 @@ package enum WalletCalls {
         package let validUntil = GenerateSeed.request.validUntil
         let transaction = Field(
             "transaction", Unread().optional,
-            "Ethereum: an object as for `eth_signTransaction`, or the unsigned bytes in hexadecimal digits. Bitcoin: "
-                + "a PSBT. Solana: a transaction, or its message. Both in base64.")
+            "The unsigned transaction, in [the form of its chain](wallets.md#transactions).")
         let message = Field("message", Unread().optional, "A text, or bytes as `{\"hex\":…}`.")
         let typedData = Field(
             "typed_data", Unread().optional, "Ethereum: the object of EIP-712, or its JSON as a text.")
         let digest = Field(
-            "digest", Unread().optional, "32 bytes in hexadecimal digits, for chains that the enclave cannot read.")
+            "digest", Unread().optional, "32 bytes in hexadecimal digits, for what cannot be sent as a transaction.")
         let authorization = Field(
             "authorization", Unread().optional,
             "Ethereum: `chainId`, `address` and `nonce` of an EIP-7702 authorization.")
@@ -93,11 +92,12 @@ package enum WalletCalls {
         package let descriptor = Field("descriptor", Text().optional, "Bitcoin: the receiving addresses (BIP380).")
         package let changeDescriptor = Field("change_descriptor", Text().optional, "Bitcoin: the change addresses.")
         package let signature = Field(
-            "signature", Text().optional, "In hexadecimal digits; for a Bitcoin message in base64. Absent for a PSBT.")
+            "signature", Text().optional,
+            "In hexadecimal digits; for a Bitcoin message and a Sui transaction in base64. Absent for a PSBT.")
         package let transaction = Field(
             "signed_transaction", Text().optional,
-            "For the network: Ethereum with `0x`, Bitcoin in hexadecimal digits, Solana in base64. Absent "
-                + "while another wallet must sign an input.")
+            "For the network, in [the form of its chain](wallets.md#transactions). Absent on Sui, and while another "
+                + "wallet must sign an input.")
         package let transactionID = Field(
             "transaction_id", Text().optional, "The id on the network. On Solana, only if this key pays the fee.")
         package let proof = Field(

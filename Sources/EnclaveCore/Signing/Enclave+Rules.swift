@@ -21,7 +21,7 @@ final class HeldRules: Sendable {
 
     /// Reads `document` and `approvals`. The approvals are not verified.
     init(_ body: JSONBody) throws {
-        rules = try SigningRules(Array(body[RulesCalls.document].utf8), addresses: .all)
+        rules = try SigningRules(Array(body[RulesCalls.document].utf8), addresses: ChainAddresses())
         approvals = try body[RulesCalls.approvals.optional]?.map(OperationApproval.init) ?? []
     }
 

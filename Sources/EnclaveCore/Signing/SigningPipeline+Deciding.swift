@@ -136,9 +136,10 @@ extension SigningPipeline {
         return (match, caller.name)
     }
 
-    /// A rule for any call data reads none, so another rule may tell what the call does.
+    /// A rule for what is unread reads nothing, so another rule may tell what a call does, or what is change.
     private func note(_ match: SigningRules.Match, _ operation: WalletOperation, _ rules: SigningRules) {
-        note(rule: match.rule, match.rule.scope.method == .any ? rules.explained(operation.use) : match.use)
+        let readsNothing = match.rule.scope.method == .any || match.rule.scope.permitsUnread
+        note(rule: match.rule, readsNothing ? rules.explained(operation.use) : match.use)
     }
 
     private func note(rule: Rule?, _ use: WalletUse) {

@@ -30,8 +30,13 @@ final class WalletWork: Sendable {
         opener = try WalletOpener(call.source, seals: seals, in: pipeline.enclave)
         if case .sign(let request) = call.task, request.content.byteCount <= Self.quickContentBytes {
             var request = request
-            if try pipeline.permitsForeignInputs(on: request.network) { request.foreignInputs = .unmarked }
-            signable = try request.read()
+            if try pipeline.permitsForeignInputs(on: request.network) {
+                // What looks wrong now may be the input of another wallet. The second reading tells.
+                request.foreignInputs = .unmarked
+                signable = try? request.read()
+            } else {
+                signable = try request.read()
+            }
         } else {
             signable = nil
         }
@@ -92,7 +97,7 @@ final class WalletWork: Sendable {
         let signable = try read(request, with: wallet)
         let keychain = Keychain(wallet, for: request.network)
         let key = try signable.key(in: keychain)
-        let address = try request.network.address(of: key)
+        let address = try signable.address(of: key)
         let walletID = wallet.names.identifier
         var operation = WalletOperation(signable, from: request.content, origin: call.source.origin, walletID: walletID)
         operation.use = operation.use.with(signable.intent(signedBy: address))

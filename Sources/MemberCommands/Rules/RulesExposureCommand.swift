@@ -84,7 +84,7 @@ extension Exposure {
         guard let network else { return "no limit, through the export of the phrase" }
         let chain =
             chainID.map { "\(network.name) \($0)" }
-            ?? (network.family.hasChainIDs ? "every chain of \(network.name)" : network.name)
+            ?? (network.family.hasManyCoins ? "every chain of \(network.name)" : network.name)
         let speller = Speller(network, chainID: chainID, names: names)
         switch (stake, most) {
         case (.everything(let way), _): return "no limit on \(chain), through \(way)"

@@ -38,11 +38,7 @@ struct RulesNewCommand: MemberCommand {
 
     func validate() throws {
         guard caller.isPlainName else { throw ValidationError("--caller must have \(String.plainNameRule).") }
-        guard chain.signs.contains(.transaction) else {
-            throw ValidationError(
-                "The enclave reads no transactions of \(chain.name). docs/rules.md has rules for digests.")
-        }
-        guard chainId == nil || chain.family.hasChainIDs else {
+        guard chainId == nil || chain.family.hasManyCoins else {
             throw ValidationError("--chain-id is only for ethereum.")
         }
     }

@@ -41,7 +41,7 @@ struct WalletSignCommand: MemberCommand {
     @Option(help: ArgumentHelp("Typed data of EIP-712, in JSON.", valueName: "file"), completion: .file())
     var typedData: String?
 
-    @Option(help: ArgumentHelp("32 bytes, for a chain whose transactions cannot be read.", valueName: "hex"))
+    @Option(help: ArgumentHelp("32 bytes, for what cannot be sent as a transaction.", valueName: "hex"))
     var digest: String?
 
     @Option(help: ArgumentHelp("An authorization of EIP-7702, in JSON.", valueName: "file"), completion: .file())
@@ -130,8 +130,7 @@ struct WalletSignCommand: MemberCommand {
     ) throws -> CommandStatus {
         let texts = try signed.signedTexts
         guard signable.isAnswered(by: texts) else { throw CommandFailure.forged }
-        let result = signable.intent.kind == .transaction ? texts.transaction ?? texts.psbt : texts.signature
-        guard let result else { throw CommandFailure.forged }
+        guard let result = texts.transaction ?? texts.psbt ?? texts.signature else { throw CommandFailure.forged }
         if let stated = texts.identifier { output.remark("Signed. The id of the transaction is \(stated).") }
         if result == texts.psbt { output.remark("Signed. Other wallets must still sign their inputs of this PSBT.") }
         try format.json ? output.json(signed.answer.json ?? "") : output.lines([result])

@@ -50,7 +50,7 @@ package enum ArgumentNumber: Hashable, Sendable {
     case amount(Quantity)
 
     /// nil if its symbol names no asset on this chain.
-    package func value(on chainID: Amount?) -> Integer? {
+    package func value(on chainID: ChainID?) -> Integer? {
         switch self {
         case .plain(let number): number
         case .amount(let quantity): quantity.amount(on: chainID).map { Integer($0) }
@@ -101,13 +101,13 @@ package struct ArgumentBound: Equatable, Sendable {
     }
 
     /// The asset of `spends` on a chain.
-    package func spentAsset(on chainID: Amount?) -> Names.KnownAsset? {
-        let assets = spends.filter { chainID == nil || $0.chainID == chainID }
+    package func spentAsset(on chainID: ChainID?) -> Names.KnownAsset? {
+        let assets = spends.filter { $0.isOn(chainID) }
         return assets.count == 1 ? assets[0] : nil
     }
 
     /// The sum of the values, if they are spent.
-    func spent(in arguments: Value, on chainID: Amount?) -> Money? {
+    func spent(in arguments: Value, on chainID: ChainID?) -> Money? {
         guard let asset = spentAsset(on: chainID), let found = path.values(in: arguments) else { return nil }
         return Money(found.compactMap(\.value.asAmount).reduce(.zero, +), asset.asset)
     }
@@ -151,7 +151,7 @@ package struct ArgumentBound: Equatable, Sendable {
     }
 
     /// A caller's value. Texts and bytes are only counted, because they can be long.
-    private func words(_ value: Value, on chainID: Amount?) -> Wording {
+    private func words(_ value: Value, on chainID: ChainID?) -> Wording {
         switch value {
         case .number(let number):
             guard let amount = value.asAmount, let asset = unit(on: chainID) else { return "\(number)" }
@@ -164,7 +164,7 @@ package struct ArgumentBound: Equatable, Sendable {
         }
     }
 
-    private func unit(on chainID: Amount?) -> Names.KnownAsset? {
+    private func unit(on chainID: ChainID?) -> Names.KnownAsset? {
         guard case .amount(let quantity) = highest ?? lowest else { return spentAsset(on: chainID) }
         return quantity.entries.first { $0.asset.chainID == chainID }?.asset
     }

@@ -84,7 +84,7 @@ package struct Budget: Sendable {
     }
 
     /// Its entries for an asset. What names no chain is valid on every chain, so it can have several.
-    package func entries(for asset: Asset, on network: Network, chainID: Amount?) -> [Names.KnownAsset] {
+    package func entries(for asset: Asset, on network: Network, chainID: ChainID?) -> [Names.KnownAsset] {
         assets.filter { $0.stands(for: asset, on: network, chainID: chainID) }
     }
 
@@ -104,13 +104,13 @@ package struct Budget: Sendable {
 
 extension [Budget] {
     /// Whether one of them counts an asset.
-    package func cover(_ asset: Asset, on network: Network, chainID: Amount?) -> Bool {
+    package func cover(_ asset: Asset, on network: Network, chainID: ChainID?) -> Bool {
         contains { $0.assets.contains { $0.stands(for: asset, on: network, chainID: chainID) } }
     }
 }
 
 extension Names.KnownAsset {
-    fileprivate func stands(for asset: Asset, on network: Network, chainID: Amount?) -> Bool {
+    fileprivate func stands(for asset: Asset, on network: Network, chainID: ChainID?) -> Bool {
         matches(asset, chainID: chainID) && self.network == network.name
     }
 

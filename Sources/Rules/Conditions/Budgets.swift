@@ -86,9 +86,9 @@ package struct Budgets: ContentCondition {
 
 extension RuleScope {
     /// The chains on which the rule can match; `[nil]` if they have no ids, or if its typed data names none.
-    fileprivate func chainsWithBudgets(_ node: JSONNode) throws -> [Amount?] {
-        guard hasChainIDs else { return [nil] }
-        if let domain = try condition(Domain.self).fields { return [domain["chainId"]?.asAmount] }
+    fileprivate func chainsWithBudgets(_ node: JSONNode) throws -> [ChainID?] {
+        guard hasManyCoins else { return [nil] }
+        if let domain = try condition(Domain.self).fields { return [domain["chainId"]?.asAmount.map(ChainID.number)] }
         var chains = chainIDs
         var limits = try [condition(FeeLimit.self).limit, condition(CoinLimit.self).limit]
         if isForTokens { limits.append(try tokenLimit()) }
@@ -103,14 +103,14 @@ extension RuleScope {
     }
 
     /// The assets that the rule names or leaves open. Where typed data can name any token, the budgets name it.
-    fileprivate func payable(on chain: Amount?) throws -> [Asset] {
+    fileprivate func payable(on chain: ChainID?) throws -> [Asset] {
         var assets: [Asset] = []
         if allowsTransactions || isForSafe {
             let limit = try condition(CoinLimit.self).limit
             if limit == nil || limit?.amount(on: chain) ?? .zero != .zero { assets.append(.coin) }
         }
         let named = try (tokenLimit()?.entries.map(\.asset) ?? []) + condition(Arguments.self).bounds.flatMap(\.spends)
-        assets += named.filter { chain == nil || $0.chainID == chain }.map(\.asset)
+        assets += named.filter { $0.isOn(chain) }.map(\.asset)
         let isContractTheToken =
             allowsTransactions && movesTokens && method?.isOfToken != false
             || primaryType.map(TypedMessage.typesOfTokens.contains) == true

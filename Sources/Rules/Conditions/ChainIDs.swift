@@ -13,7 +13,8 @@ package struct ChainIDs: ContentCondition {
 
     static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
         if subject == .sign(.typedData) { return scope.has(Domain.self) ? .useless : .required }
-        return scope.hasChainIDs && (subject.isTransaction || subject == .sign(.authorization)) ? .optional : .useless
+        return scope.network?.family.chainIDs != nil && (subject.isTransaction || subject == .sign(.authorization))
+            ? .optional : .useless
     }
 
     init(_ node: JSONNode?, in scope: RuleScope) {

@@ -10,19 +10,44 @@ package struct Features: ContentCondition {
     package static let name = "also"
 
     package let permitted: Set<Feature>
+    private let scope: RuleScope
 
     static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        subject == .sign(.transaction) && scope.network?.family.features.isEmpty == false ? .optional : .useless
+        let hasFeatures = scope.network?.family.features.isEmpty == false
+        return subject == .sign(.transaction) && hasFeatures && !scope.permitsUnread ? .optional : .useless
     }
 
     init(_ node: JSONNode?, in scope: RuleScope) throws {
-        permitted = try node?.set { try $0.one(of: scope.network?.family.features ?? [], \.rawValue) } ?? []
+        let all = scope.network?.family.features ?? []
+        permitted = try node?.set { try $0.one(of: all, \.rawValue) } ?? (scope.permitsUnread ? Set(all) : [])
+        self.scope = scope
     }
 
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let intent = use.intent, !intent.features.isSubset(of: permitted) else { return nil }
-        return "It does not permit \(intent.features.subtracting(permitted).map(\.rawValue).listed)"
+        guard let intent = use.intent, !intent.features.isEmpty else { return nil }
+        guard intent.features.isSubset(of: permitted) else {
+            return "It does not permit \(intent.features.subtracting(permitted).map(\.rawValue).listed)"
+        }
+        // On XRP, the issuer of a false token could swap it for the true one of the same name.
+        guard scope.approvals == 0, let stranger = intent.trusted.first(where: { !isListed($0, in: intent) }) else {
+            return nil
+        }
+        return
+            "Without approvals, it permits trust lines only for \"assets\", not for \(stranger.contract?.description ?? "this")"
     }
 
-    package var statements: [Statement] { permitted.isEmpty ? [] : [("also", permitted.map(\.rawValue).listed)] }
+    private func isListed(_ token: Asset, in intent: Intent) -> Bool {
+        scope.vocabulary.names.assets(on: intent.network).contains { $0.matches(token, chainID: intent.chainID) }
+    }
+
+    package var statements: [Statement] {
+        let words = permitted.map { feature in
+            switch feature {
+            case .staking: "staking (ANY amount)"
+            case .trades: "trades (ANYONE can get what is paid)"
+            case .blobs, .authorizations, .accounts, .foreignInputs, .trustLines: feature.rawValue
+            }
+        }
+        return permitted.isEmpty ? [] : [("also", words.listed)]
+    }
 }

@@ -16,13 +16,17 @@ package struct Memos: ContentCondition {
 
     static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
         if subject == .sign(.typedData) { return scope.isForSafe ? .optional : .useless }
-        return subject == .sign(.transaction) && (scope.tokens != .byMethod || scope.method != nil)
-            ? .optional : .useless
+        guard subject == .sign(.transaction), !scope.permitsUnread else { return .useless }
+        switch scope.network?.family.memos {
+        case .nowhere, nil: return .useless
+        case .inCallData: return scope.method == nil ? .useless : .optional
+        case .inInstruction, .inOutput, .inField: return .optional
+        }
     }
 
     init(_ node: JSONNode?, in scope: RuleScope) throws {
-        arePermitted = try node?.truth() ?? false
-        if let node, !arePermitted, scope.tokens == .byInstruction {
+        arePermitted = try node?.truth() ?? scope.permitsUnread
+        if let node, !arePermitted, scope.network?.family.memos == .inInstruction {
             throw node.refusal(.badRules, "cannot be false, because memos always pass on this chain")
         }
         demanded = Set(try scope.payees()?.compactMap(\.memo) ?? [])
@@ -32,15 +36,22 @@ package struct Memos: ContentCondition {
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard !arePermitted, let intent = use.intent else { return nil }
         guard let memo = intent.memos.first(where: { !passes($0, in: intent) }) else { return nil }
-        let place = memo.carrier == .output ? "in an OP_RETURN" : "after the arguments"
-        return "This has \(memo.bytes.count) bytes of data \(place), which need \"memo\": true"
+        let what =
+            switch memo.carrier {
+            case .output: "\(memo.bytes.count) bytes of data in an OP_RETURN, which need"
+            case .callData: "\(memo.bytes.count) bytes of data after the arguments, which need"
+            case .tag: "a tag that no address in \"to\" has as its memo, and so needs"
+            case .instruction, .note, .attachment: "a memo, which needs"
+            }
+        return "This has \(what) \"memo\": true"
     }
 
     private func passes(_ memo: Memo, in intent: Intent) -> Bool {
-        if demanded.contains(memo.bytes) { return true }
+        if memo.carrier != .attachment, demanded.contains(memo.bytes) { return true }
         switch memo.carrier {
         case .instruction: return true
-        case .output: return !scope.has(Receivers.self)
+        case .output, .tag: return !scope.has(Receivers.self)
+        case .note, .attachment: return false
         case .callData: return scope.method == .any || intent.kind == .typedData && !scope.judgesEffectsOfTypedData
         }
     }

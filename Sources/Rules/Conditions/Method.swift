@@ -17,7 +17,8 @@ package struct Method: ContentCondition {
 
     static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
         if subject == .sign(.typedData) { return scope.isForSafe ? .optional : .useless }
-        return subject == .sign(.transaction) && scope.tokens == .byMethod ? .optional : .useless
+        return subject == .sign(.transaction) && scope.tokens == .byMethod && !scope.permitsUnread
+            ? .optional : .useless
     }
 
     init(_ node: JSONNode?, in scope: RuleScope) {
@@ -60,9 +61,9 @@ extension ContractCall {
 
 extension Action {
     /// A call with the arguments that a signature names; anything else as it is.
-    func read(by signature: MethodSignature, _ formats: AddressFormats) -> [Action] {
+    func read(by signature: MethodSignature, _ formats: any AddressFormats, on network: Network) -> [Action] {
         guard case .call(let call) = self, call.method == nil || call.method == signature.canonical,
-            let (arguments, rest) = signature.decode(call.data, address: formats.ofArgument)
+            let (arguments, rest) = signature.decode(call.data, address: { formats.address(inWord: $0, on: network) })
         else { return [self] }
         let named = ContractCall(
             contract: call.contract, data: call.data, value: call.value, method: signature.canonical,

@@ -14,7 +14,8 @@ package struct Programs: ContentCondition {
     private let scope: RuleScope
 
     static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        subject == .sign(.transaction) && scope.network?.family.corePrograms != nil ? .optional : .useless
+        subject == .sign(.transaction) && scope.network?.family.corePrograms != nil && !scope.permitsUnread
+            ? .optional : .useless
     }
 
     init(_ node: JSONNode?, in scope: RuleScope) throws {
@@ -32,7 +33,7 @@ package struct Programs: ContentCondition {
 
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let permitted, let intent = use.intent else { return nil }
-        for unread in intent.unread {
+        for unread in intent.unread where !scope.permitsUnread {
             guard case .instruction(let instruction) = unread.reach, !permitted.contains(instruction.program) else {
                 continue
             }

@@ -22,7 +22,7 @@ package struct Payee: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Who may be paid, be allowed to take money, or get an account. The owner of a token account stands for that account.
+/// Who may be paid, be allowed to take money, or get a stake or an account. The owner of a token account stands for that account.
 package struct Receivers: ContentCondition {
     package static let name = "to"
 
@@ -36,7 +36,7 @@ package struct Receivers: ContentCondition {
         switch subject {
         case .sign(.typedData): scope.toNamesContracts && scope.approvals == 0 ? .required : .optional
         case .sign(.transaction), .sign(.authorization): scope.method?.isOfToken == false ? .useless : .optional
-        case .sign(.message), .sign(.digest), .deploy, .delegate, .export: .useless
+        case .sign(.message), .sign(.digest), .deploy, .delegate, .unread, .export: .useless
         }
     }
 
@@ -55,7 +55,7 @@ package struct Receivers: ContentCondition {
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard payees != nil, let intent = use.intent else { return nil }
         guard !intent.deploys || intent.coins == .zero else { return "A new contract can pass its coins on to anyone" }
-        let memos = intent.memos.map(\.bytes)
+        let memos = intent.customerMarks
         for delegation in intent.delegations where delegation.target.map({ names($0, memos) }) != true {
             return "This \(delegation.words), which the rule does not name"
         }
@@ -69,7 +69,7 @@ package struct Receivers: ContentCondition {
         {
             return "\(Money(call.value, .coin)) goes to \(call.contract), which the rule does not name"
         }
-        for transfer in intent.transfers where !transfer.receiver.isOwn {
+        for transfer in intent.transfers + intent.stakes where !transfer.receiver.isOwn {
             let owner = owner(of: transfer.receiver)
             guard !names(owner, memos) else { continue }
             let flaw =

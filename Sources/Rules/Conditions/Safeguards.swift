@@ -58,12 +58,13 @@ package struct Understood: Safeguard {
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent else { return nil }
         let judgesTypedData = scope.judgesEffectsOfTypedData || scope.isForSafe && scope.has(Arguments.self)
-        guard intent.kind == .transaction || intent.kind == .typedData && judgesTypedData else {
+        guard intent.kind == .transaction ? !scope.permitsUnread : intent.kind == .typedData && judgesTypedData else {
             return nil
         }
         for unread in intent.unread {
             if case .everything = unread.reach {
-                return "They cannot hold for what the enclave cannot read: \(unread.why)"
+                let way = intent.kind == .transaction ? ". Members can approve it under unread in \"allows\"" : ""
+                return "They cannot hold for what the enclave cannot read: \(unread.why)\(way)"
             }
         }
         return nil
@@ -72,7 +73,7 @@ package struct Understood: Safeguard {
 
 /// Members are not asked for a transaction that expires before they can answer.
 ///
-/// There are two exceptions: the first nonce account is created without a nonce, and a rule for every program is the
+/// There are two exceptions: the first nonce account is created without a nonce, and a rule for all that is unread is the
 /// members' last resort.
 package struct CanWait: Safeguard {
     package static let name = "approvals"
@@ -88,7 +89,7 @@ package struct CanWait: Safeguard {
         else {
             return nil
         }
-        guard !intent.features.contains(.accounts), !scope.permitsAnyProgram else { return nil }
+        guard !intent.features.contains(.accounts), !scope.permitsAnyProgram, !scope.permitsUnread else { return nil }
         return "Approvals need a durable nonce, because a blockhash ends after about a minute"
     }
 }

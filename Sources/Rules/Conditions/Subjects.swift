@@ -89,6 +89,7 @@ package struct Allowed: Condition {
             case .sign(.digest): "digest (ANY payment)"
             case .export: "export of the PHRASE (the same for every passphrase)"
             case .delegate, .sign(.authorization): "delegate (HANDS OVER the account)"
+            case .unread: "unread (ANY transaction; no limit holds for what the enclave cannot read)"
             case .deploy: "deploy (ANY code)"
             case .sign(.transaction), .sign(.message), .sign(.typedData): kind.word
             }
@@ -107,7 +108,7 @@ package struct OnNetwork: Condition {
     static func require(_ subject: OperationKind, in object: JSONBody, _ scope: RuleScope) throws {
         let node = try object.required(name)
         if case .sign(let kind) = subject, scope.network?.signs.contains(kind) == true { return }
-        if subject == .deploy, scope.tokens == .byMethod { return }
+        if subject == .deploy, scope.network?.family.readsDeployments == true { return }
         throw node.refusal(
             .badRules, "names a chain that cannot sign a \(subject.word)", hint: "say in \"allows\" what may be signed")
     }

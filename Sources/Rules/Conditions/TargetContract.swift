@@ -45,7 +45,8 @@ package struct TargetContract: ContentCondition {
         case .authorization: return objection(to: intent.delegations.compactMap(\.target))
         case .transaction where scope.tokens == .byMethod:
             // Without call data, the receiver is the one that is called.
-            let called = intent.calls.isEmpty ? intent.transfers.map(\.receiver.address) : intent.calls.map(\.contract)
+            let receivers = (intent.transfers + intent.stakes).map(\.receiver.address)
+            let called = intent.calls.isEmpty ? receivers : intent.calls.map(\.contract)
             return scope.method == nil ? nil : objection(to: called)
         case .transaction: return intent.transfers.lazy.compactMap(objection(toToken:)).first
         }

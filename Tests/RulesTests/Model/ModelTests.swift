@@ -115,7 +115,7 @@ struct ModelTests {
             for (deed, _) in deeds {
                 guard let rule = sketches.first(where: { $0.permits(deed) }), !rule.approvals else { continue }
                 let own = exposures.filter {
-                    $0.network?.name == deed.chain && ($0.chainID?.low).map { $0 == deed.chainID } ?? true
+                    $0.network?.name == deed.chain && ($0.chainID?.number?.low).map { $0 == deed.chainID } ?? true
                 }
                 try #require(Self.allow(own, deed), "\(deed) under \(rule)")
             }

@@ -183,7 +183,7 @@ def bad_encodings():
         "an overlong number": (to_base64(replaced(content, last_field, b"\x20\xe7\xa4\0")), bad, "account_number",
                                "shortest"),
         "an overlong length": (COSMOS.document(parts, body_bytes=body[:-3] + b"\x82\0hi"), bad, "memo", "shortest"),
-        "a byte after the end": (to_base64(content + b"\0"), bad),
+        "a byte after the end": (to_base64(content + b"\0"), "trailing_bytes"),
         "a missing byte": (to_base64(content[:-1]), bad, "ends too early"),
         "no base64": ("?!", "bad_encoding"),
         "a signed transaction": (COSMOS.answer(good)["signed_transaction"], "already_signed")}

@@ -173,7 +173,7 @@ def bad_transactions():
         "a receiver without 41": (inside(lambda value: replaced(value, b"\x12\x15\x41", b"\x12\x15\xa0")), bad,
                                   "to_address"),
         "a type that is not the parameter's": (TRON.transaction(mislabelled), bad, "type"),
-        "a byte after the end": (good + "00", bad),
+        "a byte after the end": (good + "00", "trailing_bytes"),
         "a missing byte": (good[:-2], bad, "ends too early"),
         "no hexadecimal digits": ("xyz", "bad_encoding"),
         "another owner": (TRON.transaction(transfer_with(owner_address=FRIEND)), "foreign_key"),

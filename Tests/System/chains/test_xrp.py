@@ -184,7 +184,7 @@ def test_every_other_type_is_unread_with_all_its_plain_fields(wallet, subtests):
 def test_the_largest_amount_of_a_token_does_not_count_as_a_small_one(wallet):
     transaction = XRP.payment(FRIEND, 1, USD, SendMax=issued(USD, "9999999999999999e80"))
     _, answer = wallet.ask("/sign", {"chain": "xrp", "transaction": transaction, "dry_run": True})
-    assert answer.get("reason") == "out_of_range" or int(answer["intent"]["actions"][0]["amount"]) == 2**256 - 1
+    assert int(answer["intent"]["actions"][0]["amount"]) == 9999999999999999 * 10**95
 
 
 def bad_transactions():

@@ -21,7 +21,8 @@ struct SignableTypedData: Signable {
         let verifier: Wording = message.contract.map { "\($0)" } ?? "any contract"
         let title = Detail("Typed data", "\(message.primaryType), for \(verifier)")
         intent = Intent(
-            network: request.network, chainID: data.chainID, path: "\(request.path)", payer: meaning.payer,
+            network: request.network, chainID: data.chainID.map(ChainID.number), path: "\(request.path)",
+            payer: meaning.payer,
             subject: .typedData(message), actions: meaning.actions, features: [], order: [],
             details: [Detail("Type", text: Array(data.typeText.utf8))] + fields.flatMap(\.details) + [title]
                 + meaning.details)

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Primitives
+import TextFormats
+import Wallets
+
+/// Aptos.
+struct AptosFamily: ChainFamily {
+    /// APT has two names: as a fungible asset, and as a type of coin.
+    private static let namesOfCoin = [
+        "\(Address.move(system: 0xA))", "\(Address.move(system: 1))::aptos_coin::AptosCoin",
+    ]
+
+    /// The zero stands for Ed25519.
+    func address(of key: ExtendedKey) throws -> Address { .move(ChainHash.sha3(try key.publicKey() + [0])) }
+
+    func address(in node: JSONNode) throws(RequestError) -> Address { .move(try node.hex(count: 32)) }
+
+    /// Reads the address of a fungible asset, or the type of a coin.
+    func token(in node: JSONNode) throws(RequestError) -> Address {
+        let parts = try node.string().split(separator: "::", omittingEmptySubsequences: false)
+        let digits = parts.first?.hasPrefix("0x") == true ? Array(parts[0].utf8) : []
+        guard let number = Amount(digits: digits[...]), number.bitCount <= 256, [1, 3].contains(parts.count),
+            parts.dropFirst().allSatisfy(\.utf8.isMoveIdentifier),
+            let token = Self.asset((["\(Address.move(number.word))"] + parts.dropFirst()).joined(separator: "::"))
+                .contract
+        else {
+            throw node.refusal(
+                .badEncoding, "is not a token on aptos",
+                hint: "write the address of a fungible asset, or the type of a coin: 0x…::module::Name")
+        }
+        return token
+    }
+
+    func read(_ request: SigningRequest) throws -> any Signable {
+        try request.transactionOrDigest { try AptosTransaction(bytes: $0.hexTransaction()) }
+    }
+
+    /// - Parameter name: with all 64 digits of its address.
+    static func asset(_ name: String) -> Asset {
+        namesOfCoin.contains(name)
+            ? .coin : .token(contract: Address(bytes: Array(name.utf8), text: name), decimals: nil)
+    }
+}

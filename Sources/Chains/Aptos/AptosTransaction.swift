@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Primitives
+import TextFormats
+import Wallets
+
+/// A `RawTransaction`.
+struct AptosTransaction: AccountTransaction {
+    /// The lengths of a script's arguments by their kinds: numbers, an address and a truth value.
+    private static let argumentLengths: [UInt64: Int] = [0: 1, 1: 8, 2: 16, 3: 32, 5: 1, 6: 2, 7: 4, 8: 32]
+
+    let owner: Address?
+    let fee: Fee
+    private(set) var effects: Effects
+    let order: [Detail]
+    let payload: [UInt8]
+
+    var publicKey: [UInt8]? { nil }
+    var chainID: ChainID? { nil }
+
+    init(bytes: [UInt8]) throws {
+        var reader = TransactionReader(bytes)
+        owner = try reader.moveAddress()
+        let sequence = try reader.number(UInt64.self)
+        effects = try Self.effects(&reader)
+        let (gas, price) = (try reader.number(UInt64.self), try reader.number(UInt64.self))
+        order = [
+            Detail("Sequence", "\(sequence)"), Detail("Expires", "\(try reader.number(UInt64.self)) s after 1970"),
+        ]
+        effects.details += [Detail("Gas", "\(gas) at \(price) octas"), Detail("Network id", "\(try reader.byte())")]
+        // A key and a signature of Ed25519, with their lengths.
+        guard reader.rest.count != 99 || !reader.rest.starts(with: [0, 32]) else { throw RequestError.alreadySigned() }
+        try reader.requireEnd()
+        fee = Fee(Amount(gas).times(price), isExact: false, remark: "")
+        payload = bytes
+    }
+
+    private static func effects(_ reader: inout TransactionReader) throws -> Effects {
+        switch try reader.varint() {
+        case 0: return try script(&reader)
+        case 2: return try AptosCall(&reader).effects()
+        case 3:
+            let account = try reader.moveAddress()
+            let call = try reader.option { reader in
+                try require(0, "kind of payload", &reader)
+                return try AptosCall(&reader).effects()
+            }
+            return multisig(call ?? Effects(), of: account)
+        case 4: return try versioned(&reader)
+        case let number: throw RequestError.unknown("kind of payload", number)
+        }
+    }
+
+    /// The form that may have a nonce in place of the sequence.
+    private static func versioned(_ reader: inout TransactionReader) throws -> Effects {
+        try require(0, "version of the payload", &reader)
+        var effects: Effects
+        switch try reader.varint() {
+        case 0: effects = try script(&reader)
+        case 1: effects = try AptosCall(&reader).effects()
+        case 2: effects = Effects()
+        case let number: throw RequestError.unknown("kind of executable", number)
+        }
+        try require(0, "version of the configuration", &reader)
+        if let account = try reader.option({ try $0.moveAddress() }) { effects = multisig(effects, of: account) }
+        if let nonce = try reader.option({ try $0.number(UInt64.self) }) {
+            effects.details.append(Detail("Nonce", "\(nonce)"))
+        }
+        return effects
+    }
+
+    /// The money is another account's, and the call may be stored on the chain.
+    private static func multisig(_ inner: Effects, of account: Address) -> Effects {
+        var effects = inner
+        effects.unread("a transaction of a multisig account", account.bytes)
+        return effects
+    }
+
+    private static func script(_ reader: inout TransactionReader) throws -> Effects {
+        let (_, bytes) = try reader.recording { reader in
+            _ = try (reader.counted(), reader.vector { try MoveType(&$0) })
+            _ = try reader.vector { reader in
+                let kind = try reader.varint()
+                if let length = argumentLengths[kind] { return try reader.take(length) }
+                guard kind == 4 || kind == 9 else { throw RequestError.unknown("kind of argument", kind) }
+                return try reader.counted()
+            }
+        }
+        var effects = Effects()
+        effects.unread("a script", bytes)
+        return effects
+    }
+
+    private static func require(_ known: UInt64, _ what: String, _ reader: inout TransactionReader) throws {
+        let number = try reader.varint()
+        guard number == known else { throw RequestError.unknown(what, number) }
+    }
+
+    private static func prefix(_ type: String) -> [UInt8] { ChainHash.sha3(Array("APTOS::\(type)".utf8)) }
+
+    func signature(by key: ExtendedKey) throws -> [UInt8] { try key.sign(Self.prefix("RawTransaction") + payload) }
+
+    /// The zeros stand for Ed25519, and for a user's transaction.
+    func texts(signature: [UInt8], publicKey: [UInt8]) -> SignedTexts {
+        let signed = payload + [0] + publicKey.counted + signature.counted
+        return SignedTexts(
+            signature: Hex.encode(signature), transaction: Hex.encode(signed),
+            identifier: "0x" + Hex.encode(ChainHash.sha3(Self.prefix("Transaction") + [0] + signed)))
+    }
+
+    func publicKey(in answer: SignedTexts) -> [UInt8] {
+        Array((answer.transaction.flatMap(Hex.decode) ?? []).dropFirst(payload.count + 2).prefix(32))
+    }
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Networks
+import Primitives
+import Protocol
+import Wallets
+
+/// `wsh(sortedmulti(…))` or `wsh(multi(…))`, with keys for both branches (BIP382, BIP383, BIP389).
+struct MultisigDescriptor: Sendable {
+    private static let ending = "/<0;1>/*"
+
+    /// Without its checksum.
+    private let text: String
+    private let threshold: Int
+    private let isSorted: Bool
+    /// For each branch, the key of each signer.
+    private let branches: [[PublicNode]]
+
+    init(_ node: JSONNode, format: BitcoinFormat) throws(RequestError) {
+        let written = try node.string()
+        let text = String(written.prefix { $0 != "#" })
+        isSorted = text.hasPrefix("wsh(sortedmulti(")
+        let form = isSorted ? "wsh(sortedmulti(" : "wsh(multi("
+        guard text.hasPrefix(form), text.hasSuffix("))"), text.utf8.isAlphanumeric(or: "()[],/'<;>*") else {
+            throw node.refusal(.badRules, "must be wsh(sortedmulti(…)) or wsh(multi(…))")
+        }
+        guard written == text || written == Base32.descriptor(text) else {
+            throw node.refusal(
+                .badRules, "has a wrong checksum", hint: "copy it again, or leave out # and what follows")
+        }
+        let parts = text.dropFirst(form.count).dropLast(2).split(separator: ",", omittingEmptySubsequences: false)
+        guard let threshold = parts.first.flatMap({ Int($0) }), 1 <= threshold, threshold < parts.count,
+            parts.count - 1 <= MultisigScript.mostKeys
+        else {
+            throw node.refusal(
+                .badRules, "must have a threshold, and then at least as many keys, up to \(MultisigScript.mostKeys)")
+        }
+        var signers: [PublicNode] = []
+        for key in parts.dropFirst() { signers.append(try Self.signer(key, node, format)) }
+        branches = [0, 1].map { branch in signers.compactMap { $0.child(branch) } }
+        guard branches.allSatisfy({ Set($0.map(\.key)).count == signers.count }) else {
+            throw node.refusal(.badRules, "has a key that is invalid, or a key twice")
+        }
+        self.text = text
+        self.threshold = threshold
+    }
+
+    /// The origin in brackets only tells signers where their keys are.
+    private static func signer(
+        _ text: Substring, _ node: JSONNode, _ format: BitcoinFormat
+    ) throws(RequestError) -> PublicNode {
+        guard text.hasSuffix(ending) else {
+            throw node.refusal(
+                .badRules, "must have \(ending) after each key",
+                hint: "write it in place of /0/*; it stands for the receiving and the change addresses")
+        }
+        let key = text.dropLast(ending.count).split(separator: "]").last ?? ""
+        guard let bytes = Base58.usual.decodeChecked(String(key)), bytes.count == 78,
+            bytes.starts(with: format.accountVersion.byteSwapped.littleEndianBytes)
+        else {
+            throw node.refusal(
+                .badRules, "has a key that is not an extended public key of this network",
+                hint: "write an xpub, or on a test network a tpub")
+        }
+        return PublicNode(key: bytes.suffix(33), chainCode: Array(bytes[13..<45]))
+    }
+
+    /// As rules have it.
+    var neutral: SharedWallet {
+        SharedWallet(text: Base32.descriptor(text), threshold: threshold, keyCount: branches[0].count) { place in
+            script(branch: place.branch, index: place.index) == place.address.bytes
+        }
+    }
+
+    private func script(branch: UInt32, index: UInt32) -> [UInt8]? {
+        guard let signers = branches.dropFirst(Int(branch)).first else { return nil }
+        var keys = signers.compactMap { $0.child(index)?.key }
+        if isSorted { keys.sort { $0.lexicographicallyPrecedes($1) } }
+        guard keys.count == signers.count, let script = MultisigScript(threshold: threshold, keys: keys) else {
+            return nil
+        }
+        return ScriptKind.witnessProgram(ofScript: script.bytes)
+    }
+}
+
+/// A public key from which others are derived (BIP32).
+private struct PublicNode: Sendable {
+    let key: [UInt8]
+    let chainCode: [UInt8]
+
+    /// nil for a hardened step, and for an invalid key.
+    func child(_ step: UInt32) -> PublicNode? {
+        guard step < DerivationPath.hardened else { return nil }
+        var code = [UInt8](repeating: 0, count: 64)
+        var output = code.mutableSpan
+        HMACSHA512.authenticate(key + step.byteSwapped.littleEndianBytes, key: chainCode.span, into: &output)
+        return Secp256k1.tweaked(key: key, by: Array(code[..<32])).map {
+            PublicNode(key: $0, chainCode: Array(code[32...]))
+        }
+    }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Primitives
+import Wallets
+
+/// The chains of the Cosmos SDK.
+struct CosmosFamily: ChainFamily {
+    let prefix: String
+    /// The name of the coin's smallest unit.
+    let denom: String
+
+    var validatorPrefix: String { prefix + "valoper" }
+
+    func address(of key: ExtendedKey) throws -> Address {
+        Self.named(Base32.bech32(prefix, ChainHash.hash160(try key.publicKey())))
+    }
+
+    /// An account or a validator.
+    func address(in node: JSONNode) throws(RequestError) -> Address {
+        let text = try node.utf8()
+        guard let address = Self.address(text, prefix: prefix) ?? Self.address(text, prefix: validatorPrefix) else {
+            throw node.refusal(.badEncoding, "is not an address that begins with \(prefix)")
+        }
+        return address
+    }
+
+    func token(in node: JSONNode) throws(RequestError) -> Address {
+        guard let token = asset(try node.utf8())?.contract else {
+            throw node.refusal(.badEncoding, "is not the denom of a token, such as ibc/…")
+        }
+        return token
+    }
+
+    func read(_ request: SigningRequest) throws -> any Signable {
+        try request.transactionOrDigest { try CosmosTransaction(bytes: $0.base64Transaction(), in: self) }
+    }
+
+    /// Reads bech32 in lower case. Contracts and modules have 32 bytes.
+    static func address(_ text: [UInt8], prefix: String) -> Address? {
+        let bytes = Base32.bytes(in: text.prefix(90).dropFirst(prefix.utf8.count + 1).dropLast(6))
+        let written = Base32.bech32(prefix, bytes)
+        return [20, 32].contains(bytes.count) && written.utf8.elementsEqual(text) ? named(written) : nil
+    }
+
+    /// nil unless the chain permits such a denom.
+    func asset(_ name: [UInt8]) -> Asset? {
+        guard (3...128).contains(name.count), name.isAlphanumeric(or: "/:._-"), name[0] >= UInt8(ascii: "A") else {
+            return nil
+        }
+        let text = String(decoding: name, as: UTF8.self)
+        return text == denom ? .coin : .token(contract: Self.named(text), decimals: nil)
+    }
+
+    /// An account and its validator have the same bytes, so the text is what counts.
+    private static func named(_ text: String) -> Address { Address(bytes: Array(text.utf8), text: text) }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Primitives
+import TextFormats
+import Wallets
+
+/// A `SignDoc` for one signer, in the direct mode.
+struct CosmosTransaction: AccountTransaction {
+    /// `ModeInfo` with a single signer and `SIGN_MODE_DIRECT`.
+    private static let directMode: [UInt8] = [0x0A, 2, 0x08, 1]
+    /// Whoever proposes the block. No rule can name them.
+    private static let validators = Address(bytes: [], text: "the validators")
+
+    let owner: Address?
+    let publicKey: [UInt8]?
+    let chainID: ChainID?
+    let fee: Fee
+    let effects: Effects
+    let order: [Detail]
+    let payload: [UInt8]
+    /// `TxRaw` without its signature.
+    private let unsigned: [UInt8]
+
+    init(bytes: [UInt8], in family: CosmosFamily) throws {
+        let document = try ProtobufMessage.whole(bytes, name: "SignDoc") { document in
+            (
+                body: try document.bytes(1, "body_bytes"), info: try document.bytes(2, "auth_info_bytes"),
+                chain: try document.bytes(3, "chain_id"), account: try document.number(4, "account_number")
+            )
+        }
+        // `TxRaw` has its signature where a `SignDoc` has the chain id.
+        guard document.chain.count != 64 else { throw RequestError.alreadySigned() }
+        guard let chain = ChainID(text: document.chain) else {
+            throw RequestError(
+                .badChainID, "transaction", "must have a chain_id of 1 to 50 letters, digits, points or hyphens")
+        }
+        let body = try Body(document.body)
+        let (signers, price) = try ProtobufMessage.whole(document.info, name: "AuthInfo") {
+            (try $0.list(1, "signer_infos"), try $0.message(2, "fee"))
+        }
+        let signer = try Self.onlySigner(signers)
+        var messages = CosmosMessages(family)
+        for (index, message) in body.messages.enumerated() { try messages.read(message, place: "messages[\(index)]") }
+        var effects = messages.effects
+        fee = try Self.fee(price ?? [], in: family, &effects)
+        effects.memo(body.memo, in: .note)
+        owner = messages.owner
+        publicKey = signer.key
+        chainID = chain
+        order = [Detail("Sequence", "\(signer.sequence), of the account number \(document.account)")] + body.order
+        payload = bytes
+        unsigned = document.body.asField(1) + document.info.asField(2)
+        self.effects = effects
+    }
+
+    private struct Body {
+        var messages: [[UInt8]] = []
+        var memo: [UInt8] = []
+        var order: [Detail] = []
+
+        init(_ bytes: [UInt8]) throws {
+            try ProtobufMessage.whole(bytes, name: "TxBody") { body in
+                messages = try body.list(1, "messages")
+                memo = try body.bytes(2, "memo")
+                let height = try body.number(3, "timeout_height")
+                if height != 0 { order.append(Detail("Last block", "\(height)")) }
+                if try body.number(4, "unordered") != 0 { order.append(Detail("Unordered", "yes")) }
+                guard let time = try body.message(5, "timeout_timestamp") else { return }
+                let (seconds, nanoseconds) = try ProtobufMessage.whole(time, name: "timeout_timestamp") {
+                    (try $0.number(1, "seconds"), try $0.number(2, "nanos"))
+                }
+                order.append(Detail("Expires", "\(Int64(bitPattern: seconds)) s and \(nanoseconds) ns after 1970"))
+            }
+            guard !messages.isEmpty else { throw RequestError.malformed("has no message") }
+        }
+    }
+
+    private static func onlySigner(_ signers: [[UInt8]]) throws -> (key: [UInt8]?, sequence: UInt64) {
+        guard signers.count == 1 else {
+            throw RequestError(.notSupported, "transaction", "must have exactly one signer")
+        }
+        let (key, mode, sequence) = try ProtobufMessage.whole(signers[0], name: "SignerInfo") {
+            (try $0.message(1, "public_key"), try $0.message(2, "mode_info"), try $0.number(3, "sequence"))
+        }
+        guard mode == directMode else {
+            throw RequestError(.notSupported, "transaction", "must have the mode SIGN_MODE_DIRECT")
+        }
+        // The chain knows the key of an account that has signed before.
+        guard let (type, value) = try key.map({ try ProtobufMessage.any($0, name: "public_key") }) else {
+            return (nil, sequence)
+        }
+        guard type.elementsEqual("/cosmos.crypto.secp256k1.PubKey".utf8) else {
+            throw RequestError(.foreignKey, "transaction", "names a public key that is not a single one on secp256k1")
+        }
+        return (try ProtobufMessage.whole(value, name: "PubKey") { try $0.bytes(1, "key") }, sequence)
+    }
+
+    /// What it pays in tokens is a payment, so that the limits for those hold. It counts even if another account pays.
+    private static func fee(_ bytes: [UInt8], in family: CosmosFamily, _ effects: inout Effects) throws -> Fee {
+        try ProtobufMessage.whole(bytes, name: "Fee") { fee in
+            var coins = Amount.zero
+            for money in try fee.list(1, "amount").map(family.money) {
+                if money.asset == .coin {
+                    coins = coins + money.amount
+                } else {
+                    try effects.pay(money, to: validators, place: "the fee", remark: ", as a fee")
+                }
+            }
+            effects.details.append(Detail("Gas", "\(try fee.number(2, "gas_limit"))"))
+            for (field, label) in [(3, "payer"), (4, "granter")] as [(UInt64, String)] {
+                let account = try fee.bytes(field, label)
+                if !account.isEmpty { effects.details.append(Detail("Fee's \(label)", text: account)) }
+            }
+            return Fee(coins, isExact: true, remark: "")
+        }
+    }
+
+    func signature(by key: ExtendedKey) throws -> [UInt8] { Array(try key.sign(SHA256.digest(payload)).prefix(64)) }
+
+    func texts(signature: [UInt8], publicKey: [UInt8]) -> SignedTexts {
+        let signed = unsigned + signature.asField(3)
+        return SignedTexts(
+            signature: Hex.encode(signature), transaction: Base64.encode(signed),
+            identifier: Hex.encode(SHA256.digest(signed)).uppercased())
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import TextFormats
+
+// BCS, the encoding of Aptos and Sui, and the parts of the language Move that both have.
+
+extension TransactionReader {
+    /// Elements after their number.
+    mutating func vector<Element>(_ read: (inout TransactionReader) throws -> Element) throws -> [Element] {
+        try list(Int(clamping: varint()), read)
+    }
+
+    /// An element after a one, or a zero.
+    mutating func option<Element>(_ read: (inout TransactionReader) throws -> Element) throws -> Element? {
+        let mark = try byte()
+        guard mark <= 1 else { throw RequestError.unknown("mark of an optional value", mark) }
+        return mark == 1 ? try read(&self) : nil
+    }
+
+    mutating func moveAddress() throws -> Address { .move(try take(32)) }
+
+    /// The name of a module, a function or a type.
+    fileprivate mutating func identifier() throws -> String {
+        let bytes = try counted()
+        guard bytes.isMoveIdentifier else { throw RequestError.malformed("has a name that Move does not allow") }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+}
+
+extension Collection<UInt8> {
+    var isMoveIdentifier: Bool { (1...255).contains(count) && isAlphanumeric(or: "_") }
+}
+
+extension Address {
+    /// Always with all 64 digits.
+    static func move(_ bytes: [UInt8]) -> Address { Address(bytes: bytes, text: "0x" + Hex.encode(bytes)) }
+
+    /// One of the framework's, such as 0x1.
+    static func move(system number: UInt8) -> Address { move([UInt8](repeating: 0, count: 31) + [number]) }
+}
+
+/// A function or a struct, with its type arguments.
+struct MoveName: Sendable {
+    /// The chains permit less.
+    private static let deepest = 16
+
+    let package: Address
+    let module: String
+    let name: String
+    let types: [MoveType]
+
+    init(_ reader: inout TransactionReader, depth: Int = 0) throws {
+        package = try reader.moveAddress()
+        module = try reader.identifier()
+        name = try reader.identifier()
+        types = try reader.vector { try MoveType(&$0, depth: depth + 1) }
+    }
+
+    fileprivate static func require(depth: Int) throws {
+        guard depth <= deepest else {
+            throw RequestError.malformed("has types within types, more than \(deepest) deep")
+        }
+    }
+
+    /// Such as `coin::transfer`.
+    var inPackage: String { "\(module)::\(name)" }
+    var text: String {
+        "\(package)::\(inPackage)\(types.isEmpty ? "" : "<\(types.map(\.text).joined(separator: ", "))>")"
+    }
+}
+
+/// A type argument.
+indirect enum MoveType: Sendable {
+    case plain(String)
+    case vector(MoveType)
+    case structure(MoveName)
+
+    private static let plainNames: [UInt64: String] = [
+        0: "bool", 1: "u8", 2: "u64", 3: "u128", 4: "address", 5: "signer", 8: "u16", 9: "u32", 10: "u256",
+    ]
+
+    init(_ reader: inout TransactionReader, depth: Int = 0) throws {
+        try MoveName.require(depth: depth)
+        switch try reader.varint() {
+        case 6: self = .vector(try MoveType(&reader, depth: depth + 1))
+        case 7: self = .structure(try MoveName(&reader, depth: depth))
+        case let number:
+            guard let name = Self.plainNames[number] else { throw RequestError.unknown("kind of type", number) }
+            self = .plain(name)
+        }
+    }
+
+    var text: String {
+        switch self {
+        case .plain(let name): name
+        case .vector(let element): "vector<\(element.text)>"
+        case .structure(let name): name.text
+        }
+    }
+}

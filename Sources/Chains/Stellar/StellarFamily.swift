@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Protocol
+import Wallets
+
+/// Stellar.
+struct StellarFamily: ChainFamily {
+    let passphrase: String
+
+    func address(of key: ExtendedKey) throws -> Address { .stellar(try key.publicKey()) }
+
+    func address(in node: JSONNode) throws(RequestError) -> Address {
+        guard let address = Address(stellar: try node.string()) else {
+            throw node.refusal(.badEncoding, "is not an address on stellar", hint: "it begins with G or M")
+        }
+        return address
+    }
+
+    /// Reads `USDC:GIssuer` (SEP-11).
+    func token(in node: JSONNode) throws(RequestError) -> Address {
+        let parts = try node.string().split(separator: ":", omittingEmptySubsequences: false)
+        guard parts.count == 2, let issuer = Address(stellar: String(parts[1])), issuer.bytes.count == 32,
+            let token = Address(stellarCode: Array(parts[0].utf8), of: issuer)
+        else {
+            throw node.refusal(
+                .badEncoding, "is not a token on stellar", hint: "write its code and its issuer: USDC:G…")
+        }
+        return token
+    }
+
+    func read(_ request: SigningRequest) throws -> any Signable {
+        try request.transactionOrDigest {
+            try StellarTransaction(bytes: $0.base64Transaction(), passphrase: passphrase)
+        }
+    }
+}
+
+extension Address {
+    private static let stellarAlphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".utf8)
+
+    /// A key, or a key and the 8 bytes of a muxed account's id. Its text has a version and a CRC-16/XMODEM (SEP-23).
+    static func stellar(_ bytes: [UInt8]) -> Address {
+        let versioned = [bytes.count == 32 ? 0x30 : 0x60] + bytes
+        var check: UInt16 = 0
+        for byte in versioned {
+            check ^= UInt16(byte) << 8
+            for _ in 0..<8 { check = check << 1 ^ (check >> 15) * 0x1021 }
+        }
+        return Address(
+            bytes: bytes, text: Base32.text(Base32.regrouped(versioned + check.littleEndianBytes), stellarAlphabet))
+    }
+
+    fileprivate init?(stellar text: String) {
+        self = .stellar(Array(Base32.bytes(in: text.utf8.prefix(69), Self.stellarAlphabet).dropFirst().dropLast(2)))
+        guard [32, 40].contains(bytes.count), description == text else { return nil }
+    }
+
+    init?(stellarCode code: [UInt8], of issuer: Address) {
+        guard (1...12).contains(code.count), code.isAlphanumeric() else { return nil }
+        let text = "\(String(decoding: code, as: UTF8.self)):\(issuer)"
+        self.init(bytes: Array(text.utf8), text: text)
+    }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Primitives
+import TextFormats
+import Wallets
+
+/// An envelope without signatures.
+struct StellarTransaction: AccountTransaction {
+    private static let plain: UInt32 = 2
+    private static let feeBump: UInt32 = 5
+    /// The length of an empty list.
+    private static let noSignatures: [UInt8] = [0, 0, 0, 0]
+
+    let fee: Fee
+    private(set) var effects = Effects()
+    private(set) var order: [Detail] = []
+    /// The envelope without its list of signatures.
+    let payload: [UInt8]
+    private let source: Address
+    private let passphrase: String
+
+    var owner: Address? { source }
+    var publicKey: [UInt8]? { nil }
+    var chainID: ChainID? { nil }
+
+    init(bytes: [UInt8], passphrase: String) throws {
+        var reader = TransactionReader(bytes)
+        let type = try reader.bigEndian(UInt32.self)
+        guard type == Self.plain || type == Self.feeBump else { throw RequestError.unknown("type of envelope", type) }
+        source = try reader.sourceAccount()
+        let most = type == Self.plain ? Amount(bytes: try reader.take(4)) : try reader.stellarAmount()
+        fee = Fee(most, isExact: false, remark: "")
+        payload = bytes.dropLast(Self.noSignatures.count)
+        self.passphrase = passphrase
+        if type == Self.plain { try readTransaction(&reader) } else { try leaveUnread("a fee bump", &reader) }
+        guard try reader.take(4) == Self.noSignatures else { throw RequestError.alreadySigned() }
+        try reader.requireEnd()
+    }
+
+    private mutating func readTransaction(_ reader: inout TransactionReader) throws {
+        order = [Detail("Sequence", "\(try reader.bigEndian(UInt64.self))")] + (try Self.conditions(&reader))
+        let memo = try reader.part("the memo", Self.memo)
+        let count = try reader.bigEndian(UInt32.self)
+        guard (1...100).contains(count) else {
+            throw RequestError.malformed("must have 1 to 100 operations")
+        }
+        for index in 0..<count {
+            let place = "operations[\(index)]"
+            let (actor, type) = try reader.part(place) {
+                (try $0.optional { try $0.sourceAccount() }, try $0.bigEndian(UInt32.self))
+            }
+            if count == 1, StellarOperation.typesOfContracts.contains(type) {
+                try leaveUnread("an operation of a smart contract", &reader)
+                effects.actions += memo
+                return
+            }
+            let (operation, bytes) = try reader.part(place) {
+                try $0.recording { try StellarOperation(type: type, &$0) }
+            }
+            // The key may be a signer of that account too.
+            if let actor, actor != source {
+                effects.details.append(Detail("Other source", "\(actor), in \(place)"))
+                effects.unread("\(place), for another account,", bytes)
+                guard case .handOver = operation else { continue }
+            }
+            try add(operation, place: place, bytes: bytes)
+        }
+        effects.actions += memo
+        _ = try reader.choice("extension", among: 0...0)
+    }
+
+    private mutating func add(_ operation: StellarOperation, place: String, bytes: [UInt8]) throws {
+        switch operation {
+        case .pay(let money, let receiver, let remark):
+            try effects.pay(money, to: receiver, place: place, remark: remark)
+        case .trade(let most, let receiver, let least):
+            effects.trades = true
+            try effects.pay(most, to: receiver, place: place, remark: ", at most, for at least \(least)")
+        case .trust(let limit): effects.actions.append(.trust(limit))
+        case .handOver(let target, let words):
+            effects.details.append(Detail(place, data: bytes))
+            effects.handOver(to: target, words)
+        case .unread(let type): effects.unread("\(place), of type \(type),", bytes)
+        }
+    }
+
+    /// All that stands before the signatures.
+    private mutating func leaveUnread(_ what: String, _ reader: inout TransactionReader) throws {
+        effects.unread(what, try reader.take(max(0, reader.rest.count - Self.noSignatures.count)))
+    }
+
+    private static func conditions(_ reader: inout TransactionReader) throws -> [Detail] {
+        func times(_ reader: inout TransactionReader) throws -> Detail {
+            let (start, end) = (try reader.bigEndian(UInt64.self), try reader.bigEndian(UInt64.self))
+            return Detail(
+                "Valid", end == 0 ? "from \(start) s after 1970, without end" : "from \(start) to \(end) s after 1970")
+        }
+        let kind = try reader.choice("kind of preconditions", among: 0...2)
+        guard kind == 2 else { return kind == 0 ? [] : [try times(&reader)] }
+        let valid = try reader.optional(times)
+        // Bounds of ledgers, the lowest sequence, its age in seconds and in ledgers, and further signers.
+        let (_, others) = try reader.recording { reader in
+            _ = try (reader.optional { try $0.take(8) }, reader.optional { try $0.take(8) }, reader.take(12))
+            _ = try reader.array(atMost: 2) { try $0.signerKey() }
+        }
+        return [valid, Detail("Conditions", data: others)].compactMap(\.self)
+    }
+
+    /// A hash stands in hexadecimal digits, which are more than a text can have.
+    private static func memo(_ reader: inout TransactionReader) throws -> [Action] {
+        switch try reader.choice("kind of memo", among: 0...4) {
+        case 0: []
+        case 1: [try reader.opaque(atMost: 28)].filter { !$0.isEmpty }.map { .memo(Memo($0, in: .note)) }
+        case 2: [.memo(Memo(Array("\(try reader.bigEndian(UInt64.self))".utf8), in: .tag))]
+        default: [.memo(Memo(Array(Hex.encode(try reader.take(32)).utf8), in: .note))]
+        }
+    }
+
+    private var hash: [UInt8] { SHA256.digest(SHA256.digest(Array(passphrase.utf8)) + payload) }
+
+    func signature(by key: ExtendedKey) throws -> [UInt8] { try key.sign(hash) }
+
+    /// A list of one signature, after the last four bytes of its key.
+    func texts(signature: [UInt8], publicKey: [UInt8]) -> SignedTexts {
+        let parts: [[UInt8]] = [payload, [0, 0, 0, 1], source.bytes.suffix(4), [0, 0, 0, 64], signature]
+        return SignedTexts(
+            signature: Hex.encode(signature), transaction: Base64.encode(parts.flatMap(\.self)),
+            identifier: Hex.encode(hash))
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Primitives
+import TextFormats
+import Wallets
+
+/// A `TransactionData` with a program.
+struct SuiTransaction: AccountTransaction {
+    /// What is signed begins with its purpose, its version and its application.
+    private static let purpose: [UInt8] = [0, 0, 0]
+
+    let owner: Address?
+    let fee: Fee
+    private(set) var effects: Effects
+    let order: [Detail]
+    let payload: [UInt8]
+
+    var publicKey: [UInt8]? { nil }
+    var chainID: ChainID? { nil }
+
+    init(bytes: [UInt8]) throws {
+        var reader = TransactionReader(bytes)
+        for what in ["version", "kind of transaction"] {
+            let number = try reader.varint()
+            guard number == 0 else { throw RequestError.unknown(what, number) }
+        }
+        let (program, written) = try reader.recording(SuiProgram.init)
+        effects = try program.effects(bytes: written)
+        owner = try reader.moveAddress()
+        let coins = try reader.vector { try $0.objectReference() }
+        try Effects.requireFew(coins.count)
+        let (payer, price, budget) = (
+            try reader.moveAddress(), try reader.number(UInt64.self), try reader.number(UInt64.self)
+        )
+        effects.details.append(Detail("Gas price", "\(price)"))
+        order = coins.map { Detail("Gas coin", "\($0)") } + (try Self.expiry(&reader))
+        try reader.requireEnd()
+        fee = Fee(Amount(budget), isExact: false, remark: payer == owner ? "" : ", paid by \(payer)")
+        payload = bytes
+    }
+
+    private static func expiry(_ reader: inout TransactionReader) throws -> [Detail] {
+        switch try reader.varint() {
+        case 0: return []
+        case 1: return [Detail("Last epoch", "\(try reader.number(UInt64.self))")]
+        case 2:
+            // Bounds of epochs and of time, the chain, and a nonce.
+            let (_, bytes) = try reader.recording { reader in
+                try (reader.list(4) { try $0.option { try $0.take(8) } }, reader.digest(), reader.take(4))
+            }
+            return [Detail("Valid during", data: bytes)]
+        case let number: throw RequestError.unknown("kind of expiration", number)
+        }
+    }
+
+    func signature(by key: ExtendedKey) throws -> [UInt8] {
+        [SuiFamily.scheme] + (try key.sign(ChainHash.blake2b(Self.purpose + payload))) + (try key.publicKey())
+    }
+
+    func texts(signature: [UInt8], publicKey: [UInt8]) -> SignedTexts {
+        SignedTexts(
+            signature: Base64.encode(signature),
+            identifier: Base58.usual.encode(ChainHash.blake2b(Array("TransactionData::".utf8) + payload)))
+    }
+}
+
+extension TransactionReader {
+    /// The id of an object. Its version and its digest follow it.
+    mutating func objectReference() throws -> Address {
+        let object = try moveAddress()
+        _ = try (take(8), digest())
+        return object
+    }
+
+    fileprivate mutating func digest() throws -> [UInt8] {
+        let bytes = try counted()
+        guard bytes.count == 32 else { throw RequestError.malformed("has a digest that does not have 32 bytes") }
+        return bytes
+    }
+}

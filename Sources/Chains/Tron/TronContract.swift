@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+
+/// The one operation of a transaction, which Tron calls its contract.
+struct TronContract {
+    /// The types that are read, by their numbers. The names are those of their messages, without `Contract`.
+    private enum Kind: UInt64 {
+        case transfer = 1
+        case withdrawBalance = 13
+        case triggerSmart = 31
+        case accountPermissionUpdate = 46
+        case freezeBalanceV2 = 54
+        case unfreezeBalanceV2, withdrawExpireUnfreeze, delegateResource, unDelegateResource
+
+        var name: String {
+            switch self {
+            case .transfer: "Transfer"
+            case .withdrawBalance: "WithdrawBalance"
+            case .triggerSmart: "TriggerSmart"
+            case .accountPermissionUpdate: "AccountPermissionUpdate"
+            case .freezeBalanceV2: "FreezeBalanceV2"
+            case .unfreezeBalanceV2: "UnfreezeBalanceV2"
+            case .withdrawExpireUnfreeze: "WithdrawExpireUnfreeze"
+            case .delegateResource: "DelegateResource"
+            case .unDelegateResource: "UnDelegateResource"
+            }
+        }
+
+        /// In sun, beyond bandwidth and energy. A payment can create its receiver's account.
+        var price: UInt64 { [.transfer: 1_100_000, .accountPermissionUpdate: 100_000_000][self] ?? 0 }
+    }
+
+    /// TransferAsset, AccountUpdate and SetAccountId. All others begin with their owner.
+    private static let typesWithOwnerSecond: Set<UInt64> = [2, 10, 19]
+
+    let owner: Address
+    let permission: UInt64
+    /// In sun, beyond bandwidth and energy.
+    let price: UInt64
+    private(set) var effects = Effects()
+
+    init(_ bytes: [UInt8]) throws {
+        let (type, parameter, permission) = try ProtobufMessage.whole(bytes, name: "contract") {
+            (try $0.natural(1, "type"), try $0.message(2, "parameter"), try $0.natural(5, "Permission_id"))
+        }
+        let (url, value) = try ProtobufMessage.any(parameter ?? [], name: "parameter")
+        var head = try ProtobufMessage(value, name: "its contract")
+        owner = try head.address(Self.typesWithOwnerSecond.contains(type) ? 2 : 1, "owner_address")
+        self.permission = permission
+        price = Kind(rawValue: type)?.price ?? 0
+        guard let kind = Kind(rawValue: type) else {
+            try head.requireCanonical()
+            effects.details.append(Detail("Contract", text: url))
+            effects.unread("a contract of type \(type)", value)
+            return
+        }
+        guard url.elementsEqual("type.googleapis.com/protocol.\(kind.name)Contract".utf8) else {
+            throw RequestError.malformed("has a type_url that does not agree with its type, \(kind.name)Contract")
+        }
+        try ProtobufMessage.whole(value, name: "\(kind.name)Contract") { message in
+            _ = try message.bytes(1, "owner_address")
+            try read(kind, &message, value)
+        }
+    }
+
+    private mutating func read(_ kind: Kind, _ message: inout ProtobufMessage, _ bytes: [UInt8]) throws {
+        switch kind {
+        case .transfer:
+            try effects.pay(message.coins(3, "amount"), to: message.address(2, "to_address"), place: nil)
+        case .triggerSmart: try call(&message, bytes)
+        case .accountPermissionUpdate:
+            _ = try (message.message(2, "owner"), message.message(3, "witness"), message.list(4, "actives"))
+            effects.details.append(Detail("Permissions", data: bytes))
+            effects.handOver(to: nil, "replaces the keys and permissions of the account")
+        case .freezeBalanceV2:
+            let remark: Wording = ", for \(try message.resource(3))"
+            stake(try message.coins(2, "frozen_balance"), Receiver(owner, isOwn: true), remark)
+        case .delegateResource:
+            let (isLocked, blocks) = (try message.number(5, "lock") != 0, try message.natural(6, "lock_period"))
+            let lock: Wording = blocks == 0 ? ", locked for 3 days" : ", locked for \(blocks) blocks"
+            let remark: Wording = ", which only borrows their \(try message.resource(2))\(isLocked ? lock : "")"
+            stake(try message.coins(3, "balance"), Receiver(try message.address(4, "receiver_address")), remark)
+        case .unfreezeBalanceV2:
+            let money = try message.coins(2, "unfreeze_balance")
+            unstake(money, from: nil, "\(money) that yield \(try message.resource(3))")
+        case .unDelegateResource:
+            let (money, borrower) = (try message.coins(3, "balance"), try message.address(4, "receiver_address"))
+            unstake(money, from: borrower, "the \(try message.resource(2)) of \(money), from \(borrower)")
+        case .withdrawExpireUnfreeze: unstake(nil, from: nil, "all coins whose waiting time is over")
+        case .withdrawBalance: unstake(nil, from: nil, "the rewards for votes")
+        }
+    }
+
+    private mutating func call(_ message: inout ProtobufMessage, _ bytes: [UInt8]) throws {
+        effects.actions += try .ofCall(
+            to: message.address(2, "contract_address"), value: Amount(message.natural(3, "call_value")),
+            data: message.bytes(4, "data"), in: TronFamily())
+        if try (message.number(5, "call_token_value"), message.number(6, "token_id")) != (0, 0) {
+            effects.unread("a call that carries a TRC-10 token", bytes)
+        }
+    }
+
+    private mutating func stake(_ money: Money, _ receiver: Receiver, _ remark: Wording) {
+        effects.actions.append(.stake(Transfer(money, to: receiver, place: nil, remark: remark)))
+    }
+
+    private mutating func unstake(_ money: Money?, from source: Address?, _ words: Wording) {
+        effects.actions.append(.unstake(Unstaking(money, from: source, words)))
+    }
+}
+
+extension ProtobufMessage {
+    fileprivate mutating func address(_ field: UInt64, _ label: String) throws -> Address {
+        guard let address = Address(tron: try bytes(field, label)) else {
+            throw RequestError.malformed("must have 41 and 20 more bytes in \(label)")
+        }
+        return address
+    }
+
+    fileprivate mutating func coins(_ field: UInt64, _ label: String) throws -> Money {
+        Money(coins: try natural(field, label))
+    }
+
+    fileprivate mutating func resource(_ field: UInt64) throws -> String {
+        switch try number(field, "resource") {
+        case 0: "bandwidth"
+        case 1: "energy"
+        case 2: "votes"
+        case let number: throw RequestError.unknown("resource", number)
+        }
+    }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Primitives
+import TextFormats
+import Wallets
+
+/// The XRP Ledger.
+struct XRPFamily: ChainFamily {
+    func address(of key: ExtendedKey) throws -> Address { .xrp(ChainHash.hash160(try key.publicKey())) }
+
+    func address(in node: JSONNode) throws(RequestError) -> Address {
+        guard let address = Self.address(try node.string()) else {
+            throw node.refusal(
+                .badEncoding, "is not an address on xrp", hint: "write the classic address, and its tag as \"memo\"")
+        }
+        return address
+    }
+
+    /// Reads `USD.rIssuer`. A longer code has 40 hexadecimal digits.
+    func token(in node: JSONNode) throws(RequestError) -> Address {
+        let parts = try node.string().split(separator: ".", omittingEmptySubsequences: false).map(String.init)
+        if parts.count == 2, let issuer = Self.address(parts[1]) {
+            let currency = parts[0].utf8.count == 3 ? Self.currency(Array(parts[0].utf8)) : Hex.decode(parts[0]) ?? []
+            if currency.count == 20, parts[0] != "XRP" { return .xrpToken(currency, of: issuer) }
+        }
+        throw node.refusal(.badEncoding, "is not a token on xrp", hint: "write its currency and its issuer: USD.r…")
+    }
+
+    func read(_ request: SigningRequest) throws -> any Signable {
+        try request.transactionOrDigest { try XRPTransaction(bytes: $0.hexTransaction()) }
+    }
+
+    private static func address(_ text: String) -> Address? {
+        guard let bytes = Base58.ripple.decodeChecked(text), bytes.count == 21, bytes[0] == 0 else { return nil }
+        return .xrp(Array(bytes.dropFirst()))
+    }
+
+    /// The 20 bytes of a code of three characters.
+    fileprivate static func currency(_ code: [UInt8]) -> [UInt8] {
+        [UInt8](repeating: 0, count: 12) + code + [UInt8](repeating: 0, count: 5)
+    }
+}
+
+extension Address {
+    /// Of 20 bytes.
+    static func xrp(_ bytes: [UInt8]) -> Address { Address(bytes: bytes, text: Base58.ripple.checked([0] + bytes)) }
+
+    /// - Parameter currency: 20 bytes.
+    static func xrpToken(_ currency: [UInt8], of issuer: Address) -> Address {
+        let code = Array(currency[12..<15])
+        let isPlain = currency == XRPFamily.currency(code) && code.isAlphanumeric() && !code.elementsEqual("XRP".utf8)
+        let name = isPlain ? String(decoding: code, as: UTF8.self) : Hex.encode(currency).uppercased()
+        return Address(bytes: currency + issuer.bytes, text: "\(name).\(issuer)")
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+package import Networks
+
+/// One chain of a network that has several.
+package enum ChainID: Hashable, Comparable, Sendable, CustomStringConvertible {
+    case number(Amount)
+    case text(String)
+
+    /// Reads a chain id that is a text; nil unless it is short and plain, because screens show it as it is.
+    package init?(text bytes: [UInt8]) {
+        guard (1...50).contains(bytes.count), bytes.isAlphanumeric(or: "._-") else { return nil }
+        self = .text(String(decoding: bytes, as: UTF8.self))
+    }
+
+    /// Reads a chain id of the rules.
+    package init(_ node: JSONNode, on network: Network?) throws(RequestError) {
+        guard network?.family.chainIDs == .texts else {
+            self = .number(try node.amount(bits: 64))
+            return
+        }
+        guard let text = ChainID(text: try node.utf8()) else {
+            throw node.refusal(.badRules, "must have 1 to 50 letters, digits, points or hyphens")
+        }
+        self = text
+    }
+
+    /// nil for a text.
+    package var number: Amount? {
+        if case .number(let number) = self { number } else { nil }
+    }
+
+    package var description: String {
+        switch self {
+        case .number(let number): number.description
+        case .text(let text): text
+        }
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Intent
+import Networks
+
+/// The multisig wallet whose coins are spent. Only its descriptor tells change from a payment to a wallet that shares
+/// some of its keys.
+package struct Descriptor: ContentCondition {
+    package static let name = "descriptor"
+
+    /// nil for the coins of single keys.
+    package let wallet: SharedWallet?
+    private let scope: RuleScope
+
+    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+        subject == .sign(.transaction) && scope.network?.family.hasDescriptors == true ? .optional : .useless
+    }
+
+    init(_ node: JSONNode?, in scope: RuleScope) throws {
+        self.scope = scope
+        guard let node, let network = scope.network else {
+            wallet = nil
+            return
+        }
+        wallet = try scope.vocabulary.formats.sharedWallet(in: node, on: network)
+    }
+
+    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let intent = use.intent, intent.kind == .transaction else { return nil }
+        guard let spending = intent.sharedSpending else {
+            return wallet == nil ? nil : "It is for a multisig wallet, and this spends the coins of single keys"
+        }
+        guard let wallet else {
+            return scope.permitsUnread
+                ? nil : "This spends from a multisig wallet, which the rule must name by its descriptor"
+        }
+        guard let stranger = spending.inputs.first(where: { !wallet.has($0) }) else { return nil }
+        return "This spends from \(stranger.address), which is not in its multisig wallet"
+    }
+
+    /// The operation with its change: what returns to the wallet, up to what the wallet's inputs bring.
+    func reading(_ use: WalletUse) -> WalletUse {
+        guard let wallet, let intent = use.intent, let spending = intent.sharedSpending else { return use }
+        let own = Set(spending.change.filter(wallet.has).map(\.address))
+        var left = spending.amount
+        let actions = intent.actions.flatMap { action -> [Action] in
+            guard case .pay(let output) = action, own.contains(output.receiver.address) else { return [action] }
+            func part(_ amount: Amount) -> Transfer {
+                Transfer(Money(amount, .coin), to: output.receiver, place: output.place, remark: " (multisig)")
+            }
+            let change = min(output.money.amount, left)
+            let paid = output.money.amount.reduced(by: change)
+            left = left.reduced(by: change)
+            return paid == .zero ? [.change(part(change))] : [.pay(part(paid)), .change(part(change))]
+        }
+        return use.with(intent.read(as: actions))
+    }
+
+    package func cost(of intent: Intent) -> Int {
+        guard let wallet, let spending = intent.sharedSpending else { return 0 }
+        return wallet.keyCount * (spending.inputs.count + spending.change.count)
+    }
+
+    package var statements: [Statement] {
+        guard let wallet else { return [] }
+        return [("multisig", "\(wallet.threshold) of \(wallet.keyCount): \(wallet.text)")]
+    }
+}
