@@ -446,7 +446,11 @@ for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "
 }
 
 if Context.environment["RENCLAVE_FUZZ"] != nil {
-    package.targets += fuzzTargets + [.target(name: "FuzzKit"), .target(name: "FuzzAccountKit", dependencies: signing)]
+    package.targets +=
+        fuzzTargets + [
+            .target(name: "FuzzKit"),
+            .target(name: "FuzzAccountKit", dependencies: ["Chains", "Contract", "Intent", "Networks", "TextFormats"]),
+        ]
     for target in package.targets where target.name.hasPrefix("Fuzz") {
         target.path = "Fuzz/\(target.name)"
     }

@@ -62,14 +62,19 @@ struct Effects: Sendable {
         actions.append(.delegate(Delegation(to: target, instruction: nil, words)))
     }
 
-    /// - Parameter what: in our own words, never the caller's.
-    mutating func unread(_ what: String, _ bytes: [UInt8]) {
-        actions.append(
-            .unread(
-                Unread(
-                    Detail("Unknown data", data: bytes), reach: .everything, why: "\(what) can do all that the key can")
-            ))
+    /// - Parameters:
+    ///   - what: in our own words, never the caller's.
+    ///   - handsOver: whether something in it is known to change who can sign. No rule can name who that will be.
+    mutating func unread(_ what: String, _ bytes: [UInt8], handsOver: Bool = false) {
+        let data = Detail("Unknown data", data: bytes)
+        guard handsOver else {
+            return actions.append(.unread(Unread(data, reach: .everything, why: "\(what) can do all that the key can")))
+        }
+        details.append(data)
+        handOver(to: nil, "changes who can sign, inside \(what); the rest of that is UNREAD")
     }
+
+    var handsOver: Bool { actions.contains { if case .delegate = $0 { true } else { false } } }
 
     /// An empty one is none.
     mutating func memo(_ bytes: [UInt8], in carrier: Memo.Carrier) {

@@ -13,7 +13,7 @@ package enum Action: Sendable {
     /// Returns staked coins, or their rewards, to the wallet.
     case unstake(Unstaking)
     /// Lets the account hold up to this much of a token.
-    case trust(Money)
+    case trust(Money, warning: String?)
     /// What a known method pays or allows follows as an action of its own.
     case call(ContractCall)
     case deploy(code: [UInt8], value: Amount)

@@ -49,7 +49,7 @@ extension Action {
             return action("stake", to: transfer.receiver.address) + speller.members(transfer.money)
         case .unstake(let unstaking):
             return action("unstake", to: unstaking.source) + (unstaking.money.map(speller.members) ?? [])
-        case .trust(let limit): return action("trust") + speller.members(limit)
+        case .trust(let limit, _): return action("trust") + speller.members(limit)
         case .call(let call):
             let selector = "0x" + Hex.encode(Array(call.data.prefix(4)))
             let coins = call.value == .zero ? [] : speller.members(Money(call.value, .coin))

@@ -209,7 +209,10 @@ extension Intent {
     }
 
     /// The memos by which a receiver can tell its customers apart.
-    package var customerMarks: [[UInt8]] { memos.filter { $0.carrier != .attachment }.map(\.bytes) }
+    package var customerMarks: [[UInt8]] {
+        let hasField = network.family.memos == .inField
+        return memos.filter { !hasField || $0.carrier == .tag || $0.carrier == .note }.map(\.bytes)
+    }
 
     /// What is locked or lent.
     package var stakes: [Transfer] {
@@ -218,7 +221,7 @@ extension Intent {
 
     /// The tokens that the account is to hold.
     package var trusted: [Asset] {
-        actions.compactMap { if case .trust(let limit) = $0 { limit.asset } else { nil } }
+        actions.compactMap { if case .trust(let limit, _) = $0 { limit.asset } else { nil } }
     }
 
     /// All that the enclave cannot read, apart from call data and code.

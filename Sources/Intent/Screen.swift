@@ -110,7 +110,7 @@ package struct Screen {
         case .change(let transfer): ("Change", text(transfer))
         case .stake(let transfer): ("Stake", text(transfer))
         case .unstake(let unstaking): ("Unstake", text(unstaking.words))
-        case .trust(let limit): ("Trust", "the account may hold up to \(text(limit))")
+        case .trust(let limit, _): ("Trust", "the account may hold up to \(text(limit))")
         case .call(let call):
             ("Call", "\(call.method ?? "an UNKNOWN method") of \(speller.text(call.contract))\(attached(call.value))")
         case .deploy(_, let value): ("Deploy", "a new contract\(attached(value))")
@@ -176,7 +176,8 @@ extension Action {
     /// Why this can do more than its line tells.
     fileprivate var warning: String? {
         switch self {
-        case .pay, .change, .stake, .unstake, .trust, .memo: nil
+        case .pay, .change, .stake, .unstake, .memo: nil
+        case .trust(_, let warning): warning
         case .allow(let transfer):
             transfer.money.isUnlimited
                 ? "UNLIMITED allowance: the spender can take ALL of this token, now and later" : nil

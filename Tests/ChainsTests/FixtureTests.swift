@@ -177,7 +177,7 @@ extension Action {
         case .change(let transfer): "change \(text(transfer))"
         case .stake(let transfer): "stake \(text(transfer))"
         case .unstake(let unstaking): "unstake \(unstaking.words.plainText)"
-        case .trust(let limit): "trust \(limit.amount) of \(limit.asset.contract?.description ?? "the coin")"
+        case .trust(let limit, _): "trust \(limit.amount) of \(limit.asset.contract?.description ?? "the coin")"
         case .call(let call): "call \(call.method ?? "unread") of \(call.contract) with \(call.value)"
         case .deploy(let code, let value): "deploy \(code.count) bytes with \(value)"
         case .delegate(let delegation): "delegate to \(delegation.target?.description ?? "another")"

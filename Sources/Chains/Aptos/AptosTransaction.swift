@@ -39,44 +39,47 @@ struct AptosTransaction: AccountTransaction {
     }
 
     private static func effects(_ reader: inout TransactionReader) throws -> Effects {
+        let ((effects, isOfMultisig), bytes) = try reader.recording(content)
+        guard isOfMultisig else { return effects }
+        // The money is another account's, and the call may be stored on the chain.
+        var unread = Effects()
+        unread.details = effects.details
+        unread.unread("a transaction of a multisig account", bytes, handsOver: effects.handsOver)
+        return unread
+    }
+
+    private static func content(_ reader: inout TransactionReader) throws -> (Effects, isOfMultisig: Bool) {
         switch try reader.varint() {
-        case 0: return try script(&reader)
-        case 2: return try AptosCall(&reader).effects()
+        case 0: return (try script(&reader), false)
+        case 2: return (try AptosCall(&reader).effects(), false)
         case 3:
-            let account = try reader.moveAddress()
+            _ = try reader.moveAddress()
             let call = try reader.option { reader in
                 try require(0, "kind of payload", &reader)
                 return try AptosCall(&reader).effects()
             }
-            return multisig(call ?? Effects(), of: account)
+            return (call ?? Effects(), true)
         case 4: return try versioned(&reader)
         case let number: throw RequestError.unknown("kind of payload", number)
         }
     }
 
     /// The form that may have a nonce in place of the sequence.
-    private static func versioned(_ reader: inout TransactionReader) throws -> Effects {
+    private static func versioned(_ reader: inout TransactionReader) throws -> (Effects, isOfMultisig: Bool) {
         try require(0, "version of the payload", &reader)
-        var effects: Effects
+        var effects = Effects()
         switch try reader.varint() {
         case 0: effects = try script(&reader)
         case 1: effects = try AptosCall(&reader).effects()
-        case 2: effects = Effects()
+        case 2: effects.unread("an empty payload", [])
         case let number: throw RequestError.unknown("kind of executable", number)
         }
         try require(0, "version of the configuration", &reader)
-        if let account = try reader.option({ try $0.moveAddress() }) { effects = multisig(effects, of: account) }
+        let multisig = try reader.option { try $0.moveAddress() }
         if let nonce = try reader.option({ try $0.number(UInt64.self) }) {
             effects.details.append(Detail("Nonce", "\(nonce)"))
         }
-        return effects
-    }
-
-    /// The money is another account's, and the call may be stored on the chain.
-    private static func multisig(_ inner: Effects, of account: Address) -> Effects {
-        var effects = inner
-        effects.unread("a transaction of a multisig account", account.bytes)
-        return effects
+        return (effects, multisig != nil)
     }
 
     private static func script(_ reader: inout TransactionReader) throws -> Effects {

@@ -55,10 +55,13 @@ struct SharedCoin: OwnCoin {
     /// nil for an input without a multisig script.
     init?(_ index: Int, of psbt: PSBT, format: BitcoinFormat) throws {
         let map = psbt.inputs[index]
-        guard format.witnessPrefix != nil, let script = map[.witnessScript].flatMap(MultisigScript.init) else {
+        guard let script = map[.witnessScript].flatMap(MultisigScript.init) else {
             return nil
         }
         let field = "transaction.inputs[\(index)]"
+        guard format.witnessPrefix != nil else {
+            throw RequestError(.notSupported, field, "is a SegWit input, which this network does not have")
+        }
         guard map[.finalScript] == nil, map[.finalWitness] == nil else { throw RequestError.alreadySigned(field) }
         guard [nil, [1, 0, 0, 0]].contains(map[.sighash]) else { throw SpentCoin.badSighash(field) }
         let output = try SpentCoin.output(of: psbt.transaction.inputs[index], map, field)

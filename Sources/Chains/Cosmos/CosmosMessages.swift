@@ -34,11 +34,8 @@ struct CosmosMessages {
         let (type, value) = try ProtobufMessage.any(bytes, name: place)
         guard let kind = String(validating: type, as: UTF8.self).flatMap(Kind.init) else {
             effects.details.append(Detail(place, text: type))
-            effects.unread(place, value)
             // Some messages carry others, such as MsgExec.
-            if Kind.handingOver.contains(where: { value.contains(text: $0.rawValue) }) {
-                effects.handOver(to: nil, "has a grant of the account's rights inside \(place)")
-            }
+            effects.unread(place, value, handsOver: Kind.handingOver.contains { value.contains(text: $0.rawValue) })
             return
         }
         if Kind.handingOver.contains(kind) { effects.details.append(Detail(place, data: value)) }

@@ -15,6 +15,10 @@ enum StellarOperation {
     /// Such an operation is the only one of its transaction.
     static let typesOfContracts: ClosedRange<UInt32> = 24...26
 
+    var handsOver: Bool {
+        if case .handOver = self { true } else { false }
+    }
+
     init(type: UInt32, _ reader: inout TransactionReader) throws {
         switch type {
         case 0: // CreateAccount

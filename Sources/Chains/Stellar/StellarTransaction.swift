@@ -52,6 +52,8 @@ struct StellarTransaction: AccountTransaction {
             let (actor, type) = try reader.part(place) {
                 (try $0.optional { try $0.sourceAccount() }, try $0.bigEndian(UInt32.self))
             }
+            let isForOther = actor != nil && actor != source
+            if let actor, isForOther { effects.details.append(Detail("Other source", "\(actor), in \(place)")) }
             if count == 1, StellarOperation.typesOfContracts.contains(type) {
                 try leaveUnread("an operation of a smart contract", &reader)
                 effects.actions += memo
@@ -61,12 +63,11 @@ struct StellarTransaction: AccountTransaction {
                 try $0.recording { try StellarOperation(type: type, &$0) }
             }
             // The key may be a signer of that account too.
-            if let actor, actor != source {
-                effects.details.append(Detail("Other source", "\(actor), in \(place)"))
-                effects.unread("\(place), for another account,", bytes)
-                guard case .handOver = operation else { continue }
+            if isForOther {
+                effects.unread("\(place), for another account,", bytes, handsOver: operation.handsOver)
+            } else {
+                try add(operation, place: place, bytes: bytes)
             }
-            try add(operation, place: place, bytes: bytes)
         }
         effects.actions += memo
         _ = try reader.choice("extension", among: 0...0)
@@ -79,7 +80,7 @@ struct StellarTransaction: AccountTransaction {
         case .trade(let most, let receiver, let least):
             effects.trades = true
             try effects.pay(most, to: receiver, place: place, remark: ", at most, for at least \(least)")
-        case .trust(let limit): effects.actions.append(.trust(limit))
+        case .trust(let limit): effects.actions.append(.trust(limit, warning: nil))
         case .handOver(let target, let words):
             effects.details.append(Detail(place, data: bytes))
             effects.handOver(to: target, words)

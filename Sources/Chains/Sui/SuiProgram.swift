@@ -36,13 +36,12 @@ struct SuiProgram {
     func effects(bytes: [UInt8]) throws -> Effects {
         if let payments = try payments() { return payments }
         var effects = Effects()
-        effects.unread("a program that does more than to send parts of the gas coin", bytes)
+        var changesAliases = false
         for case .call(let function) in commands {
             effects.details.append(Detail("Function", text: Array(function.text.utf8)))
-            if function.package == .move(system: 2), function.module == "address_alias" {
-                effects.handOver(to: nil, "changes who can sign for the address")
-            }
+            if function.package == .move(system: 2), function.module == "address_alias" { changesAliases = true }
         }
+        effects.unread("a program that does more than to send parts of the gas coin", bytes, handsOver: changesAliases)
         return effects
     }
 

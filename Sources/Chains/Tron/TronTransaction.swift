@@ -16,8 +16,9 @@ struct TronTransaction: AccountTransaction {
         static let severalSignatures: UInt64 = 1_000_000
     }
 
-    /// What the network counts beside `raw_data`: a signature as a field, and room for the result.
-    private static let otherBytes = 67 + 64
+    /// What the network counts beside `raw_data`: a signature as a field, with the three bytes that a sender can add to
+    /// it, and room for the result.
+    private static let otherBytes = 67 + 3 + 64
 
     let owner: Address?
     let fee: Fee

@@ -22,8 +22,8 @@ struct XRPEffects {
         static let always: UInt64 = 0x8000_0000
         /// No direct path, partial payment, and a limit of quality.
         static let ofPayment: UInt64 = 0x7_0000
-        /// No rippling, and its end.
-        static let ofTrustLine: UInt64 = 0x6_0000
+        /// No rippling.
+        static let ofTrustLine: UInt64 = 0x2_0000
     }
 
     /// Disabling the master key, and naming who may mint for the account.
@@ -50,13 +50,15 @@ struct XRPEffects {
             try pay(&object, flags: flags)
         case .trustSet: try trust(&object, flags: flags)
         case .accountSet, .setRegularKey, .signerListSet, .accountDelete, .delegateSet, nil:
-            if try handOver(fields) {
+            tag = object.number(14)
+            if let (target, words) = try Self.handOver(in: fields) {
                 effects.details.append(Detail("Transaction", data: bytes))
+                effects.handOver(to: target, words)
             } else {
-                effects.unread("a transaction of type \(type)", bytes)
+                let batch = object.take(15, 30)?.inner ?? []
+                let handsOver = try batch.contains { try Self.handOver(in: XRPObject($0.inner)) != nil }
+                effects.unread("a transaction of type \(type)", bytes, handsOver: handsOver)
             }
-            // Those of a Batch.
-            for inner in object.take(15, 30)?.inner ?? [] { _ = try handOver(XRPObject(inner.inner)) }
         }
         effects.actions += attachments.map { .memo(Memo($0, in: .attachment)) }
         if let tag { effects.memo(Array("\(tag)".utf8), in: .tag) }
@@ -112,32 +114,33 @@ struct XRPEffects {
         let qualities = [object.number(20), object.number(21)]
         try object.requireNoOther(in: "a TrustSet")
         guard let limit, limit.issuer != nil, qualities == [nil, nil], flags & ~Harmless.ofTrustLine == 0 else {
-            return effects.unread("a trust line with a quality, a freeze or an authorization", bytes)
+            return effects.unread("a trust line with a quality, rippling, a freeze or an authorization", bytes)
         }
-        effects.actions.append(.trust(limit.money))
+        // Only the ledger knows whether the account's other lines forbid rippling.
+        let risk =
+            "the issuer may be able to swap this token for others with the same currency code that the account holds"
+        effects.actions.append(.trust(limit.money, warning: limit.money.amount == .zero ? nil : risk))
     }
 
-    /// Whether the transaction hands over its account.
-    private mutating func handOver(_ fields: XRPObject) throws -> Bool {
+    /// Who gets the account, and how; nil if the transaction does not hand it over.
+    private static func handOver(in fields: XRPObject) throws -> (target: Address?, words: Wording)? {
         var object = fields
         switch object.take(1, 2).flatMap({ Kind(rawValue: Amount(bytes: $0.value).low) }) {
         case .setRegularKey:
-            let key = try? object.account(8, "RegularKey")
-            effects.handOver(
-                to: key, key.map { "lets the key of \($0) sign for the account" } ?? "removes the regular key")
-        case .signerListSet: effects.handOver(to: nil, "replaces the list of the account's signers")
+            guard let key = try? object.account(8, "RegularKey") else { return (nil, "removes the regular key") }
+            return (key, "lets the key of \(key) sign for the account")
+        case .signerListSet: return (nil, "replaces the list of the account's signers")
         case .accountDelete:
             let heir = try object.account(3, "Destination")
-            effects.handOver(to: heir, "deletes the account, and gives its XRP to \(heir)")
+            return (heir, "deletes the account, and gives its XRP to \(heir)")
         case .delegateSet:
             let agent = try object.account(5, "Authorize")
-            effects.handOver(to: agent, "sets what \(agent) may sign for the account")
+            return (agent, "sets what \(agent) may sign for the account")
         case .accountSet:
             let settings = [object.number(33), object.number(34)].compactMap(\.self)
-            guard !Self.settingsOfPower.isDisjoint(with: settings) else { return false }
-            effects.handOver(to: nil, "changes whether the master key signs, or who may mint for the account")
-        case .payment, .trustSet, nil: return false
+            guard !settingsOfPower.isDisjoint(with: settings) else { return nil }
+            return (nil, "changes whether the master key signs, or who may mint for the account")
+        case .payment, .trustSet, nil: return nil
         }
-        return true
     }
 }

@@ -12,6 +12,8 @@ struct XRPTransaction: AccountTransaction {
     private static let signingKey = XRPField.Key(7, 3)
     private static let signatureKey = XRPField.Key(7, 4)
     private static let signersKey = XRPField.Key(15, 3)
+    /// The signatures of a counterparty, a sponsor and the accounts of a Batch, which the owner's does not cover.
+    private static let uncovered = [(7, 6), (7, 18), (14, 37), (14, 38), (15, 31)].map { XRPField.Key($0, $1) }
 
     let owner: Address?
     let publicKey: [UInt8]?
@@ -49,9 +51,7 @@ struct XRPTransaction: AccountTransaction {
         effects = try XRPEffects(object, of: account, bytes: bytes).effects
     }
 
-    private func encoded(adding more: [XRPField]) -> [UInt8] {
-        (fields + more).sorted { $0.key < $1.key }.flatMap(\.encoded)
-    }
+    private func fields(adding more: [XRPField]) -> [XRPField] { (fields + more).sorted { $0.key < $1.key } }
 
     /// The first half of SHA-512, over a prefix that tells the purpose, and the bytes.
     private static func hash(_ prefix: String, _ bytes: [UInt8]) -> [UInt8] {
@@ -59,14 +59,15 @@ struct XRPTransaction: AccountTransaction {
     }
 
     func signature(by key: ExtendedKey) throws -> [UInt8] {
-        let bytes = encoded(adding: [XRPField(blob: Self.signingKey, try key.publicKey())])
+        let all = fields(adding: [XRPField(blob: Self.signingKey, try key.publicKey())])
+        let bytes = all.filter { !Self.uncovered.contains($0.key) }.flatMap(\.encoded)
         return try key.signAsDER(Self.hash("STX\0", bytes))
     }
 
     func texts(signature: [UInt8], publicKey: [UInt8]) -> SignedTexts {
-        let signed = encoded(adding: [
+        let signed = fields(adding: [
             XRPField(blob: Self.signingKey, publicKey), XRPField(blob: Self.signatureKey, signature),
-        ])
+        ]).flatMap(\.encoded)
         return SignedTexts(
             signature: Hex.encode(signature), transaction: Hex.encode(signed).uppercased(),
             identifier: Hex.encode(Self.hash("TXN\0", signed)).uppercased())

@@ -160,8 +160,11 @@ extension RuleShape {
     private func coversMemos(of other: RuleShape) -> Bool {
         guard !permitsMemos, scope.network?.family.memos != .inInstruction else { return true }
         if scope.network?.family.memos == .inOutput, payees == nil { return true }
-        // A rule without receivers permits any tag.
-        if scope.network?.family.memos == .inField, payees != nil, other.payees == nil { return false }
+        if scope.network?.family.memos == .inField {
+            // A rule without receivers permits any tag.
+            guard !other.permitsMemos, let theirs = other.payees else { return !other.permitsMemos && payees == nil }
+            return theirs.allSatisfy { $0.memo == nil || payees?.contains($0) == true }
+        }
         let demanded = Set(payees?.compactMap(\.memo) ?? [])
         return !other.permitsMemos && demanded.isSuperset(of: other.payees?.compactMap(\.memo) ?? [])
     }

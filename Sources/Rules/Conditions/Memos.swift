@@ -11,8 +11,8 @@ package struct Memos: ContentCondition {
 
     package let arePermitted: Bool
     private let scope: RuleScope
-    /// The memos of the addresses in `to`.
-    private let demanded: Set<[UInt8]>
+    /// The addresses in `to` that have a memo.
+    private let demanding: Set<Payee>
 
     static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
         if subject == .sign(.typedData) { return scope.isForSafe ? .optional : .useless }
@@ -29,7 +29,7 @@ package struct Memos: ContentCondition {
         if let node, !arePermitted, scope.network?.family.memos == .inInstruction {
             throw node.refusal(.badRules, "cannot be false, because memos always pass on this chain")
         }
-        demanded = Set(try scope.payees()?.compactMap(\.memo) ?? [])
+        demanding = try scope.payees()?.filter { $0.memo != nil } ?? []
         self.scope = scope
     }
 
@@ -47,13 +47,21 @@ package struct Memos: ContentCondition {
     }
 
     private func passes(_ memo: Memo, in intent: Intent) -> Bool {
-        if memo.carrier != .attachment, demanded.contains(memo.bytes) { return true }
+        if isDemanded(memo, in: intent) { return true }
         switch memo.carrier {
         case .instruction: return true
         case .output, .tag: return !scope.has(Receivers.self)
         case .note, .attachment: return false
         case .callData: return scope.method == .any || intent.kind == .typedData && !scope.judgesEffectsOfTypedData
         }
+    }
+
+    /// A field for memos belongs to the receiver: the tag of one exchange means a stranger's account at another.
+    private func isDemanded(_ memo: Memo, in intent: Intent) -> Bool {
+        guard intent.network.family.memos == .inField else { return demanding.contains { $0.memo == memo.bytes } }
+        let receivers = intent.transfers.map(\.receiver.address) + intent.delegations.compactMap(\.target)
+        return [.tag, .note].contains(memo.carrier) && !receivers.isEmpty
+            && receivers.allSatisfy { demanding.contains(Payee($0, memo: memo.bytes)) }
     }
 
     package var statements: [Statement] { arePermitted ? [("memo", "any")] : [] }

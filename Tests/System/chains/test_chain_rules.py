@@ -214,10 +214,11 @@ def test_a_rule_with_the_word_permits(company, name):
     company.sign(name.split("-")[0], NEEDING_A_WORD[name])
 
 
-def test_stakes_and_trades_keep_the_limit_and_trust_lines_are_only_for_named_tokens(company):
+def test_stakes_are_no_payments_trades_keep_the_limit_and_trust_lines_are_only_for_named_tokens(company):
     company.load("more")
     for chain, to in STAKED.items():
-        assert "max_value" in company.refuses(chain, ACCOUNTS[chain].staking(to, coins(chain, 100) + 1))["error"]
+        company.sign(chain, ACCOUNTS[chain].staking(to, coins(chain, 100) + 1))
+        company.refuses(chain, ACCOUNTS[chain].payment(ANN[chain], coins(chain, 100) + 1))
     for chain in "xrp", "stellar":
         account, (token, _, other) = ACCOUNTS[chain], TOKENS[chain]
         assert "max_value" in company.refuses(chain, account.trade(ANN[chain], coins(chain, 100) + 1, token))["error"]

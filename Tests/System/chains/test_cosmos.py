@@ -3,7 +3,6 @@
 """Transactions of the Cosmos Hub and Osmosis, against cosmpy."""
 
 import base64
-import hashlib
 import random
 
 import pytest
@@ -21,7 +20,6 @@ from chain_trial import (
     words,
 )
 from cosmos_account import USDC, CosmosAccount, packed
-from cosmpy.crypto.address import Address
 from cosmpy.protos.cosmos.authz.v1beta1 import tx_pb2 as authz
 from cosmpy.protos.cosmos.bank.v1beta1 import tx_pb2 as bank
 from cosmpy.protos.cosmos.distribution.v1beta1 import tx_pb2 as distribution
@@ -146,8 +144,7 @@ def decode(account, transaction):
     document = SignDoc.FromString(base64.b64decode(transaction))
     body, fee = TxBody.FromString(document.body_bytes), AuthInfo.FromString(document.auth_info_bytes).fee
     actions = [each for message in body.messages for each in actions_of(account, message)]
-    collector = if_known(str(Address(hashlib.sha256(b"fee_collector").digest()[:20], account.prefix)))
-    actions += [transfer(account, "pay", collector, coin) for coin in fee.amount if coin.denom != account.denom]
+    actions += [transfer(account, "pay", "the validators", coin) for coin in fee.amount if coin.denom != account.denom]
     return {"from": account.address, "chain_id": document.chain_id,
             "fee": sum(int(coin.amount) for coin in fee.amount if coin.denom == account.denom),
             "actions": actions + [memo(body.memo.encode())] * bool(body.memo)}

@@ -120,7 +120,7 @@ def decode(account, transaction):
     kind = Transaction.Contract.ContractType.Name(contract.type)
     fields = MESSAGES[kind].FromString(contract.parameter.value)
     owner = to_base58check_address(fields.owner_address)
-    fee = (raw.fee_limit + 1000 * (len(account.whole(transaction, bytes(65))) + 64)
+    fee = (raw.fee_limit + 1000 * (len(account.whole(transaction, bytes(68))) + 64)
            + {"TransferContract": 1_100_000, "AccountPermissionUpdateContract": 100 * TRX}.get(kind, 0)
            + TRX * bool(raw.data) + TRX * bool(contract.Permission_id))
     return {"from": owner, "fee": fee, "actions": actions_of(kind, fields, owner) + [memo(raw.data)] * bool(raw.data)}

@@ -157,7 +157,7 @@ def action_of(fields):
         is_any = asset.endswith(fields["Account"]) if "SendMax" in fields else "Paths" in fields
         return action("pay", fields["Destination"], amount, "token" if is_any else asset)
     if fields["TransactionType"] == "TrustSet" and not (
-            fields.keys() & {"QualityIn", "QualityOut"} or fields.get("Flags", 0) & 0xf10000):
+            fields.keys() & {"QualityIn", "QualityOut"} or fields.get("Flags", 0) & 0xf50000):
         return action("trust", if_known(fields["LimitAmount"]["issuer"]), *counted(fields["LimitAmount"]))
     return UNREAD
 

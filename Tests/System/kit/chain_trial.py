@@ -109,7 +109,7 @@ def refuses(wallet, account, transaction, reason, *says):
     """Neither a dry run nor a signature passes, and the message has each of these words."""
     for dry_run in True, False:
         status, answer = wallet.ask("/sign", {"chain": account.chain, "transaction": transaction, "dry_run": dry_run})
-        assert (status, answer.get("reason")) == (400, reason), (answer, transaction)
+        assert (status, answer.get("reason")) == (422 if reason == "foreign_key" else 400, reason), answer
         assert all(word in answer["error"] for word in says), (answer, transaction)
 
 

@@ -20,9 +20,8 @@ def asset(token):
 
 
 class StellarAccount:
-    coin = "XLM", 7
-
     def __init__(self, chain="stellar"):
+        self.coin = "XLM" if chain == "stellar" else "test XLM", 7
         self.chain, self.key = chain, Keypair.from_mnemonic_phrase(PHRASE)
         self.address = self.key.public_key
         self.network = Network.PUBLIC_NETWORK_PASSPHRASE if chain == "stellar" else Network.TESTNET_NETWORK_PASSPHRASE
