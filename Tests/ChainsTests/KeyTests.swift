@@ -74,11 +74,11 @@ struct KeyTests {
     }
 
     @Test(
-        "no chain signs with the key of another coin type, or a digest of what it could read", arguments: Network.all
+        "no chain signs with the key of another coin type, or a digest unless its row says so", arguments: Network.all
     )
     func separation(chain: Network) {
         let digest = "\"\(String(repeating: "ab", count: 32))\""
-        let isRefused = chain.signs.isEmpty || chain.signs.contains(.transaction)
+        let isRefused = !chain.signs.contains(.digest)
         #expect(refusal { try read(.digest, digest, on: chain) }?.reason == (isRefused ? .notSupported : nil))
         for kind in chain.signs {
             let others = Network.all.filter { $0.coinType != chain.coinType }.map { "\($0.defaultPath)" }

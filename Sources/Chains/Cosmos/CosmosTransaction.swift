@@ -11,7 +11,7 @@ import Wallets
 struct CosmosTransaction: AccountTransaction {
     /// `ModeInfo` with a single signer and `SIGN_MODE_DIRECT`.
     private static let directMode: [UInt8] = [0x0A, 2, 0x08, 1]
-    /// Whoever proposes the block. No rule can name them.
+    /// They get the fee. No rule can name them.
     private static let validators = Address(bytes: [], text: "the validators")
 
     let owner: Address?

@@ -41,7 +41,7 @@ struct SuiProgram {
             effects.details.append(Detail("Function", text: Array(function.text.utf8)))
             if function.package == .move(system: 2), function.module == "address_alias" { changesAliases = true }
         }
-        effects.unread("a program that does more than to send parts of the gas coin", bytes, handsOver: changesAliases)
+        effects.unread("a program with more than plain payments of SUI", bytes, handsOver: changesAliases)
         return effects
     }
 

@@ -51,7 +51,9 @@ extension Address {
     /// - Parameter currency: 20 bytes.
     static func xrpToken(_ currency: [UInt8], of issuer: Address) -> Address {
         let code = Array(currency[12..<15])
-        let isPlain = currency == XRPFamily.currency(code) && code.isAlphanumeric() && !code.elementsEqual("XRP".utf8)
+        let isPlain =
+            currency == XRPFamily.currency(code) && code.isAlphanumeric(or: "?!#$%^&*<>(){}[]|")
+            && !code.elementsEqual("XRP".utf8)
         let name = isPlain ? String(decoding: code, as: UTF8.self) : Hex.encode(currency).uppercased()
         return Address(bytes: currency + issuer.bytes, text: "\(name).\(issuer)")
     }

@@ -32,8 +32,8 @@ package struct Features: ContentCondition {
         guard scope.approvals == 0, let stranger = intent.trusted.first(where: { !isListed($0, in: intent) }) else {
             return nil
         }
-        return
-            "Without approvals, it permits trust lines only for \"assets\", not for \(stranger.contract?.description ?? "this")"
+        let token = stranger.contract?.description ?? "this token"
+        return "Without approvals, it permits trust lines only for \"assets\", not for \(token)"
     }
 
     private func isListed(_ token: Asset, in intent: Intent) -> Bool {

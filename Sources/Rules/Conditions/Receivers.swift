@@ -22,7 +22,8 @@ package struct Payee: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Who may be paid, be allowed to take money, or get a stake or an account. The owner of a token account stands for that account.
+/// Who may be paid, be allowed to take money, or get a stake or an account. The owner of a token account stands
+/// for that account.
 package struct Receivers: ContentCondition {
     package static let name = "to"
 
