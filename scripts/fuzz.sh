@@ -33,6 +33,7 @@ build=(swift build -c release --scratch-path "$scratch" --sanitize=fuzzer
     -Xswiftc -enable-testing -Xswiftc -assert-config -Xswiftc Debug)
 # Otherwise Swift handles the crash first, and libFuzzer does not save the input.
 export SWIFT_BACKTRACE=enable=no
+export LSAN_OPTIONS=suppressions=$PWD/Fuzz/leaks.txt
 
 for target in "${targets[@]}"; do
     "${build[@]}" --product "$target" || exit 1

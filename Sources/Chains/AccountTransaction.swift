@@ -5,7 +5,6 @@ import Contract
 import Intent
 import Networks
 import Primitives
-import SecretMemory
 import TextFormats
 import Wallets
 

@@ -5,7 +5,6 @@ import Contract
 import Intent
 import Networks
 import Primitives
-import SecretMemory
 import Wallets
 
 /// The script that demands the signatures of some of several keys.

@@ -4,6 +4,7 @@
 
 import csv
 import io
+import json
 import random
 
 import aptos_account
@@ -13,6 +14,7 @@ import stellar_account
 import tron_account
 import xrp_account
 from chain_trial import PHRASE
+from instances import ROOT
 from rules_trial import entries
 from sui_account import SuiAccount
 
@@ -63,8 +65,13 @@ RULES = {
     "more": [limits("tron", memo=True, also=["staking"]),
              limits("cosmos", memo=True, also=["staking"], chain_ids=["cosmoshub-4"]),
              *(limits(chain, memo=True, also=["trust_lines", "trades"]) for chain in ("xrp", "stellar"))],
-    "unread": [{"chain": chain, "allows": ["unread"], "approvals": 2} for chain in ACCOUNTS],
+    "unread": [{"chain": chain, "allows": ["unread"], "approvals": 2}
+               for chain in (*ACCOUNTS, "ethereum", "solana", "bitcoin_regtest")],
     "delegate": [{"chain": chain, "allows": ["delegate"], "approvals": 2} for chain in ACCOUNTS],
+    "method": [{"chain": "tron", "contract": EXCHANGE["tron"], "method": "deposit(address to,uint256 amount)",
+                "arguments": {"to": {"in": ["self"]}, "amount": {"max": "50 USD", "spends": "USD"}},
+                "max_fee": "20 TRX"}],
+    "heir": [{"chain": "xrp", "allows": ["delegate"], "to": ["Exchange on xrp"], "approvals": 2}],
     "budgets": [{"chain": chain, "budgets": [chain]} for chain in ACCOUNTS] + [
         dollars(chain, budgets=["dollars"]) for chain in TOKENS]}
 BUDGETS = [{"name": chain, "limit": f"100 {account.coin[0]}", "window": "24h"} for chain, account in ACCOUNTS.items()]
@@ -149,6 +156,34 @@ def test_the_memos_of_xrp_do_not_stand_for_the_tag(company):
     memos = [{"Memo": {"MemoData": b"104577".hex()}}]
     for tag in None, "7":
         company.refuses("xrp", ACCOUNTS["xrp"].payment(EXCHANGE["xrp"], 5, memo=tag, Memos=memos))
+
+
+def test_bytes_after_the_arguments_do_not_stand_for_the_note_of_tron(company):
+    company.load("named")
+    tron = ACCOUNTS["tron"]
+    data = tron_account.call_data("transfer(address,uint256)", EXCHANGE["tron"], 5) + b"104577"
+    company.refuses("tron", tron.transaction(
+        tron.contract("TriggerSmartContract", contract_address=tron_account.USDT, data=data)))
+
+
+def test_any_method_of_a_tron_contract_is_judged_by_its_arguments(company):
+    company.load("method")
+    tron = ACCOUNTS["tron"]
+
+    def deposit(receiver, amount):
+        data = tron_account.call_data("deposit(address,uint256)", receiver, amount)
+        return tron.transaction(tron.contract("TriggerSmartContract", contract_address=EXCHANGE["tron"], data=data))
+
+    company.sign("tron", deposit(tron.address, 50 * 10**6))
+    assert "50 USD" in company.refuses("tron", deposit(tron.address, 50 * 10**6 + 1))["error"]
+    assert THIEF["tron"] in company.refuses("tron", deposit(THIEF["tron"], 1))["error"]
+
+
+def test_the_heir_of_an_xrp_account_needs_its_tag(company):
+    company.load("heir")
+    for tag, reason in (104577, "approval_required"), (7, "not_permitted"), (None, "not_permitted"):
+        deletion = ACCOUNTS["xrp"].transaction("AccountDelete", Destination=EXCHANGE["xrp"], DestinationTag=tag)
+        company.refuses("xrp", deletion, reason)
 
 
 def test_send_max_counts_in_full_also_in_a_partial_payment(company):
@@ -241,6 +276,29 @@ def test_members_approve_what_is_unread_but_that_hands_over_no_account(company, 
     for name in NEEDING_A_WORD:
         if name.startswith(chain):
             company.refuses(chain, NEEDING_A_WORD[name], "approval_required")
+
+
+@pytest.mark.parametrize("case", ["evm/type-3", "evm/rule-transfer-with-suffix", "solana/rule-new-account",
+                                  "solana/rule-multisig-signer-is-no-reference", "bitcoin/multisig-second-signature"])
+def test_the_same_word_lets_members_approve_on_ethereum_solana_and_bitcoin(company, case):
+    company.load("unread")
+    request = json.loads((ROOT / f"Tests/Fixtures/chains/{case}.json").read_text())["request"]
+    wanted = company.wallet.refuses("approval_required", "/sign", **request)
+    assert company.wallet.call("/sign", **request, **company.shared.members.approvals(wanted))["signed_transaction"]
+
+
+@pytest.mark.parametrize("chain", [*ACCOUNTS, "dogecoin"])
+def test_the_first_rules_for_each_chain_are_sound(company, chain):
+    shown = company.shared.trial.run("", f"renclave rules new {chain}.json --chain {chain} >&2; "
+                                     f"renclave rules check {chain}.json; renclave rules exposure {chain}.json").stdout
+    assert "unread (ANY transaction" in shown and "One request" in shown and "WARNING" not in shown.upper()
+
+
+def test_unread_needs_approvals(company):
+    members = company.shared.members
+    members.trial.write("open.json", members.document({"name": "open", **company.subjects, **limits("sui"),
+                                                       "allows": ["unread"]}) | {"version": 1})
+    assert "rules[0].approvals" in members.trial.run("", "renclave rules check open.json", 1).stderr
 
 
 @pytest.mark.parametrize("chain", ACCOUNTS)
