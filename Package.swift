@@ -272,7 +272,8 @@ let package = Package(
         .target(name: "VectorKit", path: "Tests/Kits/VectorKit"),
         .target(name: "ProcessKit", dependencies: ["CLinux", "Protocol"], path: "Tests/Kits/ProcessKit"),
         .executableTarget(
-            name: "abi-probe", dependencies: ["ABI", "Intent", "TextFormats"], path: "Tests/Executables/abi-probe"),
+            name: "abi-probe", dependencies: ["ABI", "Chains", "Intent", "Networks", "TextFormats"],
+            path: "Tests/Executables/abi-probe"),
         .executableTarget(name: "sandbox-probe", dependencies: ["CLinux"], path: "Tests/Executables/sandbox-probe"),
         .executableTarget(
             name: "renclave-enclave-rehearsal",

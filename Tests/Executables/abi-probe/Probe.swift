@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import ABI
+import Chains
 import Intent
+import Networks
 import TextFormats
 
 /// Decodes calls for `Tests/System/wallets/test_abi.py`. Each line of the input is a signature, a tab, and call data.
@@ -12,7 +14,11 @@ enum Probe {
     static func main() throws {
         while let parts = readLine()?.split(separator: "\t"), parts.count == 2 {
             let signature = try MethodSignature(String(parts[0]))
-            let call = signature.decode(Hex.decode(String(parts[1])) ?? []) { Address(bytes: $0, text: Hex.encode($0)) }
+            let call = signature.decode(Hex.decode(String(parts[1])) ?? []) { word in
+                ChainAddresses().address(inWord: word, on: .ethereum).map {
+                    Address(bytes: $0.bytes, text: Hex.encode($0.bytes))
+                }
+            }
             let answer = call.map { JSONValue.array([json(.tuple($0.arguments)), .hex($0.rest)]) } ?? .null
             print(String(decoding: answer.compact(), as: UTF8.self))
         }

@@ -66,8 +66,9 @@ def test_a_wrong_or_missing_passphrase_gives_no_address_signature_or_phrase(deve
 
 @pytest.mark.parametrize(("command", "chain", "path", "warns"), [
     ("address --count 2", "ethereum", "m/44h/60h", True), ("address --count 2", "ethereum", "m/44h/60h/0h", False),
-    ("account", "bitcoin", "m/84h/1h/0h", True), ("account", "bitcoin", "m/48h/0h/0h/2h", True),
-    ("account", "litecoin", "m/86h/2h/0h", True), ("account", "ethereum", "m/44h/60h" + "/0" * 7, True),
+    ("account", "bitcoin", "m/84h/1h/0h", True), ("account", "bitcoin", "m/48h/0h/0h/1h", True),
+    ("account", "bitcoin", "m/48h/0h/0h/2h", False), ("account", "litecoin", "m/86h/2h/0h", False),
+    ("account", "dogecoin", "m/48h/3h/0h/2h", True), ("account", "ethereum", "m/44h/60h" + "/0" * 7, True),
     ("account", "bitcoin", "m/84h/0h/0h", False)])
 def test_every_path_that_cannot_be_signed_for_has_a_warning(development, run, command, chain, path, warns):
     ran = run(f"renclave wallet {command} --type a --data 1 --chain {chain} --path {path} --json")
