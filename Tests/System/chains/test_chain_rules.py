@@ -216,6 +216,17 @@ def test_the_audit_log_verifies_and_tells_who_got_what(company):
             for row in csv.DictReader(io.StringIO(shown.stdout)) if row["action"] == "pay"][-len(paid):] == paid
 
 
+def test_rules_and_a_log_of_version_6_still_open(company):
+    def run(command):
+        return company.shared.trial.run("", f"cd '{ROOT}/Tests/Vectors/files/6'; renclave {command}").stdout
+
+    checked = run("rules check rules.json request.json")
+    assert "payouts: permitted" in checked and "Change     4.49999 test BTC" in checked
+    assert "All 10 entries" in run("audit verify audit.jsonl --quorum trial.quorum --receipt answer.json")
+    shown = run("audit show audit.jsonl --quorum trial.quorum")
+    assert all(words in shown for words in ("on cosmos cosmoshub-4", "stake 100 ATOM", "trust 1000 USD", "pay 1.5 USD"))
+
+
 def needing_a_word():
     """Transactions that the rules "more" permit, and the rules "anyone" do not."""
     rows = {f"{chain}-staking": ACCOUNTS[chain].staking(to, coins(chain, 100)) for chain, to in STAKED.items()}
