@@ -218,12 +218,13 @@ def test_the_audit_log_verifies_and_tells_who_got_what(company):
 
 def test_rules_and_a_log_of_version_6_still_open(company):
     def run(command):
-        return company.shared.trial.run("", f"cd '{ROOT}/Tests/Vectors/files/6'; renclave {command}").stdout
+        old = ROOT / "Tests/Vectors/files/6"
+        return company.shared.trial.run("", f"cd '{old}'; renclave {command} --quorum trial.quorum").stdout
 
     checked = run("rules check rules.json request.json")
     assert "payouts: permitted" in checked and "Change     4.49999 test BTC" in checked
-    assert "All 10 entries" in run("audit verify audit.jsonl --quorum trial.quorum --receipt answer.json")
-    shown = run("audit show audit.jsonl --quorum trial.quorum")
+    assert "All 10 entries" in run("audit verify audit.jsonl --receipt answer.json")
+    shown = run("audit show audit.jsonl")
     assert all(words in shown for words in ("on cosmos cosmoshub-4", "stake 100 ATOM", "trust 1000 USD", "pay 1.5 USD"))
 
 
