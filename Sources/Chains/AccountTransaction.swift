@@ -56,6 +56,14 @@ struct Effects: Sendable {
         actions.append(.pay(Transfer(money, to: Receiver(receiver), place: place, remark: remark)))
     }
 
+    mutating func stake(_ money: Money, with receiver: Receiver, place: String?, remark: Wording) {
+        actions.append(.stake(Transfer(money, to: receiver, place: place, remark: remark)))
+    }
+
+    mutating func unstake(_ money: Money?, from source: Address?, _ words: Wording) {
+        actions.append(.unstake(Unstaking(money, from: source, words)))
+    }
+
     /// - Parameter words: completes "It …".
     mutating func handOver(to target: Address?, _ words: Wording) {
         actions.append(.delegate(Delegation(to: target, instruction: nil, words)))
@@ -75,7 +83,7 @@ struct Effects: Sendable {
 
     var handsOver: Bool { actions.contains { if case .delegate = $0 { true } else { false } } }
 
-    /// An empty one is none.
+    /// Adds a memo, unless it is empty.
     mutating func memo(_ bytes: [UInt8], in carrier: Memo.Carrier) {
         if !bytes.isEmpty { actions.append(.memo(Memo(bytes, in: carrier))) }
     }

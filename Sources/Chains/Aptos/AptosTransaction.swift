@@ -55,7 +55,7 @@ struct AptosTransaction: AccountTransaction {
         case 3:
             _ = try reader.moveAddress()
             let call = try reader.option { reader in
-                try require(0, "kind of payload", &reader)
+                try reader.requireFirstCase(of: "kind of payload")
                 return try AptosCall(&reader).effects()
             }
             return (call ?? Effects(), true)
@@ -66,7 +66,7 @@ struct AptosTransaction: AccountTransaction {
 
     /// The form that may have a nonce in place of the sequence.
     private static func versioned(_ reader: inout TransactionReader) throws -> (Effects, isOfMultisig: Bool) {
-        try require(0, "version of the payload", &reader)
+        try reader.requireFirstCase(of: "version of the payload")
         var effects = Effects()
         switch try reader.varint() {
         case 0: effects = try script(&reader)
@@ -74,7 +74,7 @@ struct AptosTransaction: AccountTransaction {
         case 2: effects.unread("an empty payload", [])
         case let number: throw RequestError.unknown("kind of executable", number)
         }
-        try require(0, "version of the configuration", &reader)
+        try reader.requireFirstCase(of: "version of the configuration")
         let multisig = try reader.option { try $0.moveAddress() }
         if let nonce = try reader.option({ try $0.number(UInt64.self) }) {
             effects.details.append(Detail("Nonce", "\(nonce)"))
@@ -95,11 +95,6 @@ struct AptosTransaction: AccountTransaction {
         var effects = Effects()
         effects.unread("a script", bytes)
         return effects
-    }
-
-    private static func require(_ known: UInt64, _ what: String, _ reader: inout TransactionReader) throws {
-        let number = try reader.varint()
-        guard number == known else { throw RequestError.unknown(what, number) }
     }
 
     private static func prefix(_ type: String) -> [UInt8] { ChainHash.sha3(Array("APTOS::\(type)".utf8)) }

@@ -57,16 +57,19 @@ struct CosmosMessages {
             for output in try message.list(2, "outputs") {
                 try ProtobufMessage.whole(output, name: "\(place).outputs") { try pay(&$0, receiver: 1, place) }
             }
-        case .delegate: try stake(amount(&message, 3), with: validator(&message, 2), place, "")
+        case .delegate:
+            try effects.stake(amount(&message, 3), with: Receiver(validator(&message, 2)), place: place, remark: "")
         case .redelegate:
             let source = try validator(&message, 2)
-            try stake(amount(&message, 4), with: validator(&message, 3), place, ", moved from \(source)")
+            try effects.stake(
+                amount(&message, 4), with: Receiver(validator(&message, 3)), place: place,
+                remark: ", moved from \(source)")
         case .undelegate:
             let (source, money) = (try validator(&message, 2), try amount(&message, 3))
-            effects.actions.append(.unstake(Unstaking(money, from: source, "\(money) from \(source)")))
+            effects.unstake(money, from: source, "\(money) from \(source)")
         case .withdrawReward:
             let source = try validator(&message, 2)
-            effects.actions.append(.unstake(Unstaking(nil, from: source, "the rewards from \(source)")))
+            effects.unstake(nil, from: source, "the rewards from \(source)")
         case .grant, .grantAllowance:
             let grantee = try account(&message, 2, "grantee")
             _ = try message.message(3, "grant")
@@ -90,10 +93,6 @@ struct CosmosMessages {
         let coins = try message.list(field + 1, "amount")
         guard !coins.isEmpty else { throw RequestError.malformed("has no amount in \(place)") }
         for coin in coins { try effects.pay(family.money(coin), to: receiver, place: place) }
-    }
-
-    private mutating func stake(_ money: Money, with validator: Address, _ place: String, _ remark: Wording) {
-        effects.actions.append(.stake(Transfer(money, to: Receiver(validator), place: place, remark: remark)))
     }
 
     private func amount(_ message: inout ProtobufMessage, _ field: UInt64) throws -> Money {

@@ -20,6 +20,12 @@ extension TransactionReader {
         return mark == 1 ? try read(&self) : nil
     }
 
+    /// Passes the mark of an enum of which only the first case is known.
+    mutating func requireFirstCase(of what: String) throws {
+        let number = try varint()
+        guard number == 0 else { throw RequestError.unknown(what, number) }
+    }
+
     mutating func moveAddress() throws -> Address { .move(try take(32)) }
 
     /// The name of a module, a function or a type.

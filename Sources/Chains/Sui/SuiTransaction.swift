@@ -23,10 +23,8 @@ struct SuiTransaction: AccountTransaction {
 
     init(bytes: [UInt8]) throws {
         var reader = TransactionReader(bytes)
-        for what in ["version", "kind of transaction"] {
-            let number = try reader.varint()
-            guard number == 0 else { throw RequestError.unknown(what, number) }
-        }
+        try reader.requireFirstCase(of: "version")
+        try reader.requireFirstCase(of: "kind of transaction")
         let (program, written) = try reader.recording(SuiProgram.init)
         effects = try program.effects(bytes: written)
         owner = try reader.moveAddress()

@@ -77,20 +77,23 @@ struct TronContract {
             effects.handOver(to: nil, "replaces the keys and permissions of the account")
         case .freezeBalanceV2:
             let remark: Wording = ", for \(try message.resource(3))"
-            stake(try message.coins(2, "frozen_balance"), Receiver(owner, isOwn: true), remark)
+            effects.stake(
+                try message.coins(2, "frozen_balance"), with: Receiver(owner, isOwn: true), place: nil, remark: remark)
         case .delegateResource:
             let (isLocked, blocks) = (try message.number(5, "lock") != 0, try message.natural(6, "lock_period"))
             let lock: Wording = blocks == 0 ? ", locked for 3 days" : ", locked for \(blocks) blocks"
             let remark: Wording = ", which only borrows their \(try message.resource(2))\(isLocked ? lock : "")"
-            stake(try message.coins(3, "balance"), Receiver(try message.address(4, "receiver_address")), remark)
+            effects.stake(
+                try message.coins(3, "balance"), with: Receiver(try message.address(4, "receiver_address")), place: nil,
+                remark: remark)
         case .unfreezeBalanceV2:
             let money = try message.coins(2, "unfreeze_balance")
-            unstake(money, from: nil, "\(money) that yield \(try message.resource(3))")
+            effects.unstake(money, from: nil, "\(money) that yield \(try message.resource(3))")
         case .unDelegateResource:
             let (money, borrower) = (try message.coins(3, "balance"), try message.address(4, "receiver_address"))
-            unstake(money, from: borrower, "the \(try message.resource(2)) of \(money), from \(borrower)")
-        case .withdrawExpireUnfreeze: unstake(nil, from: nil, "all coins whose waiting time is over")
-        case .withdrawBalance: unstake(nil, from: nil, "the rewards for votes")
+            effects.unstake(money, from: borrower, "the \(try message.resource(2)) of \(money), from \(borrower)")
+        case .withdrawExpireUnfreeze: effects.unstake(nil, from: nil, "all coins whose waiting time is over")
+        case .withdrawBalance: effects.unstake(nil, from: nil, "the rewards for votes")
         }
     }
 
@@ -101,14 +104,6 @@ struct TronContract {
         if try (message.number(5, "call_token_value"), message.number(6, "token_id")) != (0, 0) {
             effects.unread("a call that carries a TRC-10 token", bytes)
         }
-    }
-
-    private mutating func stake(_ money: Money, _ receiver: Receiver, _ remark: Wording) {
-        effects.actions.append(.stake(Transfer(money, to: receiver, place: nil, remark: remark)))
-    }
-
-    private mutating func unstake(_ money: Money?, from source: Address?, _ words: Wording) {
-        effects.actions.append(.unstake(Unstaking(money, from: source, words)))
     }
 }
 
