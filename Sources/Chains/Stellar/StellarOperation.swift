@@ -93,7 +93,7 @@ extension TransactionReader {
         case 16: _ = try stellarAccount() // BeginSponsoringFutureReserves
         case 18: // RevokeSponsorship
             if try choice("kind of sponsorship", among: 0...1) == 0 {
-                try skipLedgerKey()
+                try skipLedgerKey(kind: choice("kind of ledger entry", among: 0...5))
             } else {
                 _ = try (stellarAccount(), signerKey())
             }
@@ -101,11 +101,13 @@ extension TransactionReader {
         case 21: _ = try (stellarAccount(), stellarAsset(), take(8)) // SetTrustLineFlags
         case 22: _ = try take(64) // LiquidityPoolDeposit
         case 23: _ = try take(56) // LiquidityPoolWithdraw
+        case StellarOperation.typesOfContracts:
+            throw RequestError.malformed("has an operation of a smart contract beside other operations")
         default: throw RequestError.unknown("type of operation", type)
         }
     }
 
-    private mutating func skipBalanceID() throws { _ = try (choice("kind of balance", among: 0...0), take(32)) }
+    mutating func skipBalanceID() throws { _ = try (choice("kind of balance", among: 0...0), take(32)) }
 
     /// Always, and, or, not, and two kinds of time. The network permits four levels.
     private mutating func skipPredicate(depth: Int = 1) throws {
@@ -119,8 +121,7 @@ extension TransactionReader {
     }
 
     /// An account, a trust line, an offer, data, a claimable balance, or a pool.
-    private mutating func skipLedgerKey() throws {
-        let kind = try choice("kind of ledger entry", among: 0...5)
+    mutating func skipLedgerKey(kind: UInt32) throws {
         if kind <= 3 { _ = try stellarAccount() }
         switch kind {
         case 1: if try passesPoolMark() { _ = try take(32) } else { _ = try stellarAsset() }

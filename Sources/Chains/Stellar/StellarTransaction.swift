@@ -35,89 +35,29 @@ struct StellarTransaction: AccountTransaction {
         fee = Fee(most, isExact: false, remark: "")
         payload = bytes.dropLast(Self.noSignatures.count)
         self.passphrase = passphrase
-        if type == Self.plain { try readTransaction(&reader) } else { try leaveUnread("a fee bump", &reader) }
+        if type == Self.plain {
+            let content = try StellarContent(&reader, source: source)
+            effects = content.effects
+            order = content.order
+        } else {
+            let (_, inner) = try reader.recording { reader in
+                try reader.part("the inner transaction", Self.skipInnerEnvelope)
+                _ = try reader.choice("extension", among: 0...0)
+            }
+            effects.unread("a fee bump", inner)
+        }
         guard try reader.take(4) == Self.noSignatures else { throw RequestError.alreadySigned() }
         try reader.requireEnd()
     }
 
-    private mutating func readTransaction(_ reader: inout TransactionReader) throws {
-        order = [Detail("Sequence", "\(try reader.bigEndian(UInt64.self))")] + (try Self.conditions(&reader))
-        let memo = try reader.part("the memo", Self.memo)
-        let count = try reader.bigEndian(UInt32.self)
-        guard (1...100).contains(count) else {
-            throw RequestError.malformed("must have 1 to 100 operations")
-        }
-        for index in 0..<count {
-            let place = "operations[\(index)]"
-            let (actor, type) = try reader.part(place) {
-                (try $0.optional { try $0.sourceAccount() }, try $0.bigEndian(UInt32.self))
-            }
-            let isForOther = actor != nil && actor != source
-            if let actor, isForOther { effects.details.append(Detail("Other source", "\(actor), in \(place)")) }
-            if count == 1, StellarOperation.typesOfContracts.contains(type) {
-                try leaveUnread("an operation of a smart contract", &reader)
-                effects.actions += memo
-                return
-            }
-            let (operation, bytes) = try reader.part(place) {
-                try $0.recording { try StellarOperation(type: type, &$0) }
-            }
-            // The key may be a signer of that account too.
-            if isForOther {
-                effects.unread("\(place), for another account,", bytes, handsOver: operation.handsOver)
-            } else {
-                try add(operation, place: place, bytes: bytes)
-            }
-        }
-        effects.actions += memo
-        _ = try reader.choice("extension", among: 0...0)
-    }
-
-    private mutating func add(_ operation: StellarOperation, place: String, bytes: [UInt8]) throws {
-        switch operation {
-        case .pay(let money, let receiver, let remark):
-            try effects.pay(money, to: receiver, place: place, remark: remark)
-        case .trade(let most, let receiver, let least):
-            effects.trades = true
-            try effects.pay(most, to: receiver, place: place, remark: ", at most, for at least \(least)")
-        case .trust(let limit): effects.actions.append(.trust(limit, warning: nil))
-        case .handOver(let target, let words):
-            effects.details.append(Detail(place, data: bytes))
-            effects.handOver(to: target, words)
-        case .unread(let type): effects.unread("\(place), of type \(type),", bytes)
-        }
-    }
-
-    /// All that stands before the signatures.
-    private mutating func leaveUnread(_ what: String, _ reader: inout TransactionReader) throws {
-        effects.unread(what, try reader.take(max(0, reader.rest.count - Self.noSignatures.count)))
-    }
-
-    private static func conditions(_ reader: inout TransactionReader) throws -> [Detail] {
-        func times(_ reader: inout TransactionReader) throws -> Detail {
-            let (start, end) = (try reader.bigEndian(UInt64.self), try reader.bigEndian(UInt64.self))
-            return Detail(
-                "Valid", end == 0 ? "from \(start) s after 1970, without end" : "from \(start) to \(end) s after 1970")
-        }
-        let kind = try reader.choice("kind of preconditions", among: 0...2)
-        guard kind == 2 else { return kind == 0 ? [] : [try times(&reader)] }
-        let valid = try reader.optional(times)
-        // Bounds of ledgers, the lowest sequence, its age in seconds and in ledgers, and further signers.
-        let (_, others) = try reader.recording { reader in
-            _ = try (reader.optional { try $0.take(8) }, reader.optional { try $0.take(8) }, reader.take(12))
-            _ = try reader.array(atMost: 2) { try $0.signerKey() }
-        }
-        return [valid, Detail("Conditions", data: others)].compactMap(\.self)
-    }
-
-    /// A hash stands in hexadecimal digits, which are more than a text can have.
-    private static func memo(_ reader: inout TransactionReader) throws -> [Action] {
-        switch try reader.choice("kind of memo", among: 0...4) {
-        case 0: []
-        case 1: [try reader.opaque(atMost: 28)].filter { !$0.isEmpty }.map { .memo(Memo($0, in: .note)) }
-        case 2: [.memo(Memo(Array("\(try reader.bigEndian(UInt64.self))".utf8), in: .tag))]
-        default: [.memo(Memo(Array(Hex.encode(try reader.take(32)).utf8), in: .note))]
-        }
+    /// The signature of a fee bump only pays the fee: its hash is not that of the inner transaction, which needs
+    /// signatures of its own. So it hands over nothing, even if the inner transaction is this account's and does.
+    private static func skipInnerEnvelope(_ reader: inout TransactionReader) throws {
+        _ = try reader.choice("type of envelope", among: plain...plain)
+        let source = try reader.sourceAccount()
+        _ = try (reader.take(4), StellarContent(&reader, source: source))
+        // Each signature follows the last four bytes of its key.
+        _ = try reader.array(atMost: 20) { try ($0.take(4), $0.opaque(atMost: 64)) }
     }
 
     private var hash: [UInt8] { SHA256.digest(SHA256.digest(Array(passphrase.utf8)) + payload) }

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import TextFormats
+
+/// What follows the source and the fee of a transaction: its sequence, conditions, memo, operations and extension.
+struct StellarContent {
+    private(set) var effects = Effects()
+    let order: [Detail]
+
+    init(_ reader: inout TransactionReader, source: Address) throws {
+        order = [Detail("Sequence", "\(try reader.bigEndian(UInt64.self))")] + (try Self.conditions(&reader))
+        let memo = try reader.part("the memo", Self.memo)
+        let count = try reader.bigEndian(UInt32.self)
+        guard (1...100).contains(count) else {
+            throw RequestError.malformed("must have 1 to 100 operations")
+        }
+        for index in 0..<count {
+            let place = "operations[\(index)]"
+            let (actor, type) = try reader.part(place) {
+                (try $0.optional { try $0.sourceAccount() }, try $0.bigEndian(UInt32.self))
+            }
+            let isForOther = actor != nil && actor != source
+            if let actor, isForOther { effects.details.append(Detail("Other source", "\(actor), in \(place)")) }
+            if count == 1, StellarOperation.typesOfContracts.contains(type) {
+                let (_, bytes) = try reader.recording { reader in
+                    try reader.part(place) { try $0.skipContractOperation(type: type) }
+                    try reader.part("the resources") { try $0.skipContractResources() }
+                }
+                effects.unread("an operation of a smart contract", bytes)
+                effects.actions += memo
+                return
+            }
+            let (operation, bytes) = try reader.part(place) {
+                try $0.recording { try StellarOperation(type: type, &$0) }
+            }
+            // The key may be a signer of that account too.
+            if isForOther {
+                effects.unread("\(place), for another account,", bytes, handsOver: operation.handsOver)
+            } else {
+                try add(operation, place: place, bytes: bytes)
+            }
+        }
+        effects.actions += memo
+        _ = try reader.choice("extension", among: 0...0)
+    }
+
+    private mutating func add(_ operation: StellarOperation, place: String, bytes: [UInt8]) throws {
+        switch operation {
+        case .pay(let money, let receiver, let remark):
+            try effects.pay(money, to: receiver, place: place, remark: remark)
+        case .trade(let most, let receiver, let least):
+            effects.trades = true
+            try effects.pay(most, to: receiver, place: place, remark: ", at most, for at least \(least)")
+        case .trust(let limit): effects.actions.append(.trust(limit, warning: nil))
+        case .handOver(let target, let words):
+            effects.details.append(Detail(place, data: bytes))
+            effects.handOver(to: target, words)
+        case .unread(let type): effects.unread("\(place), of type \(type),", bytes)
+        }
+    }
+
+    private static func conditions(_ reader: inout TransactionReader) throws -> [Detail] {
+        func times(_ reader: inout TransactionReader) throws -> Detail {
+            let (start, end) = (try reader.bigEndian(UInt64.self), try reader.bigEndian(UInt64.self))
+            return Detail(
+                "Valid", end == 0 ? "from \(start) s after 1970, without end" : "from \(start) to \(end) s after 1970")
+        }
+        let kind = try reader.choice("kind of preconditions", among: 0...2)
+        guard kind == 2 else { return kind == 0 ? [] : [try times(&reader)] }
+        let valid = try reader.optional(times)
+        // Bounds of ledgers, the lowest sequence, its age in seconds and in ledgers, and further signers.
+        let (_, others) = try reader.recording { reader in
+            _ = try (reader.optional { try $0.take(8) }, reader.optional { try $0.take(8) }, reader.take(12))
+            _ = try reader.array(atMost: 2) { try $0.signerKey() }
+        }
+        return [valid, Detail("Conditions", data: others)].compactMap(\.self)
+    }
+
+    /// A hash stands in hexadecimal digits, which are more than a text can have.
+    private static func memo(_ reader: inout TransactionReader) throws -> [Action] {
+        switch try reader.choice("kind of memo", among: 0...4) {
+        case 0: []
+        case 1: [try reader.opaque(atMost: 28)].filter { !$0.isEmpty }.map { .memo(Memo($0, in: .note)) }
+        case 2: [.memo(Memo(Array("\(try reader.bigEndian(UInt64.self))".utf8), in: .tag))]
+        default: [.memo(Memo(Array(Hex.encode(try reader.take(32)).utf8), in: .note))]
+        }
+    }
+}
