@@ -9,12 +9,7 @@ import Networks
 struct XRPEffects {
     private enum Kind: UInt64 {
         case payment = 0
-        case accountSet = 3
-        case setRegularKey = 5
-        case signerListSet = 12
         case trustSet = 20
-        case accountDelete = 21
-        case delegateSet = 64
     }
 
     /// The flags that change nothing of what is counted.
@@ -25,9 +20,6 @@ struct XRPEffects {
         /// No rippling.
         static let ofTrustLine: UInt64 = 0x2_0000
     }
-
-    /// Disabling the master key, and naming who may mint for the account.
-    private static let settingsOfPower: Set<UInt64> = [4, 10]
 
     private(set) var effects = Effects()
     private let owner: Address
@@ -49,15 +41,15 @@ struct XRPEffects {
             tag = object.number(14)
             try pay(&object, flags: flags)
         case .trustSet: try trust(&object, flags: flags)
-        case .accountSet, .setRegularKey, .signerListSet, .accountDelete, .delegateSet, nil:
+        case nil:
             tag = object.number(14)
-            if let (target, words) = try Self.handOver(in: fields) {
+            if let handOver = try XRPHandOver(fields) {
                 effects.details.append(Detail("Transaction", data: bytes))
-                effects.handOver(to: target, words)
+                effects.handOver(to: handOver.target, handOver.words)
             } else {
                 let batch = object.take(15, 30)?.inner ?? []
-                let handsOver = try batch.contains { try Self.handOver(in: XRPObject($0.inner)) != nil }
-                effects.unread("a transaction of type \(type)", bytes, handsOver: handsOver)
+                let handOvers = try batch.compactMap { try XRPHandOver(XRPObject($0.inner)) }
+                effects.unread("a transaction of type \(type)", bytes, handsOver: !handOvers.isEmpty)
             }
         }
         effects.actions += attachments.map { .memo(Memo($0, in: .attachment)) }
@@ -120,27 +112,5 @@ struct XRPEffects {
         let risk =
             "the issuer may be able to swap this token for others with the same currency code that the account holds"
         effects.actions.append(.trust(limit.money, warning: limit.money.amount == .zero ? nil : risk))
-    }
-
-    /// Who gets the account, and how; nil if the transaction does not hand it over.
-    private static func handOver(in fields: XRPObject) throws -> (target: Address?, words: Wording)? {
-        var object = fields
-        switch object.take(1, 2).flatMap({ Kind(rawValue: Amount(bytes: $0.value).low) }) {
-        case .setRegularKey:
-            guard let key = try? object.account(8, "RegularKey") else { return (nil, "removes the regular key") }
-            return (key, "lets the key of \(key) sign for the account")
-        case .signerListSet: return (nil, "replaces the list of the account's signers")
-        case .accountDelete:
-            let heir = try object.account(3, "Destination")
-            return (heir, "deletes the account, and gives its XRP to \(heir)")
-        case .delegateSet:
-            let agent = try object.account(5, "Authorize")
-            return (agent, "sets what \(agent) may sign for the account")
-        case .accountSet:
-            let settings = [object.number(33), object.number(34)].compactMap(\.self)
-            guard !settingsOfPower.isDisjoint(with: settings) else { return nil }
-            return (nil, "changes whether the master key signs, or who may mint for the account")
-        case .payment, .trustSet, nil: return nil
-        }
     }
 }

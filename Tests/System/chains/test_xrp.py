@@ -187,6 +187,44 @@ def test_the_largest_amount_of_a_token_does_not_count_as_a_small_one(wallet):
     assert int(answer["intent"]["actions"][0]["amount"]) == 9999999999999999 * 10**95
 
 
+def with_every_field(kind, names):
+    """A hand-over. Lists of objects have an element with all its fields."""
+    rng = random.Random(kind)
+    entry = {"Account": FRIEND, "SignerWeight": 1, "WalletLocator": "ab" * 32}
+    fixed = {"SetFlag": MINTER, "SignerEntries": [{"SignerEntry": entry}], "Sequence": 7, "Fee": "12",
+             "Permissions": [{"Permission": {"PermissionValue": "Payment"}}], "Account": XRP.address,
+             "SigningPubKey": XRP.public_key}
+    return XRP.transaction(kind, **{name: fixed.get(name) or value_of(XRP, rng, name) for name in names})
+
+
+@pytest.mark.parametrize("kind", sorted(HANDOVERS | {"AccountSet"}))
+def test_a_hand_over_may_have_the_fields_of_its_type_and_no_others(wallet, kind):
+    formats = {name: {field["name"] for field in fields} for name, fields in DEFINITIONS["TRANSACTION_FORMATS"].items()}
+    own = sorted(formats[kind] | formats["common"] - {"TransactionType", "TxnSignature"})
+    transaction = with_every_field(kind, own)
+    assert "delegate" in compare(wallet, XRP, transaction, decode(XRP, transaction))
+    others = set().union(*(formats[name] for name in [*HANDOVERS, "AccountSet", "Payment"])) - {*own, "Paths"}
+    for name in sorted(others):
+        refuses(wallet, XRP, with_every_field(kind, [*own, name]), "bad_transaction", "unknown field", kind)
+
+
+def bad_hand_overs():
+    def signers(*entries):
+        return XRP.transaction("SignerListSet", SignerQuorum=1, SignerEntries=[*entries])
+
+    bad, key = "bad_transaction", XRP.transaction("SetRegularKey", RegularKey=FRIEND)
+    parts = [{"RawTransaction": {"TransactionType": "SetRegularKey"} | more} for more in ({}, {"Amount": "5"})]
+    return {
+        "an unknown field of a signer": (signers({"SignerEntry": {"Account": FRIEND, "Amount": "5"}}), bad,
+                                         "SignerEntries", "Amount"),
+        "a memo among the signers": (signers({"Memo": {"Account": FRIEND}}), bad, "unknown field in SignerEntries"),
+        "an unknown field of a permission": (XRP.transaction("DelegateSet", Authorize=FRIEND, Permissions=[
+            {"Permission": {"Amount": "5"}}]), bad, "Permissions", "Amount"),
+        "a short regular key": (key[:-44] + "8813" + key[-38:], bad, "RegularKey"),
+        "an unknown field of a hand-over in a batch": (XRP.transaction("Batch", RawTransactions=parts), bad,
+                                                       "SetRegularKey", "Amount")}
+
+
 def bad_transactions():
     good, bad = XRP.payment(FRIEND, 5), "bad_transaction"
     sequence, amount, fee = "2400000007", "614000000000000005", "68400000000000000C"
@@ -219,7 +257,7 @@ def bad_transactions():
             "Account": FRIEND, "SigningPubKey": "02" + "11" * 32, "TxnSignature": "30"}}]), "already_signed")}
 
 
-BAD = bad_transactions()
+BAD = bad_transactions() | bad_hand_overs()
 
 
 @pytest.mark.parametrize("name", BAD)
