@@ -26,14 +26,16 @@ struct AptosCall {
     /// How the functions of 0x1 begin that change who can sign for an account.
     private static let handOvers = [
         "account::rotate_", "account::offer_", "account::upsert_", "account_abstraction::add_",
-        "multisig_account::create_with_existing_account",
+        "multisig_account::create_with_existing_account", "multisig_account::add_owner",
+        "multisig_account::remove_owner", "multisig_account::swap_owner",
+        "multisig_account::update_signatures_required",
     ]
 
     private let function: MoveName
     private let arguments: [[UInt8]]
 
     init(_ reader: inout TransactionReader) throws {
-        function = try MoveName(&reader)
+        function = try MoveName(&reader, of: .aptos)
         arguments = try reader.vector { try $0.counted() }
         try Effects.requireFew(arguments.count)
     }

@@ -9,8 +9,10 @@ import Wallets
 
 /// A `RawTransaction`.
 struct AptosTransaction: AccountTransaction {
-    /// The lengths of a script's arguments by their kinds: numbers, an address and a truth value.
-    private static let argumentLengths: [UInt64: Int] = [0: 1, 1: 8, 2: 16, 3: 32, 5: 1, 6: 2, 7: 4, 8: 32]
+    /// The lengths of a script's arguments by their kinds: numbers without a sign, an address, and numbers with one.
+    private static let argumentLengths: [UInt64: Int] = [
+        0: 1, 1: 8, 2: 16, 3: 32, 6: 2, 7: 4, 8: 32, 10: 1, 11: 2, 12: 4, 13: 8, 14: 16, 15: 32,
+    ]
 
     let owner: Address?
     let fee: Fee
@@ -54,12 +56,19 @@ struct AptosTransaction: AccountTransaction {
         case 2: return (try AptosCall(&reader).effects(), false)
         case 3:
             _ = try reader.moveAddress()
-            let call = try reader.option { reader in
-                try reader.requireFirstCase(of: "kind of payload")
-                return try AptosCall(&reader).effects()
-            }
-            return (call ?? Effects(), true)
+            return (try reader.option(multisigCall) ?? Effects(), true)
         case 4: return try versioned(&reader)
+        // Members could not even see the bytes that they approve, and a hand-over would pass as something else.
+        case 5:
+            throw RequestError(.notSupported, "transaction", "has an encrypted payload", hint: "send it unencrypted")
+        case let number: throw RequestError.unknown("kind of payload", number)
+        }
+    }
+
+    private static func multisigCall(_ reader: inout TransactionReader) throws -> Effects {
+        switch try reader.varint() {
+        case 0: try AptosCall(&reader).effects()
+        case 1: try script(&reader)
         case let number: throw RequestError.unknown("kind of payload", number)
         }
     }
@@ -74,27 +83,44 @@ struct AptosTransaction: AccountTransaction {
         case 2: effects.unread("an empty payload", [])
         case let number: throw RequestError.unknown("kind of executable", number)
         }
-        try reader.requireFirstCase(of: "version of the configuration")
+        let version = try reader.varint()
+        guard version <= 1 else { throw RequestError.unknown("version of the configuration", version) }
         let multisig = try reader.option { try $0.moveAddress() }
         if let nonce = try reader.option({ try $0.number(UInt64.self) }) {
             effects.details.append(Detail("Nonce", "\(nonce)"))
         }
+        if version == 1, let request = try reader.option({ try $0.recording(skipHigherLimits).1 }) {
+            effects.unread("a request for higher limits of gas", request)
+        }
         return (effects, multisig != nil)
+    }
+
+    /// The stake that backs the request, in the sender's own pool or in a named one, and two factors.
+    private static func skipHigherLimits(_ reader: inout TransactionReader) throws {
+        let backing = try reader.varint()
+        guard backing <= 2 else { throw RequestError.unknown("kind of request for higher limits", backing) }
+        if backing != 0 { _ = try reader.moveAddress() }
+        try reader.requireFirstCase(of: "version of the limits")
+        _ = try reader.take(16)
     }
 
     private static func script(_ reader: inout TransactionReader) throws -> Effects {
         let (_, bytes) = try reader.recording { reader in
-            _ = try (reader.counted(), reader.vector { try MoveType(&$0) })
-            _ = try reader.vector { reader in
-                let kind = try reader.varint()
-                if let length = argumentLengths[kind] { return try reader.take(length) }
-                guard kind == 4 || kind == 9 else { throw RequestError.unknown("kind of argument", kind) }
-                return try reader.counted()
-            }
+            _ = try (reader.counted(), reader.vector { try MoveType(&$0, of: .aptos) }, reader.vector(skipArgument))
         }
         var effects = Effects()
         effects.unread("a script", bytes)
         return effects
+    }
+
+    private static func skipArgument(_ reader: inout TransactionReader) throws {
+        switch try reader.varint() {
+        case 4, 9: _ = try reader.counted()
+        case 5: if case let truth = try reader.byte(), truth > 1 { throw RequestError.unknown("truth value", truth) }
+        case let kind:
+            guard let length = argumentLengths[kind] else { throw RequestError.unknown("kind of argument", kind) }
+            _ = try reader.take(length)
+        }
     }
 
     private static func prefix(_ type: String) -> [UInt8] { ChainHash.sha3(Array("APTOS::\(type)".utf8)) }

@@ -48,6 +48,11 @@ extension Address {
     static func move(system number: UInt8) -> Address { move([UInt8](repeating: 0, count: 31) + [number]) }
 }
 
+/// The chains have different kinds of types.
+enum MoveDialect {
+    case aptos, sui
+}
+
 /// A function or a struct, with its type arguments.
 struct MoveName: Sendable {
     /// The chains permit less.
@@ -58,11 +63,11 @@ struct MoveName: Sendable {
     let name: String
     let types: [MoveType]
 
-    init(_ reader: inout TransactionReader, depth: Int = 0) throws {
+    init(_ reader: inout TransactionReader, of dialect: MoveDialect, depth: Int = 0) throws {
         package = try reader.moveAddress()
         module = try reader.identifier()
         name = try reader.identifier()
-        types = try reader.vector { try MoveType(&$0, depth: depth + 1) }
+        types = try reader.vector { try MoveType(&$0, of: dialect, depth: depth + 1) }
     }
 
     fileprivate static func require(depth: Int) throws {
@@ -87,16 +92,36 @@ indirect enum MoveType: Sendable {
     private static let plainNames: [UInt64: String] = [
         0: "bool", 1: "u8", 2: "u64", 3: "u128", 4: "address", 5: "signer", 8: "u16", 9: "u32", 10: "u256",
     ]
+    /// As the node numbers them. Aptos's library for TypeScript begins at 11, which the node reads as a function.
+    private static let signedNames: [UInt64: String] = [
+        12: "i8", 13: "i16", 14: "i32", 15: "i64", 16: "i128", 17: "i256",
+    ]
 
-    init(_ reader: inout TransactionReader, depth: Int = 0) throws {
+    init(_ reader: inout TransactionReader, of dialect: MoveDialect, depth: Int = 0) throws {
         try MoveName.require(depth: depth)
         switch try reader.varint() {
-        case 6: self = .vector(try MoveType(&reader, depth: depth + 1))
-        case 7: self = .structure(try MoveName(&reader, depth: depth))
+        case 6: self = .vector(try MoveType(&reader, of: dialect, depth: depth + 1))
+        case 7: self = .structure(try MoveName(&reader, of: dialect, depth: depth))
+        case 11 where dialect == .aptos: self = .plain(try Self.function(&reader, depth: depth + 1))
         case let number:
-            guard let name = Self.plainNames[number] else { throw RequestError.unknown("kind of type", number) }
+            let signed = dialect == .aptos ? Self.signedNames[number] : nil
+            guard let name = Self.plainNames[number] ?? signed else {
+                throw RequestError.unknown("kind of type", number)
+            }
             self = .plain(name)
         }
+    }
+
+    /// The type of a function: its parameters, its results, and a byte of abilities.
+    private static func function(_ reader: inout TransactionReader, depth: Int) throws -> String {
+        func parameter(_ reader: inout TransactionReader) throws -> String {
+            let (marks, kind) = (["&", "&mut ", ""], Int(try reader.byte()))
+            guard kind < marks.count else { throw RequestError.unknown("kind of parameter", kind) }
+            return marks[kind] + (try MoveType(&reader, of: .aptos, depth: depth).text)
+        }
+        let parameters = try reader.vector(parameter).joined(separator: ", ")
+        let results = try reader.vector(parameter).joined(separator: ", ")
+        return "|\(parameters)|(\(results)) with abilities \(try reader.byte())"
     }
 
     var text: String {

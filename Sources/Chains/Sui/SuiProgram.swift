@@ -81,18 +81,22 @@ struct SuiProgram {
         case 1:
             switch try reader.varint() {
             case 0, 2: _ = try reader.objectReference()
-            // A shared object has an id, its first version, and whether it may change.
-            case 1: _ = try reader.take(41)
+            case 1:
+                // A shared object has an id, its first version, and one of three ways in which it may change.
+                let (_, access) = try (reader.take(40), reader.varint())
+                guard access <= 2 else { throw RequestError.unknown("kind of access to an object", access) }
             case let number: throw RequestError.unknown("kind of object", number)
             }
         case 2:
-            // The most that is taken, the type of the balance, and whether it is the sender's or the sponsor's.
+            // The most that is taken, the type of the balance, and whose it is: the sender's, the sponsor's, or that
+            // of a funder who has given the sender an allowance.
             let (limit, _, balance, _, source) = try (
-                reader.varint(), reader.take(8), reader.varint(), MoveType(&reader), reader.varint()
+                reader.varint(), reader.take(8), reader.varint(), MoveType(&reader, of: .sui), reader.varint()
             )
-            guard limit == 0, balance == 0, source <= 1 else {
+            guard limit == 0, balance == 0, source <= 2 else {
                 throw RequestError.malformed("has an unknown kind of withdrawal")
             }
+            if source == 2 { _ = try (reader.moveAddress(), reader.moveAddress()) }
         case let number: throw RequestError.unknown("kind of input", number)
         }
         return nil
@@ -102,14 +106,14 @@ struct SuiProgram {
         func skipPackage() throws { _ = try (reader.vector { try $0.counted() }, reader.vector { try $0.take(32) }) }
         switch try reader.varint() {
         case 0:
-            let function = try MoveName(&reader)
+            let function = try MoveName(&reader, of: .sui)
             _ = try reader.vector(argument)
             return .call(function)
         case 1: return .transfer(try reader.vector(argument), to: try argument(&reader))
         case 2: return .split(try argument(&reader), amounts: try reader.vector(argument))
         case 3: _ = try (argument(&reader), reader.vector(argument)) // MergeCoins
         case 4: try skipPackage() // Publish
-        case 5: _ = try (reader.option { try MoveType(&$0) }, reader.vector(argument)) // MakeMoveVec
+        case 5: _ = try (reader.option { try MoveType(&$0, of: .sui) }, reader.vector(argument)) // MakeMoveVec
         case 6: _ = try (skipPackage(), reader.take(32), argument(&reader)) // Upgrade
         case let number: throw RequestError.unknown("command", number)
         }

@@ -44,13 +44,24 @@ struct SuiTransaction: AccountTransaction {
         switch try reader.varint() {
         case 0: return []
         case 1: return [Detail("Last epoch", "\(try reader.number(UInt64.self))")]
-        case 2:
-            // Bounds of epochs and of time, the chain, and a nonce.
-            let (_, bytes) = try reader.recording { reader in
-                try (reader.list(4) { try $0.option { try $0.take(8) } }, reader.digest(), reader.take(4))
-            }
+        case 2: return [Detail("Valid during", data: try reader.recording(skipBounds).1)]
+        case 3:
+            let (_, bytes) = try reader.recording { try (skipBounds(&$0), $0.option(skipProposers)) }
             return [Detail("Valid during", data: bytes)]
         case let number: throw RequestError.unknown("kind of expiration", number)
+        }
+    }
+
+    /// Bounds of epochs and of time, the chain, and a nonce.
+    private static func skipBounds(_ reader: inout TransactionReader) throws {
+        _ = try (reader.list(4) { try $0.option { try $0.take(8) } }, reader.digest(), reader.take(4))
+    }
+
+    /// An epoch, and the places in its committee of the validators who may propose the transaction.
+    private static func skipProposers(_ reader: inout TransactionReader) throws {
+        let (_, places) = try (reader.take(8), reader.vector { try $0.number(UInt32.self) })
+        guard !places.isEmpty, zip(places, places.dropFirst()).allSatisfy({ $0 < $1 }) else {
+            throw RequestError.malformed("must have one or more proposers, in rising order")
         }
     }
 

@@ -35,7 +35,9 @@ HANDOVERS = [
     "account::offer_rotation_capability", "account::offer_signer_capability",
     "account::upsert_ed25519_backup_key_on_keyless_account", "account_abstraction::add_authentication_function",
     "multisig_account::create_with_existing_account", "multisig_account::create_with_existing_account_call",
-    "multisig_account::create_with_existing_account_and_revoke_auth_key"]
+    "multisig_account::create_with_existing_account_and_revoke_auth_key", "multisig_account::add_owners",
+    "multisig_account::remove_owner", "multisig_account::swap_owners_and_update_signatures_required",
+    "multisig_account::update_signatures_required"]
 
 
 def finished(account, rng, payload):
@@ -114,6 +116,38 @@ def test_a_transfer_of_a_multisig_account_is_unread(wallet):
         assert [each["action"] for each in actions(wallet, transaction)] == ["unread"]
 
 
+TRANSFER = serialized(entry("0x1::aptos_account::transfer", FRIEND, 5)).hex()
+ADD_OWNER = serialized(entry("0x1::multisig_account::add_owner", FRIEND)).hex()
+SWAP = serialized(entry("0x5::pool::swap")).hex()[:-4]
+FACTORS = "00" + serialized(200).hex() * 2
+SIGNED = "06" + "".join(f"{10 + place:02x}" + "ff" * 2**place for place in range(6))
+# Payloads that the library lacks, and their actions.
+NEWER = {
+    "a nonce": ("040001" + TRANSFER + "000001" + "07" * 8, ["pay"]),
+    "the second configuration": ("040001" + TRANSFER + "01000000", ["pay"]),
+    "higher limits by its pool": ("040001" + TRANSFER + "0100000100" + FACTORS, ["pay", "unread"]),
+    "higher limits by a named pool": ("040001" + TRANSFER + "0100000102" + USDC[2:] + FACTORS, ["pay", "unread"]),
+    "the second configuration of a multisig account": ("040001" + TRANSFER + "0101" + USDC[2:] + "0000", ["unread"]),
+    "a script of a multisig account": ("03" + USDC[2:] + "0101" + "01aa0000", ["unread"]),
+    "a new owner of a multisig account": ("03" + USDC[2:] + "0100" + ADD_OWNER, ["delegate"]),
+    "arguments with a sign": ("00" + "01aa00" + SIGNED, ["unread"]),
+    "types with a sign": ("02" + SWAP + "060c0d0e0f1011" + "00", ["unread"]),
+    "the type of a function": ("02" + SWAP + "01" + "0b" + "0200020104" + "01020c" + "03" + "00", ["unread"])}
+
+
+def with_payload(payload):
+    return replaced(APTOS.payment(FRIEND, 5), "02" + TRANSFER, payload)
+
+
+@pytest.mark.parametrize("name", NEWER)
+def test_payloads_that_are_newer_than_the_library_are_read(wallet, name):
+    payload, words = NEWER[name]
+    transaction = with_payload(payload)
+    assert [each["action"] for each in actions(wallet, transaction)] == words
+    refuses(wallet, APTOS, transaction + "00", "trailing_bytes")
+    refuses_every_part(wallet, APTOS, bytes.fromhex(transaction), bytes.hex)
+
+
 def test_coins_that_differ_only_in_their_type_arguments_have_no_common_name(wallet):
     first, second = (actions(wallet, APTOS.transaction(entry(
         "0x1::coin::transfer", FRIEND, 5, types=[f"0x5::pool::Share<0x5::coins::{name}>"])))[0] for name in "AB")
@@ -128,6 +162,12 @@ def bad_transactions():
         "an unknown payload": (good[:80] + "09" + good[82:], bad, "payload", "unknown"),
         "an unknown type": (replaced(coins, name + "0107", name + "0163"), bad, "unknown"),
         "types that nest without end": (replaced(coins, name + "0107", name + "01" + "06" * 5000 + "07"), bad),
+        "functions that nest without end": (with_payload("02" + SWAP + "01" + "0b0102" * 5000), bad, "deep"),
+        "an unknown parameter": (with_payload("02" + SWAP + "01" + "0b010302"), bad, "unknown", "parameter"),
+        "an unknown configuration": (with_payload("040001" + TRANSFER + "02000000"), bad, "configuration"),
+        "an unknown request": (with_payload("040001" + TRANSFER + "0100000103" + FACTORS), bad, "higher limits"),
+        "a truth value of 2": (with_payload("00" + "01aa00" + "010502"), bad, "truth value"),
+        "an encrypted payload": (with_payload("0500" + "ab" * 200), "not_supported", "encrypted"),
         "an overlong payload number": (good[:80] + "8200" + good[82:], bad, "shortest"),
         "an overlong length": (replaced(good, name, "8800" + name[2:]), bad, "shortest"),
         "four billion arguments": (replaced(good, name + "0002", name + "00ffffffff0f"), bad),

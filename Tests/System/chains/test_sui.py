@@ -125,10 +125,40 @@ def test_any_other_command_makes_all_unread(wallet, name):
     assert compare(wallet, SUI, transaction, decode(SUI, transaction)) == {"unread"}
 
 
+def with_proposers(*places):
+    """The library lacks this expiry. It is `ValidDuring`, and then perhaps an epoch and places in its committee."""
+    bounds = bcs.ValidDuring(bcs.O64(900), bcs.O64(901), bcs.O64(None), bcs.O64(None), bcs.Digest([9] * 32), 7)
+    proposers = b"\1" + bcs.U64.encode(900) + bytes([len(places)]) + b"".join(map(bcs.U32.encode, places))
+    return base64.b64decode(SUI.payment(FRIEND, 5))[:-1] + b"\3" + bounds.serialize() + proposers
+
+
+def withdrawal(source):
+    builder = Builder()
+    OTHERS["a withdrawal"](builder)
+    own = WITHDRAWAL.serialize()
+    return replaced(base64.b64decode(SUI.transaction(builder)), own, own[:-1] + source)
+
+
+NEWER = {"two proposers": (with_proposers(3, 8), "pay"), "any proposer": (with_proposers()[:-10] + b"\0", "pay"),
+         "a withdrawal under an allowance": (withdrawal(b"\2" + b"\7" * 32 + b"\x08" * 32), "unread")}
+
+
+@pytest.mark.parametrize("name", NEWER)
+def test_forms_that_are_newer_than_the_library_are_signed(wallet, name):
+    content, word = NEWER[name]
+    request = {"chain": "sui", "transaction": to_base64(content)}
+    assert [each["action"] for each in wallet.call("/sign", dry_run=True, **request)["intent"]["actions"]] == [word]
+    assert wallet.call("/sign", **request)["signature"] == SUI.key.new_sign_secure(to_base64(content))
+    refuses(wallet, SUI, to_base64(content + b"\0"), "trailing_bytes")
+    refuses_every_part(wallet, SUI, content, to_base64)
+
+
 def bad_transactions():
     content, bad = base64.b64decode(SUI.payment(FRIEND, 5)), "bad_transaction"
     amount, split = b"\0\x08" + bcs.U64.encode(5), b"\2\2\0\1\1\0\0"
     call = base64.b64decode(SUI.transaction(move_call(Builder(), "0x3::pool::swap", types=["u64"])))
+    builder = Builder()
+    with_shared = base64.b64decode(SUI.transaction(move_call(builder, "0x3::pool::swap", shared(builder, "0x5"))))
 
     def changed(old, new, content=content):
         return to_base64(replaced(content, old, new))
@@ -141,6 +171,11 @@ def bad_transactions():
         "an unknown argument": (changed(split, b"\2\2\x09" + split[3:]), bad, "unknown"),
         "an unknown expiry": (to_base64(content[:-1] + b"\x09"), bad, "unknown"),
         "an unknown type": (changed(b"swap\1\2", b"swap\1\x63", call), bad, "unknown"),
+        "a type of Aptos": (changed(b"swap\1\2", b"swap\1\x0c", call), bad, "unknown"),
+        "an unknown source of a withdrawal": (to_base64(withdrawal(b"\3")), bad, "withdrawal"),
+        "an unknown access to an object": (to_base64(with_shared[:45] + b"\3" + with_shared[46:]), bad, "access"),
+        "an empty list of proposers": (to_base64(with_proposers()), bad, "proposers"),
+        "proposers out of order": (to_base64(with_proposers(8, 3)), bad, "proposers"),
         "types that nest without end": (changed(b"swap\1\2", b"swap\1" + b"\6" * 5000 + b"\2", call), bad),
         "an overlong length": (changed(amount, b"\0\x88\0" + amount[2:]), bad, "shortest"),
         "an overlong version": (to_base64(b"\x80\0" + content[1:]), bad, "shortest"),
