@@ -67,7 +67,7 @@ struct CosmosTransaction: AccountTransaction {
                 memo = try body.bytes(2, "memo")
                 let height = try body.number(3, "timeout_height")
                 if height != 0 { order.append(Detail("Last block", "\(height)")) }
-                if try body.number(4, "unordered") != 0 { order.append(Detail("Unordered", "yes")) }
+                if try body.flag(4, "unordered") { order.append(Detail("Unordered", "yes")) }
                 guard let time = try body.message(5, "timeout_timestamp") else { return }
                 let (seconds, nanoseconds) = try ProtobufMessage.whole(time, name: "timeout_timestamp") {
                     (try $0.number(1, "seconds"), try $0.number(2, "nanos"))

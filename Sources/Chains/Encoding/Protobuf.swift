@@ -59,8 +59,13 @@ struct ProtobufMessage {
     ) throws -> Value {
         var message = try ProtobufMessage(bytes, name: name)
         let value = try read(&message)
-        if let number = message.fields.keys.min() { throw RequestError.unknown("field in \(name)", number) }
+        try message.requireNoOther()
         return value
+    }
+
+    /// Refuses the fields that no one has asked for.
+    func requireNoOther() throws {
+        if let number = fields.keys.min() { throw RequestError.unknown("field in \(name)", number) }
     }
 
     /// 0 if it is absent.
@@ -79,6 +84,13 @@ struct ProtobufMessage {
         let number = try number(field, label)
         guard number <= Int64.max else { throw refusal(label, "below zero") }
         return number
+    }
+
+    /// A truth value. A node takes any number but 0 as true.
+    mutating func flag(_ field: UInt64, _ label: String) throws -> Bool {
+        let number = try number(field, label)
+        guard number <= 1 else { throw refusal(label, "in another than its shortest form") }
+        return number == 1
     }
 
     /// Bytes or a text; empty if it is absent.

@@ -47,22 +47,21 @@ struct TronContract {
             (try $0.natural(1, "type"), try $0.message(2, "parameter"), try $0.natural(5, "Permission_id"))
         }
         let (url, value) = try ProtobufMessage.any(parameter ?? [], name: "parameter")
-        var head = try ProtobufMessage(value, name: "its contract")
-        owner = try head.address(Self.typesWithOwnerSecond.contains(type) ? 2 : 1, "owner_address")
-        self.permission = permission
-        price = Kind(rawValue: type)?.price ?? 0
-        guard let kind = Kind(rawValue: type) else {
-            try head.requireCanonical()
-            effects.details.append(Detail("Contract", text: url))
-            effects.unread("a contract of type \(type)", value)
-            return
-        }
-        guard url.elementsEqual("type.googleapis.com/protocol.\(kind.name)Contract".utf8) else {
+        let kind = Kind(rawValue: type)
+        if let kind, !url.elementsEqual("type.googleapis.com/protocol.\(kind.name)Contract".utf8) {
             throw RequestError.malformed("has a type_url that does not agree with its type, \(kind.name)Contract")
         }
-        try ProtobufMessage.whole(value, name: "\(kind.name)Contract") { message in
-            _ = try message.bytes(1, "owner_address")
+        var message = try ProtobufMessage(value, name: kind.map { "\($0.name)Contract" } ?? "its contract")
+        owner = try message.address(Self.typesWithOwnerSecond.contains(type) ? 2 : 1, "owner_address")
+        self.permission = permission
+        price = kind?.price ?? 0
+        if let kind {
             try read(kind, &message, value)
+            try message.requireNoOther()
+        } else {
+            try message.requireCanonical()
+            effects.details.append(Detail("Contract", text: url))
+            effects.unread("a contract of type \(type)", value)
         }
     }
 
@@ -72,7 +71,8 @@ struct TronContract {
             try effects.pay(message.coins(3, "amount"), to: message.address(2, "to_address"), place: nil)
         case .triggerSmart: try call(&message, bytes)
         case .accountPermissionUpdate:
-            _ = try (message.message(2, "owner"), message.message(3, "witness"), message.list(4, "actives"))
+            let single = try [message.message(2, "owner"), message.message(3, "witness")].compactMap(\.self)
+            try (single + message.list(4, "actives")).forEach(Self.requirePermission)
             effects.details.append(Detail("Permissions", data: bytes))
             effects.handOver(to: nil, "replaces the keys and permissions of the account")
         case .freezeBalanceV2:
@@ -80,7 +80,7 @@ struct TronContract {
             effects.stake(
                 try message.coins(2, "frozen_balance"), with: Receiver(owner, isOwn: true), place: nil, remark: remark)
         case .delegateResource:
-            let (isLocked, blocks) = (try message.number(5, "lock") != 0, try message.natural(6, "lock_period"))
+            let (isLocked, blocks) = (try message.flag(5, "lock"), try message.natural(6, "lock_period"))
             let lock: Wording = blocks == 0 ? ", locked for 3 days" : ", locked for \(blocks) blocks"
             let remark: Wording = ", which only borrows their \(try message.resource(2))\(isLocked ? lock : "")"
             effects.stake(
@@ -94,6 +94,21 @@ struct TronContract {
             effects.unstake(money, from: borrower, "the \(try message.resource(2)) of \(money), from \(borrower)")
         case .withdrawExpireUnfreeze: effects.unstake(nil, from: nil, "all coins whose waiting time is over")
         case .withdrawBalance: effects.unstake(nil, from: nil, "the rewards for votes")
+        }
+    }
+
+    private static func requirePermission(_ bytes: [UInt8]) throws {
+        try ProtobufMessage.whole(bytes, name: "Permission") { fields in
+            // That of the owner, that of a witness, or an active one.
+            let type = try fields.number(1, "type")
+            guard type <= 2 else { throw RequestError.unknown("type of permission", type) }
+            _ = try (fields.number(2, "id"), fields.bytes(3, "permission_name"), fields.number(4, "threshold"))
+            _ = try (fields.number(5, "parent_id"), fields.bytes(6, "operations"))
+            for key in try fields.list(7, "keys") {
+                _ = try ProtobufMessage.whole(key, name: "Key") {
+                    try ($0.address(1, "address"), $0.number(2, "weight"))
+                }
+            }
         }
     }
 

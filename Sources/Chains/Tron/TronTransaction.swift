@@ -46,20 +46,17 @@ struct TronTransaction: AccountTransaction {
     }
 
     init(bytes: [UInt8]) throws {
-        // A whole transaction has `raw_data` in field 1, and its signatures in field 2.
-        if var whole = try? ProtobufMessage(bytes, name: "Transaction"),
-            (try? whole.list(2, "signature"))?.first?.count == 65
-        {
-            throw RequestError.alreadySigned()
-        }
-        let raw = try ProtobufMessage.whole(bytes, name: "raw_data") { raw in
-            (
-                block: try raw.bytes(1, "ref_block_bytes"), hash: try raw.bytes(4, "ref_block_hash"),
-                expiration: try raw.natural(8, "expiration"), note: try raw.bytes(10, "data"),
-                contract: try raw.message(11, "contract"), timestamp: try raw.natural(14, "timestamp"),
-                feeLimit: try raw.natural(18, "fee_limit")
-            )
-        }
+        var message = try ProtobufMessage(bytes, name: "raw_data")
+        // `raw_data` has no field 2. A whole transaction has its signatures there.
+        var whole = message
+        if (try? whole.list(2, "signature"))?.first?.count == 65 { throw RequestError.alreadySigned() }
+        let raw = (
+            block: try message.bytes(1, "ref_block_bytes"), hash: try message.bytes(4, "ref_block_hash"),
+            expiration: try message.natural(8, "expiration"), note: try message.bytes(10, "data"),
+            contract: try message.message(11, "contract"), timestamp: try message.natural(14, "timestamp"),
+            feeLimit: try message.natural(18, "fee_limit")
+        )
+        try message.requireNoOther()
         guard raw.block.count == 2, raw.hash.count == 8, let written = raw.contract else {
             throw RequestError.malformed("must have ref_block_bytes of 2 bytes, ref_block_hash of 8, and a contract")
         }

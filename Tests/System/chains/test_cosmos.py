@@ -171,6 +171,7 @@ def bad_encodings():
         "an unknown field of the body": (COSMOS.document(parts, body_bytes=body + b"\x48\1"), bad, "unknown"),
         "an unknown field of auth_info": (COSMOS.document(parts, auth_info_bytes=signers + b"\x48\1"), bad, "unknown"),
         "an unknown field of a message": (message(send.value + b"\x20\1"), bad, "unknown"),
+        "a truth value of 2": (COSMOS.document(parts, body_bytes=body + b"\x20\2"), bad, "unordered", "shortest"),
         "two account numbers": (to_base64(content + last_field), bad, "account_number", "twice"),
         "two memos": (COSMOS.document(parts, body_bytes=body + body[-4:]), bad, "memo", "twice"),
         "two senders": (message(sender + send.value), bad, "from_address", "twice"),

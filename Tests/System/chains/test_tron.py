@@ -154,7 +154,17 @@ def bad_transactions():
     def inside(change):
         return TRON.transaction(transfer_with(change))
 
+    def changed(contract, old, new):
+        contract.parameter.value = replaced(contract.parameter.value, old, new)
+        return TRON.transaction(contract)
+
+    locked = TRON.contract("DelegateResourceContract", balance=5, receiver_address=FRIEND, lock=True)
     return {
+        "a truth value of 2": (changed(locked, b"\x28\1", b"\x28\2"), bad, "lock", "shortest"),
+        "an unknown type of permission": (changed(TRON.permissions(FRIEND), b"\x08\2\x10\2", b"\x08\3\x10\2"), bad,
+                                          "type of permission"),
+        "an unknown field of a permission": (changed(TRON.permissions(FRIEND), b"owner\x20", b"owner\x40"), bad,
+                                             "Permission"),
         "an unknown field": (good + "f80101", bad, "unknown"),
         "scripts": (TRON.transaction(transfer_with(), scripts=b"x"), bad, "unknown"),
         "a provider": (TRON.transaction(with_provider), bad, "unknown"),
