@@ -18,7 +18,7 @@ struct SignablePSBT: Signable {
     private let namedPath: DerivationPath?
 
     init(_ request: SigningRequest, format: BitcoinFormat) throws {
-        let original = try PSBT(request.content)
+        let original = try PSBT(request.content, refusingMWEB: format.hasMWEB)
         let psbt = try request.foreignInputs.fingerprint.map(original.withoutOthers) ?? original
         let foreign = request.foreignInputs == .refused ? [] : psbt.foreignInputs
         let spending = try BitcoinSpending(psbt, foreignInputs: Set(foreign), on: request.network, format: format)

@@ -30,7 +30,7 @@ struct PSBT: Sendable {
 
     static let magic = Array("psbt".utf8) + [0xFF]
 
-    private static let transactionKey: UInt8 = 0
+    static let transactionKey: UInt8 = 0
     private static let versionKey: UInt8 = 0xFB
 
     let transaction: BitcoinTransaction
@@ -38,19 +38,22 @@ struct PSBT: Sendable {
     var inputs: [[Entry]]
     let outputs: [[Entry]]
 
-    init(_ bytes: [UInt8]) throws {
+    /// - Parameter refusingMWEB: on a network that has it.
+    init(_ bytes: [UInt8], refusingMWEB: Bool = false) throws {
         guard bytes.starts(with: Self.magic) else {
             throw RequestError.malformed("is not a PSBT", hint: "a PSBT in base64 begins with cHNidP")
         }
         self = try TransactionReader.whole(bytes) { reader in
             _ = try reader.take(Self.magic.count)
             let global = try Self.map(&reader, Self.fitsGlobal)
+            if refusingMWEB { try Self.refuseMWEB(in: global) }
             switch global.value(of: Self.versionKey) {
             case nil, [0, 0, 0, 0]: return try PSBT(versionZero: global, &reader)
             case [2, 0, 0, 0]: return try PSBT(versionTwo: global, &reader)
             default: throw RequestError.malformed("is not a PSBT of version 0 or 2")
             }
         }
+        if refusingMWEB { try refuseMWEB() }
     }
 
     private init(versionZero global: [Entry], _ reader: inout TransactionReader) throws {
@@ -159,7 +162,7 @@ extension [PSBT.Entry] {
 
 extension PSBT {
     /// Reads base64 or hexadecimal digits, also in the JSON that Bitcoin Core's `walletcreatefundedpsbt` prints.
-    init(_ written: JSONNode) throws {
+    init(_ written: JSONNode, refusingMWEB: Bool) throws {
         var node = try written.unwrapped()
         // Core's other fields, such as the fee, only describe the PSBT.
         if node.kind == .object { node = try node.object(["psbt"]) { _ in }.required("psbt") }
@@ -167,6 +170,6 @@ extension PSBT {
         guard let bytes = Hex.decode(text.span) ?? Base64.decode(text.span) else {
             throw node.refusal(.badEncoding, "must be base64")
         }
-        try self.init(bytes)
+        try self.init(bytes, refusingMWEB: refusingMWEB)
     }
 }

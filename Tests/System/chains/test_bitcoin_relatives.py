@@ -5,6 +5,7 @@
 import random as randomness
 
 import pytest
+from chain_trial import replaced
 from embit.finalizer import finalize_psbt
 from embit.psbt import PSBT
 from embit.script import Script
@@ -125,3 +126,35 @@ def test_the_test_networks_of_litecoin_sign_psbts_and_no_digests(wallet, random,
     psbt = spend([(single(wallet, "m/84h/1h/0h/0/0"), COIN)], [(stranger(random), COIN)], random)
     assert holds(PSBT.from_string(wallet.call("/sign", chain=chain, transaction=str(psbt))["psbt"]), None, 0)
     wallet.refuses("not_supported", "/sign", chain=chain, digest="11" * 32)
+
+
+def with_mweb(wallet, random, coin_type):
+    """PSBTs that show MWEB, each in another way."""
+    def plain(receiver=None):
+        own = single(wallet, f"m/84h/{coin_type}h/0h/0/0")
+        return spend([(own, COIN)], [(receiver or stranger(random), COIN)], random)
+
+    def marked(psbt, transaction):
+        """The mark follows the version, and an empty part of MWEB stands before the lock time."""
+        old = transaction.serialize()
+        new = old[:4] + b"\0\x08" + old[4:-4] + b"\0" + old[-4:]
+        return replaced(psbt.serialize(), bytes([len(old)]) + old, bytes([len(new)]) + new).hex()
+
+    kernels, other = plain(), plain()
+    kernels.unknown[b"\x92"] = b"\1"
+    return {"a kernel": str(kernels), "a peg-in": str(plain(stranger(random, [("5920", 32, "")]))),
+            "the block's own script": str(plain(stranger(random, [("5820", 32, "")]))),
+            "a marked transaction": marked(other, other.tx),
+            "a marked previous transaction": marked(other, other.inputs[0].non_witness_utxo)}
+
+
+@pytest.mark.parametrize(("chain", "coin_type"), [("litecoin", 2), ("litecoin_testnet", 1), ("litecoin_regtest", 1)])
+def test_litecoin_refuses_mweb_by_name(wallet, random, chain, coin_type):
+    for name, psbt in with_mweb(wallet, random, coin_type).items():
+        assert "MWEB" in wallet.refuses("not_supported", "/sign", chain=chain, transaction=psbt)["error"], name
+
+
+def test_the_marks_of_mweb_mean_nothing_on_bitcoin(wallet, random):
+    psbts = with_mweb(wallet, random, 0)
+    for name in "a kernel", "a peg-in":
+        assert wallet.call("/sign", chain="bitcoin", transaction=psbts[name])["signed_transaction"]
