@@ -11,7 +11,7 @@ import Synchronization
 final class SignerListener: Service {
     private static let mostConnections = 512
 
-    private let socket: NIOAsyncChannel<SignerConnection.Parts, Never>
+    private let socket: NIOAsyncChannel<any Channel, Never>
     private let signer: Signer
     private let budget = SignerConnection.BodyBudget()
     private let connections = Atomic(0)
@@ -28,12 +28,10 @@ final class SignerListener: Service {
                         AcceptBackoffHandler(shouldForwardIOErrorCaught: false))
                 }
             }
-            .bind(to: address) { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.configureHTTPServerPipeline()
-                    return try SignerConnection.Parts(wrappingChannelSynchronously: channel)
-                }
-            }
+            .childChannelOption(.autoRead, value: false)
+            // NIO drops what it accepts while the port closes, and a dropped `NIOAsyncChannel` ends the process. So
+            // only `serve` makes one.
+            .bind(to: address) { $0.eventLoop.makeSucceededFuture($0) }
     }
 
     /// The one that the system chose, if 0 was asked for.
@@ -43,7 +41,7 @@ final class SignerListener: Service {
         try await withGracefulShutdownHandler {
             try await withThrowingDiscardingTaskGroup { group in
                 try await socket.executeThenClose { accepted in
-                    for try await parts in accepted { group.addTask { await self.serve(parts) } }
+                    for try await channel in accepted { group.addTask { await self.serve(channel) } }
                 }
             }
         } onGracefulShutdown: {
@@ -51,9 +49,10 @@ final class SignerListener: Service {
         }
     }
 
-    private func serve(_ parts: SignerConnection.Parts) async {
+    private func serve(_ channel: any Channel) async {
         defer { connections.subtract(1, ordering: .relaxed) }
-        if connections.add(1, ordering: .relaxed).newValue > Self.mostConnections { parts.channel.close(promise: nil) }
+        let hasRoom = connections.add(1, ordering: .relaxed).newValue <= Self.mostConnections
+        guard hasRoom, let parts = try? await Self.parts(of: channel) else { return channel.close(promise: nil) }
         await withGracefulShutdownHandler {
             await withTaskExecutorPreference(LoopExecutor(loop: parts.channel.eventLoop)) {
                 await SignerConnection(parts: parts, signer: self.signer, budget: self.budget).serve()
@@ -61,6 +60,14 @@ final class SignerListener: Service {
         } onGracefulShutdown: {
             parts.channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
         }
+    }
+
+    private static func parts(of channel: any Channel) async throws -> SignerConnection.Parts {
+        try await channel.eventLoop.submit {
+            try channel.pipeline.syncOperations.configureHTTPServerPipeline()
+            try channel.syncOptions?.setOption(.autoRead, value: true)
+            return try SignerConnection.Parts(wrappingChannelSynchronously: channel)
+        }.get()
     }
 }
 

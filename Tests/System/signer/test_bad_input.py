@@ -157,6 +157,8 @@ def test_it_answers_the_call_in_hand_before_it_stops_and_logs_no_secret(bench, g
         def stop():
             asked.wait(PATIENCE)
             signer.process.terminate()
+            # Without a pause, so that connections arrive while the port closes.
+            any(is_closed() for _ in range(400))
             wait_until("the port is closed", is_closed)
             stopped.set()
 
