@@ -21,6 +21,8 @@ protocol AccountTransaction: Sendable {
     var order: [Detail] { get }
     /// Its bytes, which approvals cover.
     var payload: [UInt8] { get }
+    /// As ``Signable/fixedBytes``.
+    var fixedBytes: [UInt8]? { get }
 
     /// The signature, in the form of the chain.
     func signature(by key: ExtendedKey) throws -> [UInt8]
@@ -139,6 +141,7 @@ private struct SignableAccountTransaction: Signable {
     }
 
     var payload: [UInt8] { transaction.payload }
+    var fixedBytes: [UInt8]? { transaction.fixedBytes }
 
     func key(in keys: Keychain) throws -> ExtendedKey {
         let key = try keys.key(at: path)

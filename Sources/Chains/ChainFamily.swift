@@ -55,6 +55,9 @@ package protocol Signable: Sendable {
     var intent: Intent { get }
     /// The bytes of what is signed, however the client wrote it. Approvals cover them.
     var payload: [UInt8] { get }
+    /// The payload without its order, and without what sets its fee; nil if those cannot be left open. Transactions
+    /// with the same fixed bytes do the same.
+    var fixedBytes: [UInt8]? { get }
     /// A warning if the client may mean something else.
     var hint: String? { get }
     /// What members get instead of the client's text, if they could not make the same intent of that.
@@ -83,6 +86,8 @@ package protocol Signable: Sendable {
 }
 
 extension Signable {
+    /// By default, nothing can be left open.
+    package var fixedBytes: [UInt8]? { nil }
     /// By default, there is no doubt.
     package var hint: String? { nil }
     /// By default, one key signs.

@@ -16,6 +16,8 @@ package struct WalletOperation: Sendable {
     private let payload: [UInt8]
     /// What is signed, as the client wrote it.
     private let content: [UInt8]?
+    /// Set with ``WalletUse/flexible``.
+    private var fixedBytes: [UInt8]?
 
     /// A signature.
     package init(_ signable: any Signable, from content: JSONNode, origin: WalletOrigin?, walletID: [UInt8]?) {
@@ -36,12 +38,48 @@ package struct WalletOperation: Sendable {
     /// `export`, or the field that holds what is signed.
     package var kind: String { use.intent?.kind.rawValue ?? "export" }
 
-    /// What a member signs.
+    /// What a member signs in the way with files.
     package func message(quorumKey: [UInt8], validUntil: Int64) -> [UInt8] {
+        message(kind: kind, payload: payload, quorumKey: quorumKey, validUntil: validUntil)
+    }
+
+    private func message(kind: String, payload: [UInt8], quorumKey: [UInt8], validUntil: Int64) -> [UInt8] {
         OperationMessage.bytes(
             quorumKey: quorumKey, kind: kind, seed: use.origin.map { ($0.type, $0.data, $0.strength) } ?? ("", "", 0),
             walletID: use.walletID, chain: use.intent?.network.name ?? "", path: use.intent?.path ?? "",
             payload: payload, validUntil: UInt64(clamping: validUntil))
+    }
+
+    /// The hash in the text that approvers sign. It covers all that is not left open.
+    package func fixedHash(quorumKey: [UInt8]) -> [UInt8] {
+        guard let fixedBytes else { return hash(quorumKey: quorumKey) }
+        return SHA256.digest(message(kind: "flexible", payload: fixedBytes, quorumKey: quorumKey, validUntil: 0))
+    }
+
+    /// Reads the field `flexible`, and refuses it where another order would change what is done.
+    package mutating func leaveOrderOpen(_ terms: JSONBody, of signable: any Signable, names: Names) throws {
+        guard let intent = use.intent, let fee = intent.fee?.amount, let bytes = signable.fixedBytes,
+            !intent.deploys, intent.delegations.isEmpty
+        else {
+            throw terms.node.refusal(
+                .notSupported, "is only for transactions with a nonce or an expiry, and not for deploy or delegate",
+                hint: "leave it out; approvals then cover the exact bytes")
+        }
+        let (keys, speller) = (WalletCalls.Flexible.keys, Speller(intent, names: names))
+        let coin = speller.unit(of: .coin) ?? intent.network.coin
+        guard let maxFee = Amount(try terms[keys.maxFee], of: coin) else {
+            throw RequestError(
+                .outOfRange, terms.path(keys.maxFee),
+                "must be an amount such as \"0.5 \(coin.symbol)\", or digits in the smallest unit")
+        }
+        guard fee <= maxFee else {
+            throw RequestError(
+                .outOfRange, terms.path(keys.maxFee),
+                "is below the fee, which can be \(speller.text(Money(fee, .coin)))",
+                hint: "lower the fee; a higher max_fee needs new approvals")
+        }
+        use.flexible = (try terms[keys.identifier], maxFee)
+        fixedBytes = bytes
     }
 
     /// Names the operation in the audit log.
@@ -95,5 +133,14 @@ extension WalletOperation {
             self.init(try request.read(), from: request.content, origin: origin, walletID: walletID)
             use.note = try object[WalletCalls.request.note]
         }
+    }
+}
+
+extension Amount {
+    /// Reads a number with the coin's symbol, or digits in its smallest unit.
+    fileprivate init?(_ text: String, of coin: Coin) {
+        let symbol = " \(coin.symbol)"
+        let hasSymbol = text.hasSuffix(symbol)
+        self.init(hasSymbol ? String(text.dropLast(symbol.count)) : text, decimals: hasSymbol ? coin.decimals : 0)
     }
 }

@@ -6,7 +6,7 @@ package import TextFormats
 
 /// What the holder of a token may call.
 package enum Role: String, CaseIterable, Sendable {
-    case monitor, seed, member, peer, `operator`
+    case monitor, seed, approver, member, peer, `operator`
 }
 
 /// One call of the REST API: its request, its answer, and the reasons for which it can be refused.
@@ -127,6 +127,9 @@ package struct Call: Sendable {
 
     /// Whether the enclave can require a caller's signature, which then replaces the token.
     package var takesCaller: Bool { ownReasons.contains(.badCaller) }
+
+    /// Whether the console makes this call, so that the pages of passkeys may make it.
+    package var isForConsole: Bool { roles?.contains(.approver) == true }
 
     /// An example command, with `URL` for the gateway's address.
     package var example: String {

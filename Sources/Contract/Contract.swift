@@ -31,6 +31,8 @@ package enum Contract {
         RulesCalls.load, RulesCalls.held, RulesCalls.offer, RulesCalls.offered, RulesCalls.head,
         BudgetCalls.show, BudgetCalls.grant, BudgetCalls.offer, BudgetCalls.offered, BudgetCalls.challenge,
         BudgetCalls.handover, BudgetCalls.freeze,
+        InboxCalls.list, InboxCalls.approve, InboxCalls.reject, InboxCalls.copy, ConsoleCalls.overview,
+        ConsoleCalls.activity,
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,
         ChangeMembers.call, PresentMembers.call, PresentMembers.tell,

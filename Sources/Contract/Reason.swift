@@ -85,6 +85,9 @@ package enum Reason: String, CaseIterable, Sendable {
     case overBudget = "over_budget"
     case noGrant = "no_grant"
     case frozen
+    case rejected
+    case unknownRequest = "unknown_request"
+    case requestClosed = "request_closed"
     case otherRun = "other_run"
     case grantUsed = "grant_used"
     case grantEnded = "grant_ended"
@@ -113,11 +116,13 @@ package enum Reason: String, CaseIterable, Sendable {
             .badChainID, .badTypedData:
             400
         case .tokenRequired, .badToken, .callerRequired, .badCaller: 401
-        case .badOrigin, .rulesRequired, .wrongRole, .notPermitted, .rulesExpired, .overBudget, .noGrant, .frozen: 403
-        case .notFound, .noManifest, .noGenesis: 404
+        case .badOrigin, .rulesRequired, .wrongRole, .notPermitted, .rulesExpired, .overBudget, .noGrant, .frozen,
+            .rejected:
+            403
+        case .notFound, .noManifest, .noGenesis, .unknownRequest: 404
         case .methodNotAllowed: 405
         case .wrongState, .manifestNotApproved, .olderRules, .otherRun, .grantUsed, .grantEnded, .grantInForce,
-            .handoverUsed, .handoverLate, .handoverForOtherRun:
+            .handoverUsed, .handoverLate, .handoverForOtherRun, .requestClosed:
             409
         case .bodyTooLarge: 413
         case .unsupportedMediaType: 415

@@ -65,14 +65,3 @@ extension SecretSupply {
         }
     }
 }
-
-extension QuorumError {
-    /// Whether the machine failed, not the input.
-    var isOfTheMachine: Bool {
-        switch self {
-        case .memory: true
-        case .primitive(let error): error != .badPoint && error != .scalarOutOfRange
-        default: false
-        }
-    }
-}

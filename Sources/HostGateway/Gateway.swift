@@ -44,15 +44,17 @@ package enum Gateway {
         let peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
         let budgets = BudgetServices(
             enclave: own, peers: peers, file: file?.freeze, settings: settings)
+        let approvals = try ApprovalServices(
+            settings, file: file, enclave: own, peers: peers, on: eventLoopGroup, registry: registry, logger: logger)
         let table = routes(
             settings, networkRoutes(settings, network, eventLoopGroup.next(), registry, logger), registry,
-            enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports), budgets)
+            enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports), budgets, approvals)
         registry.gauge(
             "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without authentication: 1 or 0."
         ) {
             settings.isUnprotected ? 1 : 0
         }
-        let gateway = context(settings, table, enclave, lock, audit, registry, drain, logger)
+        let gateway = context(settings, table, approvals.pages, enclave, lock, audit, registry, drain, logger)
         let scheme = settings.lock.tls == nil ? "http" : "https"
         let listeners = settings.ports.map { port in
             Listener(
@@ -60,7 +62,8 @@ package enum Gateway {
                 gateway: gateway, eventLoopGroup: eventLoopGroup)
         }
         let services: [any Service] =
-            [network, reports, lock, enclave] + (audit.map { [$0] } ?? []) + budgets.behindListeners + listeners
+            [network, reports, lock, enclave] + (audit.map { [$0] } ?? []) + budgets.behindListeners
+            + approvals.services + listeners
         guard let joining, let peers else { return services + [drain] }
         return services + fleetServices(settings, own, peers, registry, joining, budgets.freeze) + [drain]
             + budgets.first
@@ -126,7 +129,8 @@ package enum Gateway {
         _ peers: Peers?,
         _ drain: Drain,
         _ readiness: Readiness,
-        _ budgets: BudgetServices
+        _ budgets: BudgetServices,
+        _ approvals: ApprovalServices
     ) -> RouteTable {
         let timeout = TimeAmount.milliseconds(settings.enclaveTimeout)
         let service = ServiceCalls(
@@ -143,10 +147,14 @@ package enum Gateway {
         )
         var members = MemberCalls(timeout: timeout)
         if let peers { members.announce = { await peers.announce($0) } }
+        let passage = WalletPassage(
+            timeout: timeout, holder: budgets.holder, inbox: approvals.inbox, webhook: approvals.webhook)
         return RouteTable(
             service.routes + SeedCalls(timeout: timeout).routes
-                + WalletRoutes(timeout: timeout, holder: budgets.holder, freeze: budgets.freeze).routes
-                + RulesOffers().routes + budgets.routes.routes + GenesisCalls(timeout: timeout).routes + members.routes
+                + WalletRoutes(timeout: timeout, passage: passage, freeze: budgets.freeze, watcher: approvals.watcher)
+                .routes
+                + RulesOffers().routes + budgets.routes.routes + approvals.routes
+                + GenesisCalls(timeout: timeout).routes + members.routes
                 + [SharesCall(timeout: timeout).route] + ForwardingCalls(timeout: timeout).routes + network.routes
         )
     }
@@ -154,6 +162,7 @@ package enum Gateway {
     private static func context(
         _ settings: GatewaySettings,
         _ table: RouteTable,
+        _ pages: PinnedOrigins,
         _ enclave: EnclaveClient,
         _ lock: GatewayLock,
         _ audit: AuditWriter?,
@@ -167,7 +176,8 @@ package enum Gateway {
                 origins: OriginRules(
                     isLoopbackOnly: settings.isLoopbackOnly,
                     allowedNames: settings.allowedNames
-                )
+                ),
+                pages: pages
             ),
             conventions: ConventionsConfiguration(
                 timeout: .milliseconds(settings.requestTimeout),

@@ -28,6 +28,7 @@ package struct GatewaySettings: Sendable {
     package let drainTime: Duration
     let network: NetworkTargets
     let lock: LockSettings
+    let webhook: WebhookSettings?
     package let logLevel: LogLevel
     package let logLevelWarning: String?
     package let logFormat: LogFormat
@@ -54,6 +55,7 @@ package struct GatewaySettings: Sendable {
         queueLimit = try reader.value(Self.queueLimit, default: 512)
         drainTime = .milliseconds(try reader.value(Self.drainTime, default: 0))
         lock = try LockSettings(from: reader)
+        webhook = try WebhookSettings(from: reader)
         network = try NetworkSettings.targets(from: reader)
         (logLevel, logLevelWarning) = try LogLevelSetting.read(from: reader)
         logFormat = try reader.value(LogFormat.setting, default: .text)

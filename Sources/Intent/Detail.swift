@@ -14,10 +14,18 @@ package struct Detail: Sendable {
 
     package let label: String
     package let content: Content
+    /// Whether it only tells how the fee comes about.
+    package private(set) var isOfFee = false
 
     package init(_ label: String, _ words: Wording) {
         self.label = label
         content = .words(words)
+    }
+
+    /// A price or a limit that makes up the fee.
+    package init(ofFee label: String, _ words: Wording) {
+        self.init(label, words)
+        isOfFee = true
     }
 
     package init(_ label: String, text: [UInt8]) {

@@ -21,17 +21,52 @@ package struct Screen {
     private let intent: Intent
     private let speller: Speller
     private let isWhole: Bool
+    /// Set if the order and the fee are left open.
+    private var maxFee: Amount?
 
     /// The screen of a signature.
     ///
     /// - Parameter isWhole: shows long texts and data uncut.
     package static func rows(of intent: Intent, names: Names = .none, isWhole: Bool = false) -> [Statement] {
         let screen = Screen(intent: intent, speller: Speller(intent, names: names), isWhole: isWhole)
-        return screen.place + screen.background + screen.movements + screen.warnings + screen.totals + screen.fee
+        return screen.place + screen.background + screen.effects
     }
 
     /// The screen of a signature or an export, with its wallet.
     package static func rows(of use: WalletUse, names: Names = .none, isWhole: Bool = false) -> [Statement] {
+        let wallet = rows(ofWalletIn: use) + (use.note.map(rows(ofNote:)) ?? [])
+        switch use.act {
+        case .sign(let intent):
+            return [row(ofAct: use.act)] + wallet + rows(of: intent, names: names, isWhole: isWhole)
+        case .export(_, let fingerprint):
+            return [row(ofAct: use.act)] + wallet + [("Recipient", Hex.encode(fingerprint))]
+        }
+    }
+
+    /// The screen that approvers sign, without the note. If the use is flexible, it is the same for every order and
+    /// every fee.
+    package static func parts(of use: WalletUse, names: Names) -> (details: [Statement], summary: [Statement]) {
+        switch use.act {
+        case .export(_, let fingerprint):
+            return (rows(ofWalletIn: use), [row(ofAct: use.act), ("Recipient", Hex.encode(fingerprint))])
+        case .sign(let intent):
+            var screen = Screen(intent: intent, speller: Speller(intent, names: names), isWhole: false)
+            screen.maxFee = use.flexible?.maxFee
+            var (details, summary) = (rows(ofWalletIn: use), [row(ofAct: use.act), ("Chain", intent.network.shown)])
+            if let path = intent.path, let payer = intent.payer {
+                details.append(("Path", path))
+                summary.append(("From", screen.speller.text(payer)))
+            }
+            return (details + screen.background, summary + screen.effects)
+        }
+    }
+
+    private static func row(ofAct act: WalletUse.Act) -> Statement {
+        guard case .sign(let intent) = act else { return ("Operation", "Give a wallet's seed phrase to the recipient") }
+        return ("Operation", "Sign \(intent.kind.withArticle)")
+    }
+
+    private static func rows(ofWalletIn use: WalletUse) -> [Statement] {
         var wallet: [Statement] = []
         if let origin = use.origin {
             wallet += ForeignText.rows("Seed type", text: Array(origin.type.utf8), isWhole: true)
@@ -39,15 +74,7 @@ package struct Screen {
             wallet.append(("Strength", "\(origin.strength) bits"))
         }
         if let identifier = use.walletID { wallet.append(("Wallet id", Hex.encode(identifier))) }
-        if let note = use.note { wallet += rows(ofNote: note) }
-        switch use.act {
-        case .sign(let intent):
-            return [("Operation", "Sign \(intent.kind.withArticle)")] + wallet
-                + rows(of: intent, names: names, isWhole: isWhole)
-        case .export(_, let fingerprint):
-            return [("Operation", "Give a wallet's seed phrase to the recipient")] + wallet
-                + [("Recipient", Hex.encode(fingerprint))]
-        }
+        return wallet
     }
 
     /// The end of the screen, for the `words` of an answer.
@@ -57,7 +84,7 @@ package struct Screen {
         }
     }
 
-    /// A caller's note, which no one signs or checks.
+    /// A caller's note, which no one checks.
     package static func rows(ofNote note: String) -> [Statement] {
         [("Note", "the caller's own words; no one has checked them")]
             + ForeignText.rows("", text: Array(note.utf8), isWhole: true)
@@ -83,8 +110,11 @@ package struct Screen {
             case .unread(let unread): [unread.detail]
             }
         }
-        return (intent.details + intent.order + contents).flatMap(rows)
+        let facts = maxFee == nil ? intent.details + intent.order : intent.details.filter { !$0.isOfFee }
+        return (facts + contents).flatMap(rows)
     }
+
+    private var effects: [Statement] { movements + warnings + totals + fee }
 
     private var warnings: [Statement] {
         var reasons: [String] = []
@@ -147,6 +177,7 @@ package struct Screen {
     }
 
     private var fee: [Statement] {
+        if let maxFee { return [("Fee", "at most \(text(Money(maxFee, .coin)))")] }
         guard let fee = intent.fee else { return [] }
         return [("Fee", (fee.isExact ? "" : "at most ") + text(Money(fee.amount, .coin)) + text(fee.remark))]
     }

@@ -15,8 +15,10 @@ package struct WalletUse: Sendable {
     /// nil for the export of a derived phrase, which is the same for every passphrase.
     package let walletID: [UInt8]?
     package private(set) var act: Act
-    /// The caller's own words, for screens and the audit log. No signature covers them, and no rule reads them.
+    /// The caller's own words, for screens and the audit log. No rule reads them.
     package var note: String?
+    /// Set if an approval may leave the order open, and the fee up to a limit.
+    package var flexible: (identifier: String, maxFee: Amount)?
 
     package init(origin: WalletOrigin?, walletID: [UInt8]?, _ act: Act) {
         self.origin = origin

@@ -16,6 +16,10 @@ package struct RunRequest: Codable, Equatable, Sendable {
         /// Take a handover.
         case take
         case freeze
+        /// Verify an approval or a rejection for the inbox. It changes nothing.
+        case verify
+        /// The rules and their approvers, for people.
+        case describe
     }
 
     package let task: Task

@@ -59,6 +59,7 @@ extension Decision: FlatMessage {
         (caller, rule, chain) = try (fields.readOptionalText(), fields.readOptionalText(), fields.readOptionalText())
         (operation, receipt) = try (fields.readOptionalBytes(), fields.readOptionalFlat())
         lacksGrant = try fields.readPresence() ? fields.readBool() : nil
+        requestKey = try fields.readOptionalBytes()
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -66,6 +67,7 @@ extension Decision: FlatMessage {
         fields.append(optional: operation) { fields.append($0) }
         try fields.append(optional: receipt, fields.write(flat:))
         fields.append(optional: lacksGrant) { fields.append(presence: $0) }
+        fields.append(optional: requestKey) { fields.append($0) }
     }
 }
 
@@ -74,13 +76,15 @@ extension CallContext: FlatMessage {
         try self.init(
             authorization: fields.readOptionalText(), target: fields.readString(), needsCaller: fields.readBool(),
             lastEntry: fields.readOptionalBytes())
+        approvals = try fields.readOptional()
     }
 
-    package func write(fields: BinaryEncoder) {
+    package func write(fields: BinaryEncoder) throws {
         fields.append(optional: authorization) { fields.append($0) }
         fields.append(target)
         fields.append(presence: needsCaller)
         fields.append(optional: lastEntry) { fields.append($0) }
+        try fields.append(optional: approvals, fields.write)
     }
 }
 

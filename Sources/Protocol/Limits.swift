@@ -113,6 +113,9 @@ package enum Limits {
     /// Milliseconds for which the members can approve an operation after it was first requested.
     package static let approvalMilliseconds: Int64 = 259_200_000
 
+    /// Bytes of the text that approvers sign. A longer operation is approved with files.
+    package static let approvalTextBytes = 32_768
+
     /// Milliseconds for which approvals of an operation can be valid at most.
     package static let longestApprovalMilliseconds: Int64 = 604_800_000
 

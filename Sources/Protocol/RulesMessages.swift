@@ -11,6 +11,8 @@ package struct CallContext: Codable, Equatable, Sendable {
     package let needsCaller: Bool
     /// The hash of the last entry in the gateway's audit log; nil if it keeps no audit log.
     package let lastEntry: [UInt8]?
+    /// Set when the gateway repeats a call that lacked approvals.
+    package var approvals: InboxApprovals?
 
     package init(authorization: String?, target: String, needsCaller: Bool, lastEntry: [UInt8]?) {
         self.authorization = authorization
@@ -32,6 +34,8 @@ package struct Decision: Codable, Equatable, Sendable {
     package var receipt: Receipt?
     /// Set if budgets would have decided, but another run may hold their grant.
     package var lacksGrant: Bool?
+    /// If approvals have permitted it: its ``InboxRequest/key``.
+    package var requestKey: [UInt8]?
 
     package init() {}
 }
@@ -42,6 +46,8 @@ package struct WantedOperation: Codable, Equatable, Sendable {
     package let threshold: UInt32
     /// Milliseconds since 1970, UTC.
     package let validUntil: Int64
+    /// nil unless it can wait in the inbox.
+    package var request: InboxRequest?
 
     package init(json: [UInt8], threshold: UInt32, validUntil: Int64) {
         self.json = json
@@ -79,6 +85,21 @@ package struct RulesStatus: Codable, Equatable, Sendable {
     package let problem: String?
     /// The text of the run's status; nil without budgets, a grant or a freeze.
     package var run: [UInt8]?
+    /// nil without rules.
+    package var approving: Approving?
+
+    /// What the gateway needs for its inbox.
+    package struct Approving: Codable, Equatable, Sendable {
+        /// The name of this run.
+        package let run: [UInt8]
+        /// The pages on which the passkeys in the rules were made.
+        package let origins: [String]
+
+        package init(run: [UInt8], origins: [String]) {
+            self.run = run
+            self.origins = origins
+        }
+    }
 
     package init(
         signs: Signing, lowestVersion: UInt64?, version: UInt64?, validUntil: Int64?, problem: String? = nil

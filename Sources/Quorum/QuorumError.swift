@@ -81,3 +81,14 @@ package enum QuorumError: Error, Equatable, Sendable {
     case memory(SecretMemoryError)
     case primitive(PrimitiveError)
 }
+
+extension QuorumError {
+    /// Whether the machine failed, not the input.
+    package var isOfTheMachine: Bool {
+        switch self {
+        case .memory: true
+        case .primitive(let error): error != .badPoint && error != .scalarOutOfRange
+        default: false
+        }
+    }
+}

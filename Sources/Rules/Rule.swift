@@ -21,6 +21,8 @@ package struct Rule: Sendable {
 
     package let name: String
     package let scope: RuleScope
+    /// Whose approvals count.
+    package let approvalTerms: ApprovalTerms
     private let places: [any Condition]
     private let effects: [any Condition]
     private let arguments: Arguments?
@@ -28,7 +30,7 @@ package struct Rule: Sendable {
 
     package var conditions: [any Condition] { places + effects }
 
-    /// How many members must approve each operation.
+    /// How many people must approve each operation.
     package var approvals: Int { scope.approvals }
 
     /// What counts its signatures; empty if nothing does.
@@ -94,6 +96,7 @@ package struct Rule: Sendable {
     /// The conditions for people.
     package var statements: [Statement] {
         conditions.flatMap(\.statements) + [("approvals", approvals == 0 ? "none" : "\(approvals) for each operation")]
+            + approvalTerms.statements
     }
 }
 
@@ -101,14 +104,15 @@ package struct Rule: Sendable {
 
 extension Rule {
     /// The fields that every rule may have.
-    private static let general = ["name", "callers", "seed_types", "wallets", "allows", "approvals"]
+    private static let general =
+        ["name", "callers", "seed_types", "wallets", "allows", "approvals"] + ApprovalTerms.fields
     /// All fields of rules.
     package static let fields = general + [OnNetwork.name] + contentConditions.compactMap { $0.field }
 
     /// - Parameter known: the names of all callers.
-    init(_ node: JSONNode, callers known: Set<String>, _ vocabulary: Vocabulary) throws {
+    init(_ node: JSONNode, callers known: Set<String>, approvers: [Approver], _ vocabulary: Vocabulary) throws {
         do {
-            try self.init(node.object(Self.fields), known, vocabulary)
+            try self.init(node.object(Self.fields), known, approvers, vocabulary)
         } catch let refusal as RequestError {
             guard let name = try? node.object().required("name").visibleName() else { throw refusal }
             throw RequestError(
@@ -117,7 +121,7 @@ extension Rule {
         }
     }
 
-    private init(_ object: JSONBody, _ known: Set<String>, _ vocabulary: Vocabulary) throws {
+    private init(_ object: JSONBody, _ known: Set<String>, _ approvers: [Approver], _ vocabulary: Vocabulary) throws {
         name = try object.required("name").visibleName()
         let callers = try Callers(object.required(Callers.name), among: known)
         let wallets = try NamedWallets(seedTypes: object["seed_types"], identifiers: object["wallets"])
@@ -128,6 +132,7 @@ extension Rule {
         try Budgets.requireCountable(object, scope)
         try Self.requireFittingFields(object, scope)
         self.scope = scope
+        approvalTerms = try ApprovalTerms(object, scope, approvers: approvers)
         func read(_ type: any ContentCondition.Type) throws -> any Condition { try scope.condition(type) }
         let subjects: [any Condition] = [callers, wallets, Allowed(in: scope), OnNetwork(network: scope.network)]
         places = try subjects + Self.placeConditions.map(read)

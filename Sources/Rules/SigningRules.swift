@@ -23,6 +23,8 @@ package struct SigningRules: Sendable {
     /// Milliseconds since 1970, UTC.
     package let validUntil: Int64
     package let callers: [KnownCaller]
+    /// People without a share, and the passkeys of members.
+    package let approvers: [Approver]
     package let rules: [Rule]
     private let vocabulary: Vocabulary
 
@@ -51,8 +53,7 @@ package struct SigningRules: Sendable {
     private init(_ bytes: [UInt8], _ node: JSONNode, _ addresses: any AddressFormats) throws {
         let object = try node.object([
             "format", "quorum_key", "namespace", "version", "valid_until", "callers", "assets", "addresses", "budgets",
-            "rules",
-            "$schema",
+            "approvers", "rules", "$schema",
         ])
         guard try object.required("format").string() == Self.format else {
             throw RequestError(.badRules, "format", "must be \"\(Self.format)\"")
@@ -72,7 +73,11 @@ package struct SigningRules: Sendable {
         callers = try object.required("callers").elements(atMost: 256).map(KnownCaller.init)
         let names = Set(callers.map(\.name))
         let vocabulary = try Vocabulary(object, formats: addresses)
-        rules = try object.required("rules").elements(atMost: 256).map { try Rule($0, callers: names, vocabulary) }
+        let approvers = try Approver.all(in: object["approvers"])
+        rules = try object.required("rules").elements(atMost: 256).map {
+            try Rule($0, callers: names, approvers: approvers, vocabulary)
+        }
+        self.approvers = approvers
         self.vocabulary = vocabulary
         // A call's signature does not cover the caller's name.
         guard names.count == callers.count, Set(callers.map(\.point)).count == callers.count else {
@@ -194,7 +199,7 @@ package struct SigningRules: Sendable {
             ("Rules", "version \(version), valid until \(Moment(milliseconds: validUntil).text)"),
             ("Quorum key", Hex.encode(quorumKey)), ("SHA-256", Hex.encode(hash)),
         ]
-        return head + callers.map(\.words) + vocabularyStatements
+        return head + callers.map(\.words) + approvers.map(\.words) + vocabularyStatements
             + budgets.map { ("Budget", "\"\($0.name)\": at most \($0.words)") }
             + rules.enumerated().flatMap { index, rule in
                 [("Rule \(index + 1)", rule.name)] + rule.statements.map { ("  \($0.label)", $0.text) }

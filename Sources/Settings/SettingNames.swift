@@ -46,5 +46,7 @@ package enum SettingNames {
         "TLS_CERT_FILE",
         "TLS_CLIENT_CA_FILE",
         "TLS_KEY_FILE",
+        "WEBHOOK_SECRET_FILE",
+        "WEBHOOK_URL",
     ]
 }

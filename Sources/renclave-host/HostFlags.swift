@@ -94,6 +94,12 @@ struct HostFlags: ParsableCommand {
     @Option(help: ArgumentHelp(LockSettings.key.help, valueName: "file"))
     var tlsKeyFile: String?
 
+    @Option(help: ArgumentHelp(WebhookSettings.url.help, valueName: "url"))
+    var webhookUrl: String?
+
+    @Option(help: ArgumentHelp(WebhookSettings.secret.help, valueName: "file"))
+    var webhookSecretFile: String?
+
     @Option(help: ArgumentHelp(NetworkSettings.interface.help, valueName: "name"))
     var networkTapInterface: String?
 
@@ -155,6 +161,8 @@ struct HostFlags: ParsableCommand {
             LockSettings.certificate.name: tlsCertFile,
             LockSettings.clientAuthority.name: tlsClientCaFile,
             LockSettings.key.name: tlsKeyFile,
+            WebhookSettings.url.name: webhookUrl,
+            WebhookSettings.secret.name: webhookSecretFile,
             NetworkSettings.interface.name: networkTapInterface,
             NetworkSettings.guest.name: networkGuestCidr,
             NetworkSettings.gateway.name: networkGateway,

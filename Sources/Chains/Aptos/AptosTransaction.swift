@@ -19,6 +19,7 @@ struct AptosTransaction: AccountTransaction {
     private(set) var effects: Effects
     let order: [Detail]
     let payload: [UInt8]
+    let fixedBytes: [UInt8]?
 
     var publicKey: [UInt8]? { nil }
     var chainID: ChainID? { nil }
@@ -27,12 +28,15 @@ struct AptosTransaction: AccountTransaction {
         var reader = TransactionReader(bytes)
         owner = try reader.moveAddress()
         let sequence = try reader.number(UInt64.self)
-        effects = try Self.effects(&reader)
+        let content: [UInt8]
+        (effects, content) = try reader.recording(Self.effects)
         let (gas, price) = (try reader.number(UInt64.self), try reader.number(UInt64.self))
         order = [
             Detail("Sequence", "\(sequence)"), Detail("Expires", "\(try reader.number(UInt64.self)) s after 1970"),
         ]
-        effects.details += [Detail("Gas", "\(gas) at \(price) octas"), Detail("Network id", "\(try reader.byte())")]
+        let network = try reader.byte()
+        effects.details += [Detail(ofFee: "Gas", "\(gas) at \(price) octas"), Detail("Network id", "\(network)")]
+        fixedBytes = bytes.prefix(32) + content + [network]
         // A key and a signature of Ed25519, with their lengths.
         guard reader.rest.count != 99 || !reader.rest.starts(with: [0, 32]) else { throw RequestError.alreadySigned() }
         try reader.requireEnd()

@@ -21,6 +21,7 @@ struct CosmosTransaction: AccountTransaction {
     let effects: Effects
     let order: [Detail]
     let payload: [UInt8]
+    let fixedBytes: [UInt8]?
     /// `TxRaw` without its signature.
     private let unsigned: [UInt8]
 
@@ -45,13 +46,17 @@ struct CosmosTransaction: AccountTransaction {
         var messages = CosmosMessages(family)
         for (index, message) in body.messages.enumerated() { try messages.read(message, place: "messages[\(index)]") }
         var effects = messages.effects
-        fee = try Self.fee(price ?? [], in: family, &effects)
+        let payment: [UInt8]
+        (fee, payment) = try Self.fee(price ?? [], in: family, &effects)
         effects.memo(body.memo, in: .note)
         owner = messages.owner
         publicKey = signer.key
         chainID = chain
         order = [Detail("Sequence", "\(signer.sequence), of the account number \(document.account)")] + body.order
         payload = bytes
+        fixedBytes =
+            body.messages.flatMap { $0.asField(1) } + body.memo.asField(2) + document.chain.asField(3)
+            + payment.asField(4)
         unsigned = document.body.asField(1) + document.info.asField(2)
         self.effects = effects
     }
@@ -99,22 +104,29 @@ struct CosmosTransaction: AccountTransaction {
     }
 
     /// What it pays in tokens is a payment, so that the limits for those hold. It counts even if another account pays.
-    private static func fee(_ bytes: [UInt8], in family: CosmosFamily, _ effects: inout Effects) throws -> Fee {
+    ///
+    /// - Returns: also who pays, and what in tokens, as bytes.
+    private static func fee(
+        _ bytes: [UInt8], in family: CosmosFamily, _ effects: inout Effects
+    ) throws -> (Fee, payment: [UInt8]) {
         try ProtobufMessage.whole(bytes, name: "Fee") { fee in
-            var coins = Amount.zero
-            for money in try fee.list(1, "amount").map(family.money) {
+            var (coins, payment) = (Amount.zero, [UInt8]())
+            for written in try fee.list(1, "amount") {
+                let money = try family.money(written)
                 if money.asset == .coin {
                     coins = coins + money.amount
                 } else {
                     try effects.pay(money, to: validators, place: "the fee", remark: ", as a fee")
+                    payment += written.asField(1)
                 }
             }
-            effects.details.append(Detail("Gas", "\(try fee.number(2, "gas_limit"))"))
+            effects.details.append(Detail(ofFee: "Gas", "\(try fee.number(2, "gas_limit"))"))
             for (field, label) in [(3, "payer"), (4, "granter")] as [(UInt64, String)] {
                 let account = try fee.bytes(field, label)
                 if !account.isEmpty { effects.details.append(Detail("Fee's \(label)", text: account)) }
+                payment += account.asField(field)
             }
-            return Fee(coins, isExact: true, remark: "")
+            return (Fee(coins, isExact: true, remark: ""), payment)
         }
     }
 

@@ -27,6 +27,7 @@ struct SignableEthereumTransaction: Signable {
     }
 
     var payload: [UInt8] { transaction.encoded() }
+    var fixedBytes: [UInt8]? { transaction.fixedBytes }
 
     func key(in keys: Keychain) throws -> ExtendedKey {
         let key = try keys.key(at: path)
@@ -81,7 +82,7 @@ extension EthereumTransaction {
             [Detail("Accesses", "\(access.address)")] + access.keys.map { Detail("  key", data: $0) }
         }
         let tip: Wording = type >= 2 ? ", of which \(priorityFee) are the tip" : ""
-        return accesses + extra.details + [Detail("Gas", "\(gas) at \(price) wei\(tip); type \(type)")]
+        return accesses + extra.details + [Detail(ofFee: "Gas", "\(gas) at \(price) wei\(tip); type \(type)")]
     }
 }
 
@@ -90,7 +91,9 @@ extension EthereumTransaction.Extra {
         switch self {
         case .none: []
         case .blobs(let price, let hashes):
-            hashes.map { Detail("Blob", data: $0) } + [Detail("Blobs", "\(hashes.count), at \(price) wei for each gas")]
+            hashes.map { Detail("Blob", data: $0) } + [
+                Detail(ofFee: "Blobs", "\(hashes.count), at \(price) wei for each gas")
+            ]
         case .authorizations(let list):
             list.flatMap { signed in
                 let what = signed.authorization

@@ -85,6 +85,18 @@ package struct EthereumTransaction: Equatable, Sendable {
         return bytes
     }
 
+    /// All fields but the nonce, the gas and the prices. Types 0, 1 and 2 differ only in how they state those.
+    var fixedBytes: [UInt8] {
+        var fields: [UInt8] = []
+        for field in [chainID.bytes, to?.bytes ?? [], value.bytes, data] { fields.append(rlp: field) }
+        fields.append(rlpList: encodedAccessList)
+        switch extra {
+        case .none: return fields
+        case .blobs(_, let hashes): return fields + [3] + hashes.joined()
+        case .authorizations: return fields + [4] + encodedExtra
+        }
+    }
+
     /// v, r and s. An unsigned transaction of type 0 has its chain and two zeros in their place.
     package func lastFields(_ signature: [UInt8]?) -> [Amount] {
         guard let signature else { return type == 0 ? [chainID, .zero, .zero] : [] }

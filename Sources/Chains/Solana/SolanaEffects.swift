@@ -61,8 +61,8 @@ struct SolanaEffects {
             actions.append(.delegate(Delegation(to: nil, instruction: place, words)))
         case .memo(let text): actions.append(.memo(Memo(text, in: .instruction)))
         case .advanceNonce(let account): details.append(Detail("Durable nonce", "\(account)"))
-        case .unitLimit(let units): details.append(Detail("Compute units", "\(units)"))
-        case .unitPrice(let price): details.append(Detail("Unit price", "\(price) micro-lamports"))
+        case .unitLimit(let units): details.append(Detail(ofFee: "Compute units", "\(units)"))
+        case .unitPrice(let price): details.append(Detail(ofFee: "Unit price", "\(price) micro-lamports"))
         case .memoryLimit(let bytes): details.append(Detail("Memory limit", "\(bytes) bytes"))
         case .unknown: addUnread(index, place, why: "an unknown instruction can move all that its signers own")
         }

@@ -32,6 +32,7 @@ struct SignableSolanaTransaction: Signable {
     }
 
     var payload: [UInt8] { transaction.message.bytes }
+    var fixedBytes: [UInt8]? { transaction.message.fixedBytes }
 
     /// A wallet without lamports can be made an account of a program, which then controls all that it receives.
     func intent(signedBy address: Address) -> Intent {
@@ -111,8 +112,8 @@ extension SolanaMessage {
 
     fileprivate var details: [Detail] {
         let stated = [
-            budget.priorityFee.map { Detail("Priority fee", "\($0) lamports") },
-            budget.unitLimit.map { Detail("Compute units", "\($0)") },
+            budget.priorityFee.map { Detail(ofFee: "Priority fee", "\($0) lamports") },
+            budget.unitLimit.map { Detail(ofFee: "Compute units", "\($0)") },
             budget.dataLimit.map { Detail("Data limit", "\($0) bytes") },
             budget.heapBytes.map { Detail("Heap", "\($0) bytes") },
         ]

@@ -23,14 +23,16 @@ struct SolanaMessage: Sendable {
     }
 
     /// An instruction as it is written: by the places of its accounts.
-    private typealias Call = (program: Int, accounts: [UInt8], data: [UInt8])
+    private typealias Call = (program: Int, accounts: [UInt8], data: ArraySlice<UInt8>)
 
     private struct Parts {
         let listed: [SolanaAccount]
-        let blockhash: [UInt8]
+        let blockhash: ArraySlice<UInt8>
         let calls: [Call]
         let lookedUp: [SolanaAccount]
         let budget: Budget
+        /// Where version 1 has its priority fee and its limit of units.
+        var pricing = 0..<0
     }
 
     let bytes: [UInt8]
@@ -40,6 +42,15 @@ struct SolanaMessage: Sendable {
     let blockhash: [UInt8]
     let instructions: [SolanaInstruction]
     let budget: Budget
+    /// Where ``bytes`` has the blockhash, and the numbers that set the priority fee.
+    private let openPlaces: [Range<Int>]
+
+    /// The bytes, with zeros for the blockhash and the priority fee.
+    var fixedBytes: [UInt8] {
+        var fixed = bytes
+        for index in openPlaces.joined() { fixed[index] = 0 }
+        return fixed
+    }
 
     /// Reads a message, and leaves what follows it.
     init(_ reader: inout TransactionReader) throws {
@@ -63,11 +74,14 @@ struct SolanaMessage: Sendable {
                 throw RequestError.malformed("has an instruction whose program or account is not listed")
             }
             return SolanaInstruction(
-                listed[call.program], call.accounts.map { accounts[Int($0)] }, call.data, bystanders: bystanders)
+                listed[call.program], call.accounts.map { accounts[Int($0)] }, Array(call.data), bystanders: bystanders)
         }
         bytes = Array(start.dropLast(reader.rest.count))
         signers = Array(listed.prefix(signing))
-        blockhash = parts.blockhash
+        blockhash = Array(parts.blockhash)
+        let prices = zip(instructions, parts.calls).filter { $0.0.setsPrice }.map { $0.1.data.indices.dropFirst() }
+        openPlaces = (prices + [parts.blockhash.indices, parts.pricing]).filter { !$0.isEmpty }
+            .map { $0.lowerBound - start.startIndex..<$0.upperBound - start.startIndex }
         budget = parts.budget
     }
 
@@ -85,9 +99,9 @@ struct SolanaMessage: Sendable {
 
     private static func parts(_ reader: inout TransactionReader, _ version: Version) throws -> Parts {
         let listed = try reader.list(reader.shortSize()) { SolanaAccount.key(try $0.take(32)) }
-        let blockhash = try reader.take(32)
+        let blockhash = try reader.slice(32)
         let calls = try reader.list(reader.shortSize()) {
-            try (program: Int($0.byte()), accounts: $0.take($0.shortSize()), data: $0.take($0.shortSize()))
+            try (program: Int($0.byte()), accounts: $0.take($0.shortSize()), data: $0.slice($0.shortSize()))
         }
         let lookedUp = version == .zero ? try lookups(&reader) : []
         return Parts(listed: listed, blockhash: blockhash, calls: calls, lookedUp: lookedUp, budget: Budget())
@@ -113,19 +127,21 @@ struct SolanaMessage: Sendable {
 
     private static func partsOfVersionOne(_ reader: inout TransactionReader) throws -> Parts {
         let mask = try reader.number(UInt32.self)
-        let blockhash = try reader.take(32)
+        let blockhash = try reader.slice(32)
         let callCount = Int(try reader.byte())
         let accountCount = Int(try reader.byte())
         let listed = try reader.list(accountCount) { SolanaAccount.key(try $0.take(32)) }
         guard callCount <= 64, accountCount <= 64 else {
             throw RequestError.malformed("has more than 64 instructions or accounts")
         }
+        let start = reader.rest.startIndex
         let budget = try budget(&reader, mask: mask)
+        let pricing = start..<start + 4 * (mask & 0b111).nonzeroBitCount
         let sizes = try reader.list(callCount) {
             try (program: Int($0.byte()), accounts: Int($0.byte()), data: Int($0.number(UInt16.self)))
         }
-        let calls: [Call] = try sizes.map { try ($0.program, reader.take($0.accounts), reader.take($0.data)) }
-        return Parts(listed: listed, blockhash: blockhash, calls: calls, lookedUp: [], budget: budget)
+        let calls: [Call] = try sizes.map { try ($0.program, reader.take($0.accounts), reader.slice($0.data)) }
+        return Parts(listed: listed, blockhash: blockhash, calls: calls, lookedUp: [], budget: budget, pricing: pricing)
     }
 
     /// Each bit of the mask announces four bytes. The priority fee takes the first two.
@@ -141,7 +157,22 @@ struct SolanaMessage: Sendable {
     }
 }
 
+extension SolanaInstruction {
+    fileprivate var setsPrice: Bool {
+        switch meaning {
+        case .unitLimit, .unitPrice: true
+        default: false
+        }
+    }
+}
+
 extension TransactionReader {
+    /// The next bytes, whose indices tell where they stand.
+    fileprivate mutating func slice(_ count: Int) throws -> ArraySlice<UInt8> {
+        let before = rest
+        return before.prefix(try take(count).count)
+    }
+
     /// A length with seven bits in each byte. No message is long enough for a third byte.
     fileprivate mutating func shortSize() throws -> Int {
         let low = Int(try byte())

@@ -9,9 +9,15 @@ import TextFormats
 struct StellarContent {
     private(set) var effects = Effects()
     let order: [Detail]
+    /// The bytes that follow the sequence and the bounds of time. nil with further preconditions: under those, a
+    /// sequence can be far ahead, and leave the account without any.
+    let afterOrder: ArraySlice<UInt8>?
 
     init(_ reader: inout TransactionReader, source: Address) throws {
-        order = [Detail("Sequence", "\(try reader.bigEndian(UInt64.self))")] + (try Self.conditions(&reader))
+        let sequence = try reader.bigEndian(UInt64.self)
+        let hasFurtherConditions = reader.rest.starts(with: [0, 0, 0, 2])
+        order = [Detail("Sequence", "\(sequence)")] + (try Self.conditions(&reader))
+        afterOrder = hasFurtherConditions ? nil : reader.rest
         let memo = try reader.part("the memo", Self.memo)
         let count = try reader.bigEndian(UInt32.self)
         guard (1...100).contains(count) else {

@@ -19,6 +19,7 @@ struct StellarTransaction: AccountTransaction {
     private(set) var order: [Detail] = []
     /// The envelope without its list of signatures.
     let payload: [UInt8]
+    private(set) var fixedBytes: [UInt8]?
     private let source: Address
     private let passphrase: String
 
@@ -30,7 +31,8 @@ struct StellarTransaction: AccountTransaction {
         var reader = TransactionReader(bytes)
         let type = try reader.bigEndian(UInt32.self)
         guard type == Self.plain || type == Self.feeBump else { throw RequestError.unknown("type of envelope", type) }
-        source = try reader.sourceAccount()
+        let sender: [UInt8]
+        (source, sender) = try reader.recording { try $0.sourceAccount() }
         let most = type == Self.plain ? Amount(bytes: try reader.take(4)) : try reader.stellarAmount()
         fee = Fee(most, isExact: false, remark: "")
         payload = bytes.dropLast(Self.noSignatures.count)
@@ -39,6 +41,7 @@ struct StellarTransaction: AccountTransaction {
             let content = try StellarContent(&reader, source: source)
             effects = content.effects
             order = content.order
+            fixedBytes = content.afterOrder.map { sender + $0 }
         } else {
             let (_, inner) = try reader.recording { reader in
                 try reader.part("the inner transaction", Self.skipInnerEnvelope)

@@ -17,6 +17,7 @@ struct SuiTransaction: AccountTransaction {
     private(set) var effects: Effects
     let order: [Detail]
     let payload: [UInt8]
+    let fixedBytes: [UInt8]?
 
     var publicKey: [UInt8]? { nil }
     var chainID: ChainID? { nil }
@@ -27,17 +28,21 @@ struct SuiTransaction: AccountTransaction {
         try reader.requireFirstCase(of: "kind of transaction")
         let (program, written) = try reader.recording(SuiProgram.init)
         effects = try program.effects(bytes: written)
-        owner = try reader.moveAddress()
+        let sender = try reader.moveAddress()
         let coins = try reader.vector { try $0.objectReference() }
         try Effects.requireFew(coins.count)
         let (payer, price, budget) = (
             try reader.moveAddress(), try reader.number(UInt64.self), try reader.number(UInt64.self)
         )
-        effects.details.append(Detail("Gas price", "\(price)"))
+        effects.details.append(Detail(ofFee: "Gas price", "\(price)"))
         order = coins.map { Detail("Gas coin", "\($0)") } + (try Self.expiry(&reader))
         try reader.requireEnd()
-        fee = Fee(Amount(budget), isExact: false, remark: payer == owner ? "" : ", paid by \(payer)")
+        owner = sender
+        fee = Fee(Amount(budget), isExact: false, remark: payer == sender ? "" : ", paid by \(payer)")
         payload = bytes
+        // A program that is unread may send the whole gas coin, so there it matters which coins those are.
+        let isRead = effects.actions.allSatisfy { if case .pay = $0 { true } else { false } }
+        fixedBytes = written + sender.bytes + payer.bytes + (isRead ? [] : coins.flatMap(\.bytes))
     }
 
     private static func expiry(_ reader: inout TransactionReader) throws -> [Detail] {

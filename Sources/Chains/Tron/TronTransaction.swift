@@ -25,6 +25,7 @@ struct TronTransaction: AccountTransaction {
     let effects: Effects
     let order: [Detail]
     let payload: [UInt8]
+    let fixedBytes: [UInt8]?
 
     var publicKey: [UInt8]? { nil }
     var chainID: ChainID? { nil }
@@ -78,6 +79,7 @@ struct TronTransaction: AccountTransaction {
             Detail("Expires", "\(raw.expiration) ms after 1970; made at \(raw.timestamp)"),
         ]
         payload = bytes
+        fixedBytes = raw.note.asField(10) + written.asField(11)
         self.effects = effects
     }
 

@@ -20,6 +20,7 @@ struct XRPTransaction: AccountTransaction {
     let fee: Fee
     let effects: Effects
     let order: [Detail]
+    let fixedBytes: [UInt8]?
     /// Without `SigningPubKey`, which clients leave empty, and the signer fills in.
     private let fields: [XRPField]
 
@@ -48,7 +49,9 @@ struct XRPTransaction: AccountTransaction {
             [Detail("Sequence", "\(Amount(bytes: try object.required(2, 4, "Sequence").value))")]
             + object.details(ofNumbers: [41: "Ticket", 27: "Last ledger"])
             + [object.take(5, 9)].compactMap { $0.map { Detail("Follows", data: $0.value) } }
-        effects = try XRPEffects(object, of: account, bytes: bytes).effects
+        let fixed = object.rest.flatMap(\.encoded)
+        effects = try XRPEffects(object, of: account, bytes: fixed).effects
+        fixedBytes = account.bytes + fixed
     }
 
     private func fields(adding more: [XRPField]) -> [XRPField] { (fields + more).sorted { $0.key < $1.key } }

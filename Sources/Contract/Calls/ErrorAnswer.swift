@@ -44,6 +44,10 @@ package struct ErrorAnswer: FieldSet {
     package let validUntil = Field(
         "valid_until_ms", Whole<Int64>().optional,
         "Until when their approvals are valid, in milliseconds since 1970. Send it with `approvals`.")
+    package let inboxRequest = Field(
+        "request", Digits(16).optional, "For `approval_required` and `rejected`: the operation's id in the inbox.")
+    package let rejectedBy = Field("rejected_by", Text().optional, "For `rejected`: the approver's name.")
+    package let rejectionReason = Field("rejection_reason", Text().optional, "That person's own words.")
     package let budget = Field("budget", Text().optional, "For `over_budget`: the budget's name.")
     package let left = Field("left", Text().optional, "What that budget has left, such as `0.5 ETH`.")
     package let retryAfter = Field(

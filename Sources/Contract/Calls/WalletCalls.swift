@@ -65,6 +65,9 @@ package enum WalletCalls {
             "Ethereum: `chainId`, `address` and `nonce` of an EIP-7702 authorization.")
         package let note = Field(
             "note", Text(0...256).optional, "The caller's own text, for the members' screens and the audit log.")
+        package let flexible = Field(
+            "flexible", Object(Flexible.keys).optional,
+            "Lets [approvals outlive the nonce](approvals.md#approvals-that-outlive-the-nonce).")
         package let dryRun = Field(
             "dry_run", Truth().optional, "If true, nothing is signed, and the answer tells the decision.")
 
@@ -78,6 +81,17 @@ package enum WalletCalls {
             case .authorization: authorization
             }
         }
+    }
+
+    /// What lets an approval leave the order and the fee open.
+    package struct Flexible: FieldSet {
+        /// The fields.
+        package static let keys = Flexible()
+
+        package let identifier = Field(
+            "id", Text(1...128), "The caller's name for this payment, such as an invoice's number.")
+        package let maxFee = Field(
+            "max_fee", Text(1...128), "The highest fee, such as `0.02 ETH`, or digits in the smallest unit.")
     }
 
     /// The fields of the answers.
@@ -149,7 +163,7 @@ package enum WalletCalls {
         .post, "/wallets/export", "Encrypts the phrase of a wallet to a recipient.",
         body: body([request.recipient, request.approvals, request.validUntil]),
         sample: #"'{"wallet":"rw1_…","recipient":"04…"}'"#, answer: .object(Fields(SealedSeed.answer)),
-        reasons: sourceReasons + [.badPublicKey, .entropyFailed] + .anyOperation,
+        reasons: sourceReasons + [.badPublicKey, .entropyFailed, .rejected] + .anyOperation,
         roles: [.seed], needsEntry: true)
 
     static let address = Call(
@@ -180,7 +194,7 @@ package enum WalletCalls {
         body: body(
             [Field("chain", NetworkName(), "Every EVM chain is `ethereum`."), request.path]
                 + SigningKind.allCases.map(request.content) + [
-                    request.note, request.dryRun, request.approvals, request.validUntil,
+                    request.note, request.flexible, request.dryRun, request.approvals, request.validUntil,
                 ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
         answer: .object(
@@ -193,7 +207,7 @@ package enum WalletCalls {
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,
             .missingUTXO, .wrongUTXO, .foreignKey, .badSighash, .messageIsTransaction, .entropyFailed,
-            .overBudget, .noGrant, .clockWentBack,
+            .overBudget, .noGrant, .clockWentBack, .rejected,
         ] + .anyOperation,
         roles: [.seed], needsEntry: true)
 }

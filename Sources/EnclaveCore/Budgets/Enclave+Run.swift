@@ -46,7 +46,7 @@ extension Enclave {
         return Run(key: key.pair, members: members.checked, custody: keys.custody)
     }
 
-    /// Does one task, and answers with a signed text: a handover, or else the status afterwards.
+    /// Does one task. Those for the grant and the freeze answer with a signed handover, or the signed status afterwards.
     func perform(_ request: RunRequest) throws -> WalletResult {
         let run = try run()
         var nonce: [UInt8]?
@@ -63,6 +63,8 @@ extension Enclave {
             let body = try JSONBody(request.json, BudgetCalls.freeze.request)
             nonce = try body[BudgetCalls.nonce]
             try freeze(body, run)
+        case .verify: return WalletResult(answer: try verifyForInbox(request.json), usesKey: false, nil)
+        case .describe: return WalletResult(answer: try description(), usesKey: false, nil)
         }
         guard var status = status(of: try read { $0.holdings }) else { throw EnclaveError(.internalFailure) }
         status.nonce = nonce

@@ -90,6 +90,7 @@ struct BootKeys: Sendable {
     let live: QuorumKeyPair
     /// The live key names the run, so its part in the grant begins and ends with that key.
     let custody: LockedCustody
+    let usedApprovals = UsedApprovals()
 
     init(setup: QuorumKeyPair, live: QuorumKeyPair) {
         self.setup = setup

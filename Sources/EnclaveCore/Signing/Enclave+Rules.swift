@@ -77,7 +77,8 @@ extension Enclave {
                 hint: "load the newest rules, or approve these with a higher version")
         }
         try rules.requireValid(at: wallMilliseconds)
-        let approvers = try MemberApprovals(manifest: manifest, now: wallMilliseconds).approvers(
+        try Roster.requireOneNameForEachKey(members, rules.approvers)
+        let approvers = try MemberApprovals(roster: Roster(members), now: wallMilliseconds).approvers(
             held.approvals, of: rules.approvalMessage)
         guard approvers.count >= members.threshold else {
             throw RequestError(
@@ -103,6 +104,10 @@ extension Enclave {
             problem: holdings.rulesProblem)
         if let run = status(of: holdings), run.isFrozen || run.custody != .none || !run.budgets.isEmpty {
             result.run = run.text
+        }
+        if let rules, let keys = holdings.bootKeys {
+            let origins = Set(rules.approvers.compactMap(\.passkey?.origin))
+            result.approving = RulesStatus.Approving(run: keys.live.publicKey.run, origins: origins.sorted())
         }
         return result
     }

@@ -22,7 +22,9 @@ enum WithoutRules {
 
 /// What lets an operation go on.
 struct Permission {
+    /// Who has approved with their own key, and who with a passkey.
     let approvers: [String]
+    var byPasskey: [String] = []
     /// nil if no budget counts it.
     var reservation: HeldReservation?
 }
@@ -48,21 +50,6 @@ extension RequestError {
         hint: "raise \"version\" in the rules, then run renclave rules approve and renclave rules load")
 }
 
-/// Members must approve an operation first.
-struct ApprovalsNeeded: Error {
-    let operation: WalletOperation
-    /// For the words that members see.
-    let names: Names
-    /// The fingerprint of the quorum key.
-    let quorumKey: [UInt8]
-    /// nil if the manifest set's threshold decides.
-    let rule: String?
-    let needed: Int
-    let given: Int
-    /// Milliseconds since 1970, UTC.
-    let validUntil: Int64
-}
-
 extension SigningPipeline {
     /// Applies the rules as they are now, which may be after a wait for a worker.
     ///
@@ -75,8 +62,9 @@ extension SigningPipeline {
         if withoutRules == .manifestSet, !holdings.hasHadRules {
             guard let members = holdings.members?.checked else { throw EnclaveError(.internalFailure) }
             let needed = enclave.identity.policy.rules.requiresExportApprovals ? members.manifestSet.threshold : 0
-            return Permission(
-                approvers: try approvers(of: operation, approvals, needed: needed, among: members, rule: nil))
+            let open = try ApprovalCase(
+                operation, approvals, members: members, adding: [], at: enclave.trustedMilliseconds())
+            return try permission(byManifestSet: open, needed: needed)
         }
         guard !enclave.signsEverything(holdings) else { return Permission(approvers: []) }
         guard let rules = holdings.rules?.rules, let members = holdings.members?.checked else {
@@ -85,15 +73,25 @@ extension SigningPipeline {
         let (first, caller) = try firstMatch(for: operation, among: rules)
         let candidates = rules.fallbacks(from: first, operation.use, by: caller)
 
+        func approvalCase() throws -> ApprovalCase {
+            try ApprovalCase(
+                operation, approvals, members: members, adding: rules.approvers, at: enclave.trustedMilliseconds())
+        }
         // Approved operations count against no budget, also if the budget has enough again.
         var given: [String] = []
-        if !approvals.list.isEmpty {
-            given = try approvers(of: operation, approvals, needed: 0, among: members, rule: first.rule.name)
-            if let approved = candidates.first(where: { $0.rule.approvals > 0 }), given.count >= approved.rule.approvals
-            {
+        if !approvals.list.isEmpty || isRepeat {
+            let open = try approvalCase()
+            given = open.inBody
+            if let approved = candidates.first(where: { $0.rule.approvals > 0 }) {
                 note(approved, operation, rules)
-                return Permission(approvers: given)
+                do {
+                    return try permission(byApprovalsOf: open, under: approved.rule, spends: spends)
+                } catch is ApprovalsNeeded where !isRepeat {
+                    note(first, operation, rules)
+                }
             }
+            // The rules have changed since the first time.
+            guard !isRepeat else { throw EnclaveError(.busy) }
         }
         var shortage: (any Error)?
         for match in candidates {
@@ -101,9 +99,7 @@ extension SigningPipeline {
             if shortage != nil { note(match, operation, rules) }
             guard !rule.budgets.isEmpty else {
                 guard rule.approvals > 0 else { return Permission(approvers: given) }
-                return Permission(
-                    approvers: try approvers(
-                        of: operation, approvals, needed: rule.approvals, among: members, rule: rule.name))
+                return try permission(byApprovalsOf: approvalCase(), under: rule, spends: spends)
             }
             do {
                 return Permission(approvers: given, reservation: try reserve(match, rules, holdings, spends: spends))
@@ -173,27 +169,6 @@ extension SigningPipeline {
             progress.withLock { $0.decision.lacksGrant = true }
             throw error
         }
-    }
-
-    /// Checks all approvals, also beyond those that are needed.
-    private func approvers(
-        of operation: WalletOperation, _ approvals: BroughtApprovals, needed: Int, among manifest: CheckedManifest,
-        rule: String?
-    ) throws -> [String] {
-        let members = MemberApprovals(manifest: manifest, now: try enclave.trustedMilliseconds())
-        let quorumKey = manifest.quorumKey.fingerprint
-        let end = try members.end(approvals.validUntil)
-        let approvers = try members.approvers(
-            approvals.list, of: operation.message(quorumKey: quorumKey, validUntil: end))
-        guard approvers.count >= needed else {
-            var shown = operation
-            shown.use = progress.withLock { $0.use } ?? operation.use
-            throw ApprovalsNeeded(
-                operation: shown, names: progress.withLock { $0.names }, quorumKey: quorumKey, rule: rule,
-                needed: needed, given: approvers.count,
-                validUntil: end)
-        }
-        return approvers
     }
 
     private static func rulesRequired(problem: String?) -> RequestError {

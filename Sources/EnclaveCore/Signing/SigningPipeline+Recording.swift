@@ -33,7 +33,10 @@ extension SigningPipeline {
         facts[facts.count - 1].charged = permission.reservation.map { reservation in
             .array(reservation.amounts.charges.map { Charge($0.amount, to: $0.budget).json })
         }
-        let approvals = permission.approvers.map { AuditEvent(.approval, at: now, "\($0) approved", decision) }
+        let approvals =
+            (permission.approvers.map { "\($0) approved" }
+            + permission.byPasskey.map { "\($0) approved with a passkey" })
+            .map { AuditEvent(.approval, at: now, $0, decision) }
         let earlier = facts.dropLast().map {
             AuditEvent(.actions, at: now, "a part of the next signature", decision, facts: $0)
         }

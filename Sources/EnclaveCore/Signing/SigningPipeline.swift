@@ -39,6 +39,13 @@ final class SigningPipeline: Sendable {
     /// For the gateway's metrics and the receipt; nil if nothing was decided.
     var decision: Decision? { progress.withLock { $0.decision == Decision() ? nil : $0.decision } }
 
+    /// Whether the gateway repeats a call, with approvals from its inbox. The first time has counted against the caller's
+    /// rate, so a repeat does not. In return, only approvals can permit it.
+    var isRepeat: Bool { context?.approvals != nil }
+
+    /// The symbols and names in the rules.
+    func names() throws -> Names { try enclave.read { $0.holdings.rules }?.rules.names ?? .none }
+
     /// Finds the caller. With rules, every call needs one.
     func authenticate(_ call: Call, bodyDigest: [UInt8]) throws {
         guard let rules = try enclave.read({ $0.holdings.rules })?.rules else {
@@ -54,7 +61,7 @@ final class SigningPipeline: Sendable {
             progress.caller = caller
             progress.decision.caller = caller.name
         }
-        try requireWithinRate(caller)
+        if !isRepeat { try requireWithinRate(caller) }
         try rules.requireValid(at: now)
     }
 

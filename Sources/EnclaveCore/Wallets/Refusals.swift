@@ -35,6 +35,10 @@ extension RefusalMessage {
                 reason: error.reason.rawValue, message: error.message, field: error.field, hint: error.hint, wanted: nil
             )
         case let error as ApprovalsNeeded:
+            var wanted = WantedOperation(
+                json: error.operation.json(quorumKey: error.quorumKey, names: error.names),
+                threshold: UInt32(error.needed), validUntil: error.validUntil)
+            wanted.request = error.request
             self.init(
                 reason: Reason.approvalRequired.rawValue,
                 message:
@@ -42,10 +46,7 @@ extension RefusalMessage {
                 field: nil,
                 hint: "each member runs renclave approve-operation with this answer; then send the same request with "
                     + "\"approvals\" and \"valid_until_ms\"",
-                wanted: WantedOperation(
-                    json: error.operation.json(quorumKey: error.quorumKey, names: error.names),
-                    threshold: UInt32(error.needed),
-                    validUntil: error.validUntil))
+                wanted: wanted)
         case let error as OverBudget:
             self.init(
                 reason: Reason.overBudget.rawValue,

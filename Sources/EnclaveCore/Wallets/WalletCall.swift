@@ -26,6 +26,7 @@ struct WalletCall: Sendable {
     let task: Task
     let approvals: BroughtApprovals
     let note: String?
+    let flexible: JSONBody?
     let isDryRun: Bool
     /// SHA-256 of the client's JSON, which the proof covers.
     let digest: [UInt8]
@@ -37,8 +38,17 @@ struct WalletCall: Sendable {
         task = try Self.task(call, of: body)
         approvals = try BroughtApprovals(body)
         note = try body[WalletCalls.request.note]
+        flexible = try body[WalletCalls.request.flexible]
         isDryRun = try body[WalletCalls.request.dryRun] ?? false
         self.digest = digest
+    }
+
+    /// Whether rules decide on it.
+    var needsPermission: Bool {
+        switch task {
+        case .sign, .export: !isDryRun
+        case .create, .addresses, .account: false
+        }
     }
 
     private static func task(_ call: WalletRequest.Call, of body: JSONBody) throws -> Task {

@@ -26,6 +26,7 @@ final class WalletWork: Sendable {
     private var keys: WalletCalls.Answer { WalletCalls.answer }
 
     init(_ call: WalletCall, _ pipeline: SigningPipeline) throws {
+        guard call.needsPermission || !pipeline.isRepeat else { throw EnclaveError(.malformedMessage) }
         let seals = if case .create = call.task { true } else { false }
         opener = try WalletOpener(call.source, seals: seals, in: pipeline.enclave)
         if case .sign(let request) = call.task, request.content.byteCount <= Self.quickContentBytes {
@@ -102,6 +103,7 @@ final class WalletWork: Sendable {
         var operation = WalletOperation(signable, from: request.content, origin: call.source.origin, walletID: walletID)
         operation.use = operation.use.with(signable.intent(signedBy: address))
         operation.use.note = call.note
+        if let terms = call.flexible { try operation.leaveOrderOpen(terms, of: signable, names: pipeline.names()) }
 
         var answer = JSONObject(capacity: 1024)
         guard !call.isDryRun else {

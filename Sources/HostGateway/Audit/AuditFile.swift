@@ -26,6 +26,7 @@ package final class AuditFile: Sendable {
     /// The last entry when the file was opened.
     let last: Receipt?
     let freeze: FreezeFile?
+    let inbox: InboxFile?
 
     /// nil if the gateway keeps no audit log.
     package init?(_ settings: GatewaySettings) throws(FileProblem) {
@@ -57,9 +58,19 @@ package final class AuditFile: Sendable {
         (self.descriptor, self.last) = (descriptor, last)
         self.size = Atomic(size - torn.count)
         freeze = FreezeFile(beside: path)
+        inbox = InboxFile(beside: path)
         // The name of a new file must reach the disk too.
         let directory = unsafe open(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_CLOEXEC)
         if directory >= 0 { _ = (fsync(directory), close(directory)) }
+    }
+
+    var byteCount: Int { size.load(ordering: .relaxed) }
+
+    /// Some of its bytes, or fewer if they cannot be read; this blocks.
+    func read(_ range: Range<Int>) -> [UInt8] {
+        var bytes = [UInt8](repeating: 0, count: range.count)
+        let count = unsafe pread(descriptor, &bytes, bytes.count, range.lowerBound)
+        return Array(bytes.prefix(max(0, count)))
     }
 
     var hasRoom: Bool {

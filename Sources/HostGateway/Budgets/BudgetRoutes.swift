@@ -134,8 +134,8 @@ final class BudgetRoutes: Sendable {
 extension Received {
     /// The `nonce` of the query; nil if it has none.
     func nonce() throws(RequestError) -> [UInt8]? {
-        guard let pair = query.split(separator: "&").first(where: { $0.hasPrefix("nonce=") }) else { return nil }
-        guard let nonce = Hex.decode(String(pair.dropFirst("nonce=".count))),
+        guard let digits = option("nonce") else { return nil }
+        guard let nonce = Hex.decode(String(digits)),
             Limits.headNonceBytes.contains(nonce.count)
         else { throw .badNonceInQuery }
         return nonce

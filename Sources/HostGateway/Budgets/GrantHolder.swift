@@ -85,8 +85,8 @@ final class GrantHolder: ServiceLifecycle.Service {
         PeerClient(endpoint: endpoint, requestIdentifier: requestIdentifier, patience: peers.patience, http: http)
     }
 
-    /// nil if the peer does not answer, has no key, or has no grant.
-    private func answer(of endpoint: PeerEndpoint, to received: Received) async -> Answer? {
+    /// Sends a call to sign to one peer; nil if it does not answer, has no key, or lacks a grant that the call needs.
+    func answer(of endpoint: PeerEndpoint, to received: Received) async -> Answer? {
         let peer = client(endpoint, received.requestIdentifier)
         guard let reply = try? await peer.pass(received, WalletRequest.Call.sign.declaration, within: timeout),
             (200...599).contains(reply.status)

@@ -10,10 +10,15 @@ extension JoiningEnclave {
     /// - Returns: its signed answer.
     /// - Throws: ``Refusal``, and what ``ask(_:_:requestIdentifier:)`` throws.
     func perform(_ task: RunRequest.Task, _ json: [UInt8] = [], requestIdentifier: String) async throws -> SignedText {
+        try SignedText(json: await answer(to: task, json, requestIdentifier: requestIdentifier))
+    }
+
+    /// The same for any answer.
+    func answer(to task: RunRequest.Task, _ json: [UInt8] = [], requestIdentifier: String) async throws -> [UInt8] {
         do {
             let result = try await ask(.run, RunRequest(task, json: json), requestIdentifier: requestIdentifier)
             if let refusal = result.refusal { throw Refusal(refusal, nil) }
-            return try SignedText(json: result.answer)
+            return result.answer
         } catch let error as EnclaveError where error.code == .unknownOperation {
             throw EnclaveCallError.olderEnclave
         }

@@ -19,6 +19,11 @@ struct Received: Sendable {
     var isPassed = false
     /// The client's `Accept`.
     var accept: String?
+
+    /// A parameter of the query; nil if it has none of this name.
+    func option(_ name: String) -> Substring? {
+        query.split(separator: "&").first { $0.hasPrefix("\(name)=") }?.dropFirst(name.count + 1)
+    }
 }
 
 /// One call of the API, and how the gateway handles it.
@@ -54,6 +59,8 @@ final class Route: Sendable {
 enum Step: Sendable {
     case answer(Answer)
     case call(EnclaveCall)
+    /// What has become of an earlier call. Like that, it leaves only after its entry in the audit log.
+    case outcome(Result<Answer, any Error>)
     /// Waits for work other than a call to the enclave. The work continues if the client leaves. The future belongs to
     /// the given event loop.
     case wait(@Sendable (any EventLoop) -> EventLoopFuture<Answer>)

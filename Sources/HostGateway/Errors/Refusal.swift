@@ -12,7 +12,7 @@ import Protocol
 struct Refusal: Error, Sendable {
     var status: HTTPResponse.Status
     let reason: String
-    let message: String
+    var message: String
     var field: String?
     var hint: String?
     var state: Phase?
@@ -23,6 +23,9 @@ struct Refusal: Error, Sendable {
     var shares: [InjectSharesResult.Judgement]?
     /// What members must approve first.
     var wanted: WantedOperation?
+    /// Its id in the inbox.
+    var inboxRequest: [UInt8]?
+    var rejection: InboxEntry.Rejection?
     var budget: ShortBudget?
     var decision: Decision?
     /// For 405: the methods of the path.
@@ -95,6 +98,9 @@ struct Refusal: Error, Sendable {
         object.write(keys.operation, wanted?.json)
         object.write(keys.approvalsNeeded, wanted?.threshold)
         object.write(keys.validUntil, wanted?.validUntil)
+        if let inboxRequest { object.write(keys.inboxRequest, inboxRequest) }
+        object.write(keys.rejectedBy, rejection?.name)
+        object.write(keys.rejectionReason, rejection?.reason)
         object.write(keys.budget, budget?.name)
         object.write(keys.left, budget?.left)
         object.write(keys.retryAfter, budget?.wait)

@@ -44,6 +44,15 @@ struct PeerInformation: Equatable, Sendable {
         }
     }
 
+    /// The same facts of this instance.
+    init(own info: EnclaveInfo) {
+        self.init(
+            enclaveIdentifier: info.enclaveIdentifier, phase: info.phase, fingerprint: info.quorum?.fingerprint,
+            memberChanges: info.memberChanges ?? 0, rulesVersion: info.rules?.version.map { Int64(clamping: $0) })
+        isFrozen = info.run?.isFrozen == true
+        custody = info.run?.custody
+    }
+
     private init(
         enclaveIdentifier: [UInt8], phase: Phase?, fingerprint: [UInt8]?, memberChanges: UInt32, rulesVersion: Int64?
     ) {

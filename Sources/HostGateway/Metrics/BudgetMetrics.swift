@@ -73,7 +73,7 @@ private func number(_ text: String) -> Double? { Double(text.prefix { $0 != " " 
 
 extension RunStatus.Budget {
     /// nil without the grant, and for a limit of zero.
-    fileprivate var spentShare: Double? {
+    var spentShare: Double? {
         guard let left = left.flatMap(number), let limit = number(limit), limit > 0 else { return nil }
         return 1 - left / limit
     }

@@ -25,11 +25,14 @@ struct OriginRules: Sendable {
 
     /// Refuses a request from a foreign page.
     ///
-    /// - Parameter accepted: the host of an earlier request that passed, which need not be parsed again.
+    /// - Parameters:
+    ///   - accepted: the host of an earlier request that passed, which need not be parsed again.
+    ///   - isOfPinnedPage: whether the rules name its page. It is then judged like the request of a program.
     /// - Throws: ``RequestError/Reason/badOrigin``.
-    func check(_ request: ClientHead, after accepted: String? = nil) throws(RequestError) {
+    func check(_ request: ClientHead, after accepted: String? = nil, isOfPinnedPage: Bool = false) throws(RequestError)
+    {
         let authority = request.authority ?? ""
-        let origins = request.fields.origins
+        let origins = isOfPinnedPage ? [] : request.fields.origins
         let isFromPage = !origins.isEmpty
         guard !isFromPage && authority == accepted || isOurs(Self.name(of: authority), isFromPage: isFromPage) else {
             throw RequestError(
@@ -42,7 +45,7 @@ struct OriginRules: Sendable {
             throw RequestError(
                 .badOrigin, message: "A page of another origin may not call this gateway.", hint: Self.wayOut)
         }
-        if request.fields.isCrossSite {
+        if request.fields.isCrossSite, !isOfPinnedPage {
             throw RequestError(
                 .badOrigin, message: "A page of another site may not call this gateway.", hint: Self.wayOut)
         }

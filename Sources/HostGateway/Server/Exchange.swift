@@ -11,6 +11,8 @@ final class Exchange {
     let head: ClientHead
     let identifier: String
     let trace: String?
+    /// The origin of a console that may read the answer.
+    let page: String?
     let begin = NIODeadline.now()
     /// After this, the client gets a timeout error.
     let deadline: NIODeadline
@@ -40,6 +42,7 @@ final class Exchange {
     init(_ head: ClientHead, _ gateway: GatewayContext) {
         gateway.metrics.requestStarted()
         self.head = head
+        page = gateway.dispatcher.page(of: head)
         trace = head.traceIdentifier
         identifier = gateway.conventions.identifiers.identifier(proposed: head.fields.requestIdentifier)
         deadline = begin + gateway.conventions.timeout
@@ -52,6 +55,14 @@ final class Exchange {
         self.init(ClientHead(HTTPRequestHead(version: .http1_1, method: .GET, uri: "")), gateway)
     }
 
+    /// Whether a browser asks if its page may make a call. It sends no token with that.
+    var isPreflight: Bool { page != nil && head.method == .options }
+
+    /// The header fields that let a console read the answer.
+    var pageFields: [(name: String, value: String)] {
+        page.map { PinnedOrigins.fields(for: $0, isPreflight: isPreflight) } ?? []
+    }
+
     /// Takes the route that the head leads to.
     ///
     /// - Throws: ``RequestError`` if the client may not call it, or if the announced body is too large.
@@ -59,7 +70,7 @@ final class Exchange {
         self.reception = reception
         var found: Route?
         if case .route(let index) = reception { (route, found) = (index, gateway.dispatcher.table.routes[index]) }
-        pass = try gateway.lock?.admit(head, to: found, from: address) ?? .open
+        if !isPreflight { pass = try gateway.lock?.admit(head, to: found, from: address) ?? .open }
         try body.checkAnnounced(head.fields.contentLength)
         (readsBody, needsEntry) = (found?.readsBody == true, found?.needsEntry == true)
     }

@@ -234,6 +234,7 @@ final class HTTPConversation: ChannelDuplexHandler {
                 // The step has what it needs from the body. The part of the budget stays taken until the answer.
                 exchange.body.release()
                 take(context, step, isAdmitted: route.isAdmitted, for: exchange)
+            case .otherMethods where exchange.isPreflight: finish(context, .success(.json { _ in }))
             case .otherMethods(let routes):
                 start(context, gateway.dispatcher.wrongMethod(routes), for: exchange)
             case nil:
@@ -249,6 +250,7 @@ final class HTTPConversation: ChannelDuplexHandler {
         case .answer(let answer): if !continues(context, answer, for: exchange) { finish(context, .success(answer)) }
         case .call(let call) where isAdmitted: enter(context, call, for: exchange)
         case .call(let call): start(context, call, for: exchange)
+        case .outcome(let outcome): finishWhenEntered(context, outcome, for: exchange)
         case .wait(let work): wait(context, work(context.eventLoop), for: exchange)
         }
     }
@@ -348,7 +350,7 @@ final class HTTPConversation: ChannelDuplexHandler {
         let bytes = gateway.conventions.bytes(
             of: answer,
             requestIdentifier: exchange.identifier,
-            fields: conclusion.fields,
+            fields: conclusion.fields + exchange.pageFields,
             connection: isLast ? "close" : persistence == .asksToStay ? "keep-alive" : nil,
             hasBody: exchange.head.method != .head
         )

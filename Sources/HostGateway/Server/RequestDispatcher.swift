@@ -11,6 +11,7 @@ import Protocol
 struct RequestDispatcher: Sendable {
     let table: RouteTable
     let origins: OriginRules
+    var pages = PinnedOrigins()
 
     /// The result of reading the head of a request.
     enum Reception: Sendable {
@@ -20,12 +21,18 @@ struct RequestDispatcher: Sendable {
         case otherMethods([Route])
     }
 
+    /// The page of a passkey that makes one of the console's calls; nil for any other request.
+    func page(of head: ClientHead) -> String? {
+        guard let page = pages.page(of: head) else { return nil }
+        return table.routes.contains { $0.path == head.path && $0.call.isForConsole } ? page : nil
+    }
+
     /// Checks a head and finds its route.
     ///
     /// - Throws: ``Refusal`` or ``RequestError``.
     func receive(_ head: ClientHead, after acceptedHost: String? = nil) throws -> Reception {
         try checkFraming(head)
-        try origins.check(head, after: acceptedHost)
+        try origins.check(head, after: acceptedHost, isOfPinnedPage: page(of: head) != nil)
         let path = head.path
         switch table.match(head.method, path) {
         case .route(let index): return .route(index)

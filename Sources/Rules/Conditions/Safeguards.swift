@@ -73,8 +73,8 @@ package struct Understood: Safeguard {
 
 /// Members are not asked for a transaction that expires before they can answer.
 ///
-/// There are two exceptions: the first nonce account is created without a nonce, and a rule for all that is unread
-/// is the members' last resort.
+/// There are three exceptions: a flexible approval leaves the blockhash open, the first nonce account is created without
+/// a nonce, and a rule for all that is unread is the members' last resort.
 package struct CanWait: Safeguard {
     package static let name = "approvals"
 
@@ -89,7 +89,8 @@ package struct CanWait: Safeguard {
         else {
             return nil
         }
-        guard !intent.features.contains(.accounts), !scope.permitsAnyProgram, !scope.permitsUnread else { return nil }
-        return "Approvals need a durable nonce, because a blockhash ends after about a minute"
+        guard use.flexible == nil, !intent.features.contains(.accounts), !scope.permitsAnyProgram, !scope.permitsUnread
+        else { return nil }
+        return "Approvals need a durable nonce or \"flexible\", because a blockhash ends after about a minute"
     }
 }

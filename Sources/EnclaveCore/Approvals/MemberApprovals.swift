@@ -4,11 +4,11 @@
 import Contract
 import Protocol
 import Quorum
+import Rules
 
-/// Decides whether members of the manifest set have approved rules, or one operation. Nothing is stored:
-/// each request brings all approvals.
+/// Verifies the approvals in a call's body: of rules, or of one operation. Nothing is stored: each call brings all.
 struct MemberApprovals {
-    let manifest: CheckedManifest
+    let roster: Roster
     /// Milliseconds since 1970, UTC.
     let now: Int64
 
@@ -21,22 +21,22 @@ struct MemberApprovals {
         return end
     }
 
-    /// The different members who signed the message.
+    /// The different people who signed the message, in the order of the roster.
     func approvers(_ approvals: [OperationApproval], of message: [UInt8]) throws(EnclaveError) -> [String] {
-        var members: Set<Int> = []
+        var places: Set<Int> = []
         for (index, approval) in approvals.enumerated() {
-            guard let member = manifest.manifestSet.index(ofAlias: approval.memberAlias) else {
-                throw EnclaveError(.unknownApprover, field: "approvals", index: index, "member_alias")
-            }
+            guard let place = roster.people.firstIndex(where: { $0.isNamed(approval.memberAlias) }),
+                let key = roster.people[place].key
+            else { throw EnclaveError(.unknownApprover, field: "approvals", index: index, "member_alias") }
             do {
-                try manifest.manifestSet.keys[member].verify(approval.signature, of: message)
+                try key.verify(approval.signature, of: message)
             } catch {
                 if error.isOfTheMachine { throw EnclaveError(lower: error) }
                 throw EnclaveError(.badApproval, field: "approvals", index: index, "signature")
             }
-            members.insert(member)
+            places.insert(place)
         }
-        return manifest.manifestSet.aliases(at: members)
+        return places.sorted().map { roster.people[$0].name }
     }
 }
 

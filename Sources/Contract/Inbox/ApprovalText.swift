@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Protocol
+
+/// What an approver sees and signs. The enclave makes it from the transaction each time, so a screen needs no decoder:
+/// the approval of any other text fits nothing.
+package struct ApprovalText: Equatable, Sendable {
+    /// One line for a person. Without a label, it continues the line above.
+    package struct Line: Equatable, Sendable {
+        package let label: String
+        package let text: String
+
+        package init(label: String, text: String) {
+            self.label = label
+            self.text = text
+        }
+    }
+
+    /// Present if the order and the fee are left open.
+    package struct Flexible: Equatable, Sendable {
+        /// The caller's name for the payment.
+        package let identifier: String
+        /// The only run that signs it.
+        package var run: [UInt8]
+
+        package init(identifier: String, run: [UInt8]) {
+            self.identifier = identifier
+            self.run = run
+        }
+    }
+
+    /// The fingerprint of the quorum key.
+    package var quorumKey: [UInt8] = []
+    package var caller = ""
+    package var rule = ""
+    package var needed = 0
+    /// How many of the approvals may come from passkeys.
+    package var mostPasskeys = 0
+    /// Whether only the keys of members count.
+    package var isForMembers = false
+    /// Milliseconds since 1970, UTC.
+    package var validUntil: Int64 = 0
+    package var flexible: Flexible?
+    /// Covers the wallet, the path, and all bytes that are not left open.
+    package var hash: [UInt8] = []
+    /// The caller's own words.
+    package var note: String?
+    /// What moves nothing, or cannot be read. A caller can choose its labels.
+    package var details: [Line] = []
+    /// Receivers, amounts, warnings and the fee.
+    package var summary: [Line] = []
+
+    package init() {}
+
+    /// What the approver of a text signs.
+    package static func approval(of text: [UInt8]) -> [UInt8] { Array("renclave/approval/v1\0".utf8) + text }
+
+    /// What a person signs to reject a text. No text has a zero byte.
+    package static func rejection(of text: [UInt8], reason: String) -> [UInt8] {
+        Array("renclave/rejection/v1\0".utf8) + text + [0] + Array(reason.utf8)
+    }
+}
+
+// MARK: As JSON
+
+extension ApprovalText {
+    private struct Keys: FieldSet {
+        static let keys = Keys()
+        static let fields = Fields(keys)
+
+        let quorumKey = Field("quorum_key", Digits(32), "Its fingerprint.")
+        let caller = Field("caller", Text(isVisible: true), "Who asks.")
+        let rule = Field("rule", Text(isVisible: true), "The rule that demands approvals.")
+        let needed = Field("approvals_needed", Whole<Int>(1...Limits.members), "How many.")
+        let mostPasskeys = Field("passkeys", Whole<Int>(0...Limits.members), "How many of them may be by passkeys.")
+        let isForMembers = Field("members_only", Truth(), "Whether only the keys of members count.")
+        let validUntil = Field("valid_until_ms", Whole<Int64>(0...1 << 47), "The end of the approvals.")
+        let flexible = Field("flexible", Object(FlexibleKeys.keys).optional, "If order and fee are open.")
+        let hash = Field("hash", Digits(32), "Of the fixed bytes.")
+        let note = WalletCalls.request.note
+        let details = Field("details", List(Object(LineKeys.keys)), "All else.")
+        let summary = Field("summary", List(Object(LineKeys.keys)), "What it does.")
+    }
+
+    private struct FlexibleKeys: FieldSet {
+        static let keys = FlexibleKeys()
+
+        let identifier = WalletCalls.Flexible.keys.identifier
+        let run = Field("run", Digits(16), "The only run that signs it.")
+    }
+
+    /// The fields of a line.
+    package struct LineKeys: FieldSet {
+        /// The fields.
+        package static let keys = LineKeys()
+
+        let label = Field("label", Text(), "Empty if the line continues the one above.")
+        let text = Field("text", Text(), "The words.")
+    }
+
+    /// Reads a text. It refuses one that an enclave would write in another way, so that nothing in it stays unseen.
+    package init(_ bytes: [UInt8]) throws(RequestError) {
+        let (body, keys) = (try JSONBody(bytes, Keys.fields), Keys.keys)
+        func line(_ body: JSONBody) throws(RequestError) -> Line {
+            try Line(label: body[LineKeys.keys.label], text: body[LineKeys.keys.text])
+        }
+        quorumKey = try body[keys.quorumKey]
+        caller = try body[keys.caller]
+        rule = try body[keys.rule]
+        needed = try body[keys.needed]
+        mostPasskeys = try body[keys.mostPasskeys]
+        isForMembers = try body[keys.isForMembers]
+        validUntil = try body[keys.validUntil]
+        flexible = try body[keys.flexible].map { body throws(RequestError) in
+            try Flexible(identifier: body[FlexibleKeys.keys.identifier], run: body[FlexibleKeys.keys.run])
+        }
+        hash = try body[keys.hash]
+        note = try body[keys.note]
+        details = try body[keys.details].map(line)
+        summary = try body[keys.summary].map(line)
+        guard self.bytes == bytes else { throw RequestError(.badEncoding, "text", "is not as an enclave writes it") }
+    }
+
+    /// The exact bytes that are signed.
+    package var bytes: [UInt8] {
+        let keys = Keys.keys
+        var object = JSONObject(capacity: 2048)
+        object.write(keys.quorumKey, quorumKey)
+        object.write(keys.caller, caller)
+        object.write(keys.rule, rule)
+        object.write(keys.needed, needed)
+        object.write(keys.mostPasskeys, mostPasskeys)
+        object.write(keys.isForMembers, isForMembers)
+        object.write(keys.validUntil, validUntil)
+        if let flexible {
+            object.write(keys.flexible) { object in
+                object.write(FlexibleKeys.keys.identifier, flexible.identifier)
+                object.write(FlexibleKeys.keys.run, flexible.run)
+            }
+        }
+        object.write(keys.hash, hash)
+        object.write(keys.note, note)
+        object.write(keys.details, lines: details)
+        object.write(keys.summary, lines: summary)
+        return object.finished()
+    }
+}
+
+extension JSONObject {
+    /// Writes lines for people.
+    package mutating func write(_ field: Field<List<Object>>, lines: [ApprovalText.Line]) {
+        write(field, lines) { object, line in
+            object.write(ApprovalText.LineKeys.keys.label, line.label)
+            object.write(ApprovalText.LineKeys.keys.text, line.text)
+        }
+    }
+}

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Protocol
+
+/// An operation in the inbox, in the form that clients, peers and the gateway's file share. Only ``text`` is signed;
+/// all else is the gateway's unchecked word.
+package struct InboxEntry: Equatable, Sendable {
+    /// How far it is.
+    package enum State: String, CaseIterable, Sendable {
+        case waiting
+        /// The caller gets its signature when it asks again.
+        case approved
+        case rejected
+        case signed
+        /// Its run does not answer, or another entry has taken its place.
+        case stale
+    }
+
+    /// One person's approval.
+    package struct Approval: Equatable, Sendable {
+        package let signature: ApproverSignature
+        /// Milliseconds since 1970, like all times here.
+        package let time: Int64
+        /// Set when the enclave no longer counts it.
+        package var isVoid = false
+
+        package init(_ signature: ApproverSignature, at time: Int64) {
+            self.signature = signature
+            self.time = time
+        }
+    }
+
+    /// Who has said no, and why.
+    package struct Rejection: Equatable, Sendable {
+        package let name: String
+        package let reason: String
+        package let time: Int64
+
+        package init(name: String, reason: String, at time: Int64) {
+            self.name = name
+            self.reason = reason
+            self.time = time
+        }
+    }
+
+    /// The first 16 bytes of the SHA-256 of the text.
+    package let identifier: [UInt8]
+    /// The same for all entries of one request.
+    package let key: [UInt8]
+    package let text: ApprovalText
+    package let askedAt: Int64
+    /// Whose approvals count.
+    package var approvers: [String]
+    package var approvals: [Approval] = []
+    package var rejection: Rejection?
+    package var signedAt: Int64?
+    /// The id on the chain.
+    package var transaction: String?
+    /// Set if approving may pay a second time.
+    package var warning: String?
+    /// Not stored: the gateway finds it out each time.
+    package var isStale = false
+
+    package init(_ request: InboxRequest, at time: Int64) throws(RequestError) {
+        identifier = request.identifier
+        key = request.key
+        text = try ApprovalText(request.text)
+        askedAt = time
+        approvers = request.approvers
+    }
+
+    /// The approvals that are not void.
+    package var signatures: [ApproverSignature] { approvals.filter { !$0.isVoid }.map(\.signature) }
+
+    /// How many people count.
+    ///
+    /// - Parameter others: those who have approved with files.
+    package func count(with others: [String] = []) -> Int {
+        let byKey = Set(signatures.filter { $0.assertion == nil }.map(\.name) + others)
+        return byKey.count + min(signatures.count { !byKey.contains($0.name) }, text.mostPasskeys)
+    }
+
+    package var state: State {
+        if signedAt != nil { return .signed }
+        if rejection != nil { return .rejected }
+        if isStale { return .stale }
+        return count() >= text.needed ? .approved : .waiting
+    }
+}
+
+// MARK: As JSON
+
+extension InboxEntry {
+    /// Its fields.
+    package struct Keys: FieldSet {
+        /// The fields.
+        package static let keys = Keys()
+
+        let identifier = InboxCalls.request
+        let key = Field("key", Digits(32), "The same for all entries of one request of a caller.")
+        let text = InboxCalls.text
+        let state = Field("state", Choice<State>(), "How far it is.")
+        let askedAt = Field(
+            "asked_ms", Whole<Int64>(0...1 << 47), "When the caller first asked, in milliseconds since 1970.")
+        let approvers = Field(
+            "approvers", List(Text(Limits.aliasBytes), 0...2 * Limits.members), "Whose approvals count.")
+        let approvals = Field(
+            "approvals", List(Object(ApprovalKeys.fields), 0...2 * Limits.members), "Who has approved.")
+        let rejection = Field("rejection", Object(RejectionKeys.keys).optional, "Who has rejected it, and why.")
+        let signedAt = Field("signed_ms", Whole<Int64>(0...1 << 47).optional, "When it was first signed.")
+        let transaction = Field("transaction_id", Text(1...128).optional, "The id on the chain.")
+        let warning = Field("warning", Text(1...512).optional, "Present if approving it may pay a second time.")
+    }
+
+    private enum ApprovalKeys {
+        static let time = Field("time_ms", Whole<Int64>(), "When the gateway got it.")
+        static let isVoid = Field("void", Truth().optional, "Present if the enclave no longer counts it.")
+        static let fields = Fields(Fields(ApproverSignature.Keys.keys).all + [time, isVoid])
+    }
+
+    private struct RejectionKeys: FieldSet {
+        static let keys = RejectionKeys()
+
+        let name = ApproverSignature.Keys.keys.name
+        let reason = InboxCalls.reason
+        let time = ApprovalKeys.time
+    }
+
+    /// All fields.
+    package static let fields = Fields(Keys.keys)
+
+    package init(_ body: JSONBody) throws(RequestError) {
+        let keys = Keys.keys
+        identifier = try body[keys.identifier]
+        key = try body[keys.key]
+        text = try ApprovalText(Array(body[keys.text].utf8))
+        isStale = try body[keys.state] == .stale
+        askedAt = try body[keys.askedAt]
+        approvers = try body[keys.approvers]
+        approvals = try body[keys.approvals].map { body throws(RequestError) in
+            var approval = try Approval(ApproverSignature(body), at: body[ApprovalKeys.time])
+            approval.isVoid = try body[ApprovalKeys.isVoid] ?? false
+            return approval
+        }
+        rejection = try body[keys.rejection].map { body throws(RequestError) in
+            let keys = RejectionKeys.keys
+            return try Rejection(name: body[keys.name], reason: body[keys.reason], at: body[keys.time])
+        }
+        signedAt = try body[keys.signedAt]
+        transaction = try body[keys.transaction]
+        warning = try body[keys.warning]
+    }
+
+    /// Writes its fields.
+    package func write(to object: inout JSONObject) {
+        let keys = Keys.keys
+        object.write(keys.identifier, identifier)
+        object.write(keys.key, key)
+        object.write(keys.text, String(decoding: text.bytes, as: UTF8.self))
+        object.write(keys.state, state)
+        object.write(keys.askedAt, askedAt)
+        object.write(keys.approvers, approvers)
+        object.write(keys.approvals, approvals) { object, approval in
+            approval.signature.write(to: &object)
+            object.write(ApprovalKeys.time, approval.time)
+            object.write(ApprovalKeys.isVoid, approval.isVoid ? true : nil)
+        }
+        if let rejection {
+            object.write(keys.rejection) { object in
+                object.write(RejectionKeys.keys.name, rejection.name)
+                object.write(RejectionKeys.keys.reason, rejection.reason)
+                object.write(RejectionKeys.keys.time, rejection.time)
+            }
+        }
+        object.write(keys.signedAt, signedAt)
+        object.write(keys.transaction, transaction)
+        object.write(keys.warning, warning)
+    }
+
+    /// As an object.
+    package var json: [UInt8] {
+        var object = JSONObject(capacity: 4096)
+        write(to: &object)
+        return object.finished()
+    }
+}

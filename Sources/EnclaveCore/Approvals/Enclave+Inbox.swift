@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+import Quorum
+import Rules
+
+// What the gateway asks for its inbox and its console. It cannot read rules, or verify a signature.
+
+extension Enclave {
+    private func roster() throws -> (roster: Roster, rules: SigningRules?) {
+        let holdings = try read { $0.holdings }
+        guard let members = holdings.members?.checked.manifestSet else { throw EnclaveError(.internalFailure) }
+        let rules = holdings.rules?.rules
+        return (Roster(members, adding: rules?.approvers ?? []), rules)
+    }
+
+    /// Tells a person at once if their approval or rejection would not count. The text is the gateway's, so this permits
+    /// nothing: each signature verifies its approvals again.
+    func verifyForInbox(_ json: [UInt8]) throws -> [UInt8] {
+        let body = try JSONBody(json, InboxCalls.verification)
+        let (bytes, signature) = (Array(try body[InboxCalls.text].utf8), try ApproverSignature(body))
+        let text = try ApprovalText(bytes)
+        let (roster, rules) = try roster()
+        guard let rules else {
+            throw RequestError(.rulesRequired, message: "The enclave holds no rules.", hint: "run renclave rules load")
+        }
+        if let reason = try body[InboxCalls.reason.optional] {
+            // Any member can say no, as any member can freeze.
+            let terms = rules.rules.first { $0.name == text.rule }?.approvalTerms
+            let message = ApprovalText.rejection(of: bytes, reason: reason)
+            if let objection = try roster.objectors(terms).objection(to: signature, of: message) { throw objection }
+            return []
+        }
+        guard let rule = rules.rules.first(where: { $0.name == text.rule }) else {
+            throw RequestError(.requestClosed, message: "The rules have changed.", hint: "the caller must ask again")
+        }
+        let panel = roster.panel(rule.approvalTerms, isForMembers: text.isForMembers)
+        if let objection = try panel.objection(to: signature, of: ApprovalText.approval(of: bytes)) { throw objection }
+        guard signature.assertion == nil || panel.mostPasskeys > 0 else {
+            throw RequestError(
+                .badApproval, message: "No passkey counts for this operation.", hint: "run renclave inbox approve")
+        }
+        return []
+    }
+
+    /// The rules in words, and all who can approve.
+    func description() throws -> [UInt8] {
+        let (roster, rules) = try roster()
+        var object = JSONObject(capacity: 4096)
+        object.write(ConsoleCalls.Description.keys.words, lines: (rules?.words ?? []).map(ApprovalText.Line.init))
+        object.write(ConsoleCalls.Description.keys.people, roster.people) { object, person in
+            let keys = ConsoleCalls.Person.keys
+            object.write(keys.name, person.name)
+            if let member = person.member { object.write(keys.member, member) }
+            object.write(keys.passkey, person.passkey?.identifier)
+            object.write(keys.origin, person.passkey?.origin)
+        }
+        return object.finished()
+    }
+}

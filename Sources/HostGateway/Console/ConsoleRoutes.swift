@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+
+/// What the console shows beside the inbox and the budgets. The gateway never serves the page itself.
+struct ConsoleRoutes: Sendable {
+    let enclave: any JoiningEnclave
+    let peers: Peers?
+    let log: ActivityReader
+
+    var routes: [Route] {
+        [
+            Route(ConsoleCalls.overview) { received in .task { await overview(received.requestIdentifier) } },
+            Route(ConsoleCalls.activity) { received in .task { await activity(received) } },
+        ]
+    }
+
+    private typealias Instance = (peer: String?, information: PeerInformation?)
+
+    private func overview(_ requestIdentifier: String) async -> Answer {
+        let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: requestIdentifier)
+        let description = try? await enclave.answer(to: .describe, requestIdentifier: requestIdentifier)
+        let others = await peers?.collect(requestIdentifier: requestIdentifier) { peer -> Instance in
+            ("\(peer.endpoint)", try? await peer.information())
+        }
+        var instances: [Instance] = [(nil, own.map(PeerInformation.init(own:)))]
+        for other in (others ?? []).sorted(by: { $0.peer ?? "" < $1.peer ?? "" }) {
+            // `PEERS` may name this instance, and one instance by several names.
+            let identifier = other.information?.enclaveIdentifier
+            if identifier == nil || !instances.contains(where: { $0.information?.enclaveIdentifier == identifier }) {
+                instances.append(other)
+            }
+        }
+        return .json { object in
+            object.write(ConsoleCalls.instances, instances) { object, instance in
+                let (keys, information) = (ConsoleCalls.Instance.keys, instance.information)
+                object.write(keys.peer, instance.peer)
+                object.write(keys.state, information?.phase)
+                if let fingerprint = information?.fingerprint { object.write(keys.quorumKey, fingerprint) }
+                object.write(keys.rulesVersion, information?.rulesVersion)
+                object.write(keys.isFrozen, information?.isFrozen == true)
+                object.write(keys.holdsGrant, information?.custody == .held)
+            }
+            object.write(ConsoleCalls.rules.reading(Sealed().optional), description)
+        }
+    }
+
+    private func activity(_ received: Received) async -> Answer {
+        var all = await log.activity()
+        let others = await (received.isPassed ? nil : peers)?.collect(requestIdentifier: received.requestIdentifier) {
+            try? Activity(answer: await $0.ask(ConsoleCalls.activity))
+        }
+        var gateways: Set = [all.gateway]
+        for other in others ?? [] where gateways.insert(other.gateway).inserted { all.add(other) }
+        return Answer(body: all.json)
+    }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Logging
+import NIOCore
+import Prometheus
+import ServiceLifecycle
+
+/// The gateway's parts for the inbox, the console and the webhook.
+struct ApprovalServices: Sendable {
+    let inbox: SharedInbox
+    let webhook: Webhook?
+    let watcher: EnclaveWatcher
+    let pages = PinnedOrigins()
+    let routes: [Route]
+    let services: [any Service]
+
+    init(
+        _ settings: GatewaySettings, file: AuditFile?, enclave: any JoiningEnclave, peers: Peers?,
+        on group: any EventLoopGroup, registry: PrometheusRegistry, logger: Logger
+    ) throws(FileProblem) {
+        if file != nil, file?.inbox == nil {
+            logger.warning("the inbox will not outlive this gateway, because no file can be made beside AUDIT_FILE")
+        }
+        inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: peers, logger: logger)
+        webhook = try settings.webhook.map { settings throws(FileProblem) in
+            try Webhook(settings, on: group, registry: registry, logger: logger)
+        }
+        watcher = EnclaveWatcher(enclave: enclave, webhook: webhook, pages: pages, hadKey: file?.last != nil)
+        routes =
+            InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook).routes
+            + ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)).routes
+        // Without an audit log, it is a trial. Loading rules then updates the origins.
+        let watches: [any Service] = file != nil || webhook != nil ? [watcher] : []
+        services = [inbox] + (webhook.map { [$0] } ?? []) + watches
+    }
+}

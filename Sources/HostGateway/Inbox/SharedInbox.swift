@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Logging
+import NIOPosix
+import Protocol
+import ServiceLifecycle
+import TextFormats
+
+/// The fleet's one inbox: this gateway's copy, its file, and the copies of its peers. Each change goes to all peers, and
+/// each look asks them, so a peer that was down catches up.
+final class SharedInbox: ServiceLifecycle.Service {
+    /// What the fleet knows now.
+    struct View: Sendable {
+        var entries: [InboxEntry]
+        /// The run of this instance; nil without rules.
+        let ownRun: [UInt8]?
+        /// Those of the peers that have answered.
+        var peerRuns: [[UInt8]: PeerEndpoint] = [:]
+
+        var runs: Set<[UInt8]> { Set(peerRuns.keys).union([ownRun].compactMap(\.self)) }
+    }
+
+    private static let identifier = "inbox"
+
+    let own: Inbox
+    let peers: Peers?
+    private let enclave: any JoiningEnclave
+    private let file: InboxFile?
+    private let logger: Logger
+    private let disk = NIOThreadPool(numberOfThreads: 1)
+    private let later = AsyncStream.makeStream(
+        of: InboxEntry.self, bufferingPolicy: .bufferingNewest(Inbox.mostEntries))
+
+    init(file: InboxFile?, enclave: any JoiningEnclave, peers: Peers?, logger: Logger) {
+        own = Inbox(file?.entries ?? [])
+        self.file = file
+        self.enclave = enclave
+        self.peers = peers
+        self.logger = logger
+        if file != nil { disk.start() }
+    }
+
+    /// - Parameters:
+    ///   - key: of the entries that matter; nil for all.
+    ///   - asksPeers: false for the question of a peer.
+    func view(key: [UInt8]? = nil, asksPeers: Bool = true, requestIdentifier: String) async -> View {
+        let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: requestIdentifier)
+        var view = View(entries: [], ownRun: info?.rules?.approving?.run)
+        let query = key.map { "key=\(Hex.encode($0))" } ?? ""
+        let copies = await (asksPeers ? peers : nil)?.collect(requestIdentifier: requestIdentifier) { peer in
+            try? PeerCopy(await peer.ask(InboxCalls.list, query: query[...]), from: peer.endpoint)
+        }
+        var hasNews = false
+        for copy in copies ?? [] {
+            if let run = copy.run { view.peerRuns[run] = copy.peer }
+            for entry in copy.entries where own.merge(entry) { hasNews = true }
+        }
+        if hasNews { await save() }
+        view.entries = own.entries.filter { key == nil || $0.key == key }.markingStale(runs: view.runs)
+        return view
+    }
+
+    /// Returns when a changed entry is on the disk, and with all peers that answer.
+    func publish(_ entry: InboxEntry) async {
+        await save()
+        let json = entry.json
+        await peers?.withEach(requestIdentifier: Self.identifier) { _ = try? await $0.ask(InboxCalls.copy, body: json) }
+    }
+
+    /// The same without waiting, because nothing may delay a signature.
+    func publishLater(_ entry: InboxEntry) { later.continuation.yield(entry) }
+
+    /// Takes a peer's copy.
+    func take(_ entry: InboxEntry) async {
+        if own.merge(entry) { await save() }
+    }
+
+    private func save() async {
+        guard let file else { return }
+        do {
+            try await disk.runIfActive { [own] in try file.write(own.entries) }
+        } catch {
+            logger.error("\(error)")
+        }
+    }
+
+    func run() async {
+        await withGracefulShutdownHandler {
+            for await entry in later.stream { await publish(entry) }
+        } onGracefulShutdown: {
+            self.later.continuation.finish()
+        }
+        try? await disk.shutdownGracefully()
+    }
+}
+
+/// A peer's answer to `GET /inbox`.
+private struct PeerCopy: Sendable {
+    let peer: PeerEndpoint
+    let run: [UInt8]?
+    let entries: [InboxEntry]
+
+    init(_ answer: [UInt8], from peer: PeerEndpoint) throws {
+        let body = try JSONBody(answer: answer, InboxCalls.list)
+        self.peer = peer
+        run = try body[InboxCalls.run]
+        entries = try body[InboxCalls.entries].prefix(Inbox.mostEntries).map(InboxEntry.init)
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import NIOCore
+import Protocol
+import TextFormats
+
+/// A caller's request that lacks approvals, with what the fleet's inbox knows of it.
+///
+/// The gateway does not read bodies. So the enclave gets each call first without approvals, and tells which request it is.
+struct WaitingCall: Sendable {
+    private let refusal: Refusal
+    private let request: InboxRequest
+    private let view: SharedInbox.View
+    private let inbox: SharedInbox
+    private let webhook: Webhook?
+
+    init(
+        _ refusal: Refusal, _ request: InboxRequest, in inbox: SharedInbox, webhook: Webhook?, requestIdentifier: String
+    )
+        async
+    {
+        self.refusal = refusal
+        self.request = request
+        self.inbox = inbox
+        self.webhook = webhook
+        view = await inbox.view(key: request.key, requestIdentifier: requestIdentifier)
+    }
+
+    /// The newest entry whose approvals are enough.
+    var approved: InboxEntry? {
+        view.entries.last { entry in
+            !entry.isStale && entry.rejection == nil && !entry.signatures.isEmpty
+                && entry.count(with: request.inBody) >= entry.text.needed
+        }
+    }
+
+    /// The peer whose run must sign an entry; nil if this instance can.
+    func peer(for entry: InboxEntry) -> PeerEndpoint? {
+        guard let run = entry.text.flexible?.run, run != view.ownRun else { return nil }
+        return view.peerRuns[run]
+    }
+
+    /// Takes note of why the enclave has not signed with the approvals of an entry.
+    func learn(from second: InboxRequest, of entry: InboxEntry) {
+        let changed = inbox.own.change(entry.identifier) { entry in
+            if second.wasUsed, entry.signedAt == nil { entry.signedAt = inbox.own.time }
+            entry.approvers = second.approvers
+            for place in entry.approvals.indices {
+                let signature = entry.approvals[place].signature
+                if !second.fromInbox.contains(signature.name) { entry.approvals[place].isVoid = true }
+            }
+        }
+        if let changed, changed.before != changed.after { inbox.publishLater(changed.after) }
+    }
+
+    /// The answer for the caller. The request enters the inbox, unless it is there or that is full.
+    func wait() async -> Refusal {
+        if let rejected = view.entries.last(where: { $0.state == .rejected }), let rejection = rejected.rejection {
+            return refusal.rejected(rejection, of: rejected)
+        }
+        // Clocks of gateways differ, and an entry that seems older than its signed twin would be stale.
+        let time = max(
+            inbox.own.time, inbox.own.entries.filter { $0.key == request.key }.compactMap(\.signedAt).max() ?? 0)
+        guard let new = try? InboxEntry(request, at: time),
+            let (entry, isNew) = inbox.own.enter(
+                new, runs: view.runs.union([new.text.flexible?.run].compactMap(\.self)))
+        else { return refusal }
+        if isNew {
+            webhook?.send(.waiting(entry))
+            await inbox.publish(entry)
+        }
+        return refusal.waiting(in: entry, given: entry.count(with: request.inBody))
+    }
+}
+
+extension SharedInbox {
+    /// Marks the entry of a request that approvals have permitted.
+    ///
+    /// - Parameter entry: the one whose approvals were used; nil if those in the body were enough.
+    /// - Returns: the entry, if this is its first signature.
+    func noteSignature(_ answer: [UInt8], key: [UInt8], entry: [UInt8]?) -> InboxEntry? {
+        let identifier = entry ?? own.entries.first { $0.key == key && $0.isOpen }?.identifier
+        let transaction = try? JSONBody(answer: answer, WalletRequest.Call.sign.declaration)[
+            WalletCalls.answer.transactionID]
+        let changed = identifier.flatMap { identifier in
+            own.change(identifier) { entry in
+                entry.signedAt = entry.signedAt ?? own.time
+                entry.transaction = transaction
+            }
+        }
+        guard let changed, changed.before != changed.after else { return nil }
+        publishLater(changed.after)
+        return changed.before.signedAt == nil ? changed.after : nil
+    }
+}
+
+extension Refusal {
+    fileprivate func waiting(in entry: InboxEntry, given: Int) -> Refusal {
+        var refusal = self
+        let identifier = Hex.encode(entry.identifier)
+        refusal.inboxRequest = entry.identifier
+        if !entry.signatures.isEmpty {
+            refusal.message = "The rule \"\(entry.text.rule)\" demands \(entry.text.needed) approvals; it has \(given)."
+        }
+        if let warning = entry.warning { refusal.message += " \(warning)" }
+        refusal.hint = "approvers run renclave inbox approve \(identifier); then send the same request again"
+        return refusal
+    }
+
+    fileprivate func rejected(_ rejection: InboxEntry.Rejection, of entry: InboxEntry) -> Refusal {
+        var refusal = Refusal(
+            RequestError(
+                .rejected, message: "\(rejection.name) has rejected this: \"\(rejection.reason)\".",
+                hint: "to ask once more, change the note"))
+        refusal.inboxRequest = entry.identifier
+        refusal.rejection = rejection
+        refusal.decision = decision
+        return refusal
+    }
+}

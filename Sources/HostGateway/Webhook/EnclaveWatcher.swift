@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Glibc
+import Protocol
+import ServiceLifecycle
+import Synchronization
+
+/// Looks at the enclave once a second. It tells the webhook what has changed, and keeps the origins of passkeys current.
+final class EnclaveWatcher: ServiceLifecycle.Service {
+    private struct Seen {
+        /// The enclave that had the key; empty if only the audit log tells of it.
+        var withKey: [UInt8]?
+        var isFrozen = false
+    }
+
+    private let enclave: any JoiningEnclave
+    private let webhook: Webhook?
+    private let pages: PinnedOrigins
+    private let seen: Mutex<Seen>
+    private let host = EnclaveWatcher.hostName()
+
+    /// - Parameter hadKey: whether an enclave had the key before this gateway started.
+    init(enclave: any JoiningEnclave, webhook: Webhook?, pages: PinnedOrigins, hadKey: Bool) {
+        self.enclave = enclave
+        self.webhook = webhook
+        self.pages = pages
+        seen = Mutex(Seen(withKey: hadKey ? [] : nil))
+    }
+
+    func run() async {
+        await cancelWhenGracefulShutdown {
+            repeat { await self.look() } while (try? await Task.sleep(for: .seconds(1))) != nil
+        }
+    }
+
+    func look() async {
+        let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: "watcher")
+        if let origins = info?.rules?.approving?.origins { pages.replace(with: origins) }
+        guard let webhook, !Task.isCancelled else { return }
+        if hasLostKey(info) { webhook.send(.lostKey(on: host)) }
+        guard let info else { return }
+        let run = info.run
+        let isFrozen = run?.isFrozen == true
+        let wasFrozen = seen.withLock { exchange(&$0.isFrozen, with: isFrozen) }
+        if let run, isFrozen, !wasFrozen { webhook.send(.frozen(version: run.rulesVersion, on: host)) }
+        for budget in run?.budgets ?? [] {
+            guard let left = budget.left, let share = budget.spentShare else { continue }
+            webhook.note(budget: budget.name, left: left, share >= 1 ? .spent : share > 0.8 ? .low : .plenty)
+        }
+    }
+
+    /// An enclave that only answers late still has its key. One whose socket has closed has ended.
+    private func hasLostKey(_ info: EnclaveInfo?) -> Bool {
+        let isConnected = enclave.isConnected
+        return seen.withLock { seen in
+            guard let info else {
+                guard !isConnected, seen.withKey?.isEmpty == false else { return false }
+                seen.withKey = nil
+                return true
+            }
+            let now = info.phase == .applicationReady ? info.enclaveIdentifier : nil
+            guard let before = exchange(&seen.withKey, with: now) else { return false }
+            return before.isEmpty ? now == nil : before != now
+        }
+    }
+
+    private static func hostName() -> String {
+        var name = [CChar](repeating: 0, count: 256)
+        // The buffer has room for the count.
+        _ = unsafe gethostname(&name, name.count - 1)
+        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CTokenHash
+import HTTPClient
+import Logging
+import NIOCore
+import NIOHTTP1
+import Prometheus
+import Protocol
+import ServiceLifecycle
+import Synchronization
+import TextFormats
+
+/// Posts events to `WEBHOOK_URL`, signed as Standard Webhooks describes. Nothing waits for it, and its queue is bounded.
+final class Webhook: ServiceLifecycle.Service {
+    /// A further event replaces the oldest one.
+    static let mostWaiting = 256
+    /// The pauses double from a second to an hour, so the attempts span about nine hours.
+    static let mostAttempts = 21
+    private static let longestPause = 3600
+    private static let timeLimit = Duration.seconds(10)
+
+    /// How far a budget is spent, as people were last told.
+    enum Level: Comparable {
+        case plenty, low, spent
+    }
+
+    private struct Waiting {
+        let event: WebhookEvent
+        var attempts = 0
+        var due = ContinuousClock.now
+    }
+
+    private let settings: WebhookSettings
+    private let http: HTTPClient
+    private let logger: Logger
+    private let waiting = Mutex<[Waiting]>([])
+    /// By the budget's name.
+    private let told = Mutex<[String: (level: Level, at: ContinuousClock.Instant)]>([:])
+    private let lost = Atomic(0)
+    private let wake = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+
+    init(
+        _ settings: WebhookSettings, on group: any EventLoopGroup, registry: PrometheusRegistry, logger: Logger
+    )
+        throws(FileProblem)
+    {
+        _ = try settings.key()
+        self.settings = settings
+        self.logger = logger
+        http = HTTPClient(on: group, connectTimeout: .seconds(5), bodyLimit: 65_536)
+        registry.gauge("renclave_webhook_waiting", help: "Events that WEBHOOK_URL has not taken yet.") { [self] in
+            Double(waiting.withLock { $0.count })
+        }
+        registry.gauge("renclave_webhook_lost", help: "Events that were given up since the gateway started.") {
+            [self] in
+            Double(lost.load(ordering: .relaxed))
+        }
+    }
+
+    func send(_ event: WebhookEvent) {
+        waiting.withLock { waiting in
+            waiting.append(Waiting(event: event))
+            guard waiting.count > Self.mostWaiting else { return }
+            waiting.removeFirst()
+            lost.add(1, ordering: .relaxed)
+        }
+        wake.continuation.yield()
+    }
+
+    // MARK: Budgets
+
+    /// Tells of a budget that has become shorter. One that hovers around a level is told once in ten minutes.
+    func note(budget name: String, left: String, _ level: Level) {
+        let isNews = told.withLock { told in
+            let (last, now) = (told[name], ContinuousClock.now)
+            let isNews = level > last?.level ?? .plenty
+            if isNews { told[name] = (level, now) }
+            if let last, level < last.level, now - last.at > .seconds(600) {
+                told[name] = level == .plenty ? nil : (level, now)
+            }
+            return isNews
+        }
+        if isNews { send(.budget(name, left: left, isSpent: level == .spent)) }
+    }
+
+    /// A budget that refuses a payment within its limit is spent, for its users.
+    func note(_ short: ShortBudget) {
+        if short.wait != nil { note(budget: short.name, left: short.left, .spent) }
+    }
+
+    // MARK: Sending
+
+    func run() async {
+        await cancelWhenGracefulShutdown { [self] in
+            await withDiscardingTaskGroup { group in
+                group.addTask { [wake] in
+                    while (try? await Task.sleep(for: .seconds(1))) != nil { wake.continuation.yield() }
+                }
+                for await _ in wake.stream {
+                    while !Task.isCancelled, let next = waiting.withLock({ $0.first { $0.due <= .now } }) {
+                        await attempt(next.event)
+                    }
+                }
+            }
+        }
+        http.closeIdleConnections()
+    }
+
+    private func attempt(_ event: WebhookEvent) async {
+        let problem = await post(event)
+        if let problem, !Task.isCancelled {
+            logger.warning(
+                "WEBHOOK_URL has not taken an event", metadata: ["type": "\(event.type)", "cause": "\(problem)"])
+        }
+        waiting.withLock { waiting in
+            guard let place = waiting.firstIndex(where: { $0.event.identifier == event.identifier }) else { return }
+            let attempts = waiting[place].attempts + 1
+            guard problem != nil, attempts < Self.mostAttempts else {
+                if problem != nil { lost.add(1, ordering: .relaxed) }
+                waiting.remove(at: place)
+                return
+            }
+            waiting[place].attempts = attempts
+            waiting[place].due = .now + .seconds(min(1 << (attempts - 1), Self.longestPause))
+        }
+    }
+
+    /// - Returns: why it failed, without the URL; nil if the event was taken.
+    private func post(_ event: WebhookEvent) async -> String? {
+        do {
+            let time = "\(Moment.now.milliseconds / 1000)"
+            var request = JSONRequest(settings.target.path, posting: event.body)
+            request.headers.add(name: "User-Agent", value: "renclave-host/\(Version.product)")
+            request.headers.add(name: "webhook-id", value: event.identifier)
+            request.headers.add(name: "webhook-timestamp", value: time)
+            if let key = try settings.key() {
+                let signed = Array("\(event.identifier).\(time).".utf8) + event.body
+                request.headers.add(name: "webhook-signature", value: "v1,\(try Self.signature(of: signed, key: key))")
+            }
+            let reply = try await http.send(request, to: settings.target.origin, within: Self.timeLimit)
+            return (200...299).contains(reply.status) ? nil : "the status \(reply.status)"
+        } catch let problem as FileProblem {
+            return problem.description
+        } catch {
+            return TLSFault(error).map { "\($0)" }
+                ?? (error is TimeLimitExceeded ? "no answer in time" : "no connection")
+        }
+    }
+
+    private static func signature(of message: [UInt8], key: [UInt8]) throws(FileProblem) -> String {
+        var code = [UInt8](repeating: 0, count: 32)
+        // The arrays have their counts, and the code 32 bytes.
+        guard unsafe renclave_webhook_signature(key, key.count, message, message.count, &code) == 1 else {
+            throw FileProblem(WebhookSettings.secret, "cannot be used, for lack of memory")
+        }
+        return Base64.encode(code)
+    }
+}

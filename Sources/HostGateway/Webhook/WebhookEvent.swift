@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+import TextFormats
+
+/// Something that people should hear of. `docs/approvals.md` lists the types.
+struct WebhookEvent: Sendable {
+    private static let mostLines = 12
+
+    let type: String
+    /// The same for each attempt.
+    let identifier: String
+    let body: [UInt8]
+
+    private init(_ type: String, lines: [String], data: KeyValuePairs<String, JSONValue?>) {
+        self.type = type
+        identifier = "msg_" + Hex.encode((0..<16).map { _ in UInt8.random(in: 0...255) })
+        body = JSONValue.fields([
+            "type": .string(type), "timestamp": .string(Moment.now.rfc3339),
+            "text": .string(lines.map(Self.inert).joined(separator: "\n")), "data": .fields(data),
+        ]).compact()
+    }
+
+    /// A line that chat programs show as it is. They make links, mentions, emoji and formatting of certain signs, and
+    /// differ in how those can be escaped. So each such sign becomes one without a meaning.
+    static func inert(_ line: String) -> String {
+        let scalars = Array(line.unicodeScalars.prefix(300))
+        func isDigit(_ place: Int) -> Bool { scalars.indices.contains(place) && ("0"..."9").contains(scalars[place]) }
+        var text = String.UnicodeScalarView()
+        for (place, scalar) in scalars.enumerated() {
+            let endsWord = place + 1 == scalars.count || scalars[place + 1] == " "
+            let isInert =
+                switch scalar {
+                case ".", ":": endsWord || isDigit(place - 1) && isDigit(place + 1)
+                default:
+                    scalar.properties.isAlphabetic || isDigit(place) || " ,;-+=%?'\"()".unicodeScalars.contains(scalar)
+                }
+            text.append(isInert && scalar.isVisible ? scalar : "·")
+        }
+        return String(text)
+    }
+}
+
+// MARK: Approvals
+
+extension WebhookEvent {
+    static func waiting(_ entry: InboxEntry) -> WebhookEvent {
+        let (text, until) = (entry.text, Moment(milliseconds: entry.text.validUntil).text)
+        let needed = text.needed == 1 ? "1 approval" : "\(text.needed) approvals"
+        return WebhookEvent(
+            "approval.waiting", entry, "\(text.caller) needs \(needed) by \(until), under the rule \"\(text.rule)\".",
+            end: [entry.warning, "To approve: renclave inbox approve \(Hex.encode(entry.identifier))"].compactMap(
+                \.self))
+    }
+
+    static func approved(_ entry: InboxEntry) -> WebhookEvent {
+        let names = entry.signatures.map(\.name).joined(separator: ", ")
+        return WebhookEvent("approval.approved", entry, "Approved by \(names). \(entry.text.caller) can ask again.")
+    }
+
+    static func rejected(_ entry: InboxEntry) -> WebhookEvent {
+        let (name, reason) = (entry.rejection?.name ?? "", entry.rejection?.reason ?? "")
+        return WebhookEvent("approval.rejected", entry, "Rejected by \(name): \"\(reason)\"")
+    }
+
+    static func signed(_ entry: InboxEntry) -> WebhookEvent {
+        WebhookEvent(
+            "approval.signed", entry, "Signed for \(entry.text.caller), after approval.",
+            end: entry.transaction.map { ["Transaction: \($0)"] } ?? [])
+    }
+
+    /// The end of a long summary has the warnings, the totals and the fee.
+    private init(_ type: String, _ entry: InboxEntry, _ head: String, end: [String] = []) {
+        let text = entry.text
+        let summary = text.summary.suffix(Self.mostLines).map { "\($0.label): \($0.text)" }
+        let cut = text.summary.count > Self.mostLines ? ["(The inbox has further lines.)"] : []
+        let note = text.note.map { ["The caller's note, unchecked: \"\($0)\""] } ?? []
+        self.init(
+            type, lines: [head] + cut + summary + note + end,
+            data: [
+                "request": .hex(entry.identifier), "caller": .string(text.caller), "rule": .string(text.rule),
+                "flexible_id": text.flexible.map { .string($0.identifier) },
+                "transaction_id": entry.transaction.map(JSONValue.string),
+            ])
+    }
+}
+
+// MARK: Budgets and enclaves
+
+extension WebhookEvent {
+    static func budget(_ name: String, left: String, isSpent: Bool) -> WebhookEvent {
+        let state = isSpent ? "is spent" : "is nearly spent"
+        return WebhookEvent(
+            isSpent ? "budget.spent" : "budget.low", lines: ["The budget \"\(name)\" \(state). It has \(left) left."],
+            data: ["budget": .string(name), "left": .string(left)])
+    }
+
+    static func frozen(version: Int64, on host: String) -> WebhookEvent {
+        WebhookEvent(
+            "enclave.frozen",
+            lines: [
+                "A member has frozen the enclave on \(host). It signs nothing until members approve rules above version \(version)."
+            ],
+            data: ["host": .string(host), "rules_version": .number(version)])
+    }
+
+    static func lostKey(on host: String) -> WebhookEvent {
+        WebhookEvent(
+            "enclave.lost_key",
+            lines: [
+                "The enclave on \(host) has lost its key. Unless a peer gives it back, members must run renclave unlock."
+            ],
+            data: ["host": .string(host)])
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// One person's signature of an approval or a rejection.
+package struct ApproverSignature: Codable, Equatable, Sendable {
+    /// What a browser gives beside the signature of a passkey (WebAuthn, section 5.2.2).
+    package struct Assertion: Codable, Equatable, Sendable {
+        package let authenticatorData: [UInt8]
+        package let clientData: [UInt8]
+
+        package init(authenticatorData: [UInt8], clientData: [UInt8]) {
+            self.authenticatorData = authenticatorData
+            self.clientData = clientData
+        }
+    }
+
+    package let name: String
+    /// r ‖ s; that of a passkey is in DER.
+    package let signature: [UInt8]
+    /// nil for a person's own key.
+    package let assertion: Assertion?
+
+    package init(name: String, signature: [UInt8], assertion: Assertion? = nil) {
+        self.name = name
+        self.signature = signature
+        self.assertion = assertion
+    }
+
+    /// At least as many bytes as it takes in a message.
+    package var byteCount: Int {
+        32 + name.utf8.count + signature.count
+            + (assertion.map { $0.authenticatorData.count + $0.clientData.count } ?? 0)
+    }
+}
+
+/// Approvals from the inbox, which travel beside a call's body.
+package struct InboxApprovals: Codable, Equatable, Sendable {
+    /// The end that their text names, in milliseconds since 1970.
+    package let validUntil: Int64
+    package let signatures: [ApproverSignature]
+
+    package init(validUntil: Int64, signatures: [ApproverSignature]) {
+        self.validUntil = validUntil
+        self.signatures = signatures
+    }
+}
+
+/// What the inbox needs to know of an operation that lacks approvals.
+package struct InboxRequest: Codable, Equatable, Sendable {
+    /// The start of the text's SHA-256.
+    package let identifier: [UInt8]
+    /// The same each time that the caller asks for this, at any instance.
+    package let key: [UInt8]
+    /// What approvers sign.
+    package let text: [UInt8]
+    /// Whose approvals count.
+    package let approvers: [String]
+    /// Whose approvals in the body were valid.
+    package let inBody: [String]
+    /// Whose approvals from the inbox were valid.
+    package let fromInbox: [String]
+    /// Whether those were enough, but have paid for another transaction.
+    package let wasUsed: Bool
+
+    package init(
+        identifier: [UInt8], key: [UInt8], text: [UInt8], approvers: [String], inBody: [String], fromInbox: [String],
+        wasUsed: Bool
+    ) {
+        self.identifier = identifier
+        self.key = key
+        self.text = text
+        self.approvers = approvers
+        self.inBody = inBody
+        self.fromInbox = fromInbox
+        self.wasUsed = wasUsed
+    }
+}

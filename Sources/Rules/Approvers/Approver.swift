@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Intent
+import Primitives
+import Protocol
+package import Quorum
+import TextFormats
+
+/// A person who can approve operations: a member, or an entry of `approvers`.
+package struct Approver: Equatable, Sendable {
+    package let name: String
+    /// For a member: the fingerprint of their key. An entry names it, so that its passkey ends with that key.
+    package let member: [UInt8]?
+    package let key: QuorumPublicKey?
+    package let passkey: Passkey?
+
+    /// The keys by which a signature can be theirs.
+    var points: [[UInt8]] { [key?.signingPoint, passkey?.point].compactMap(\.self) }
+
+    /// For members.
+    package var words: Statement {
+        let standing = member.map { "the member with the key \(Hex.encode($0))" } ?? "holds no share"
+        let parts = [
+            name, standing, key.map { "key \(Hex.encode($0.fingerprint))" },
+            passkey.map { "passkey \(Hex.encode(P256.compressed($0.point))) on \($0.origin)" },
+        ]
+        return ("Approver", parts.compactMap(\.self).joined(separator: ", "))
+    }
+
+    /// Whether this is their name, byte for byte.
+    package func isNamed(_ other: String) -> Bool { name.utf8.elementsEqual(other.utf8) }
+}
+
+extension Approver {
+    /// Reads `approvers` of the document.
+    static func all(in node: JSONNode?) throws -> [Approver] {
+        guard let node else { return [] }
+        let all = try node.elements(atMost: Limits.members).map(Approver.init)
+        let points = all.flatMap(\.points)
+        guard Set(all.map(\.name)).count == all.count, Set(points).count == points.count else {
+            throw node.refusal(.badRules, "has a name or a key twice", hint: "a person counts once")
+        }
+        return all
+    }
+
+    private init(_ node: JSONNode) throws {
+        let object = try node.object(["name", "member", "public_key", "passkey"])
+        name = try object.required("name").approverName()
+        member = try object["member"]?.hex(count: SHA256.byteCount)
+        passkey = try object["passkey"].map(Passkey.init)
+        key = try object["public_key"].map { written in
+            guard let key = try? QuorumPublicKey(written.hex()) else {
+                throw written.refusal(
+                    .badRules, "is not a public key", hint: "renclave key generate NAME writes one to NAME.pub")
+            }
+            return key
+        }
+        guard member == nil || key == nil else {
+            throw node.refusal(
+                .badRules, "is for a member, whose key is in the manifest", hint: "remove \"public_key\"")
+        }
+        guard key != nil || passkey != nil else { throw node.refusal(.badRules, "needs \"public_key\" or \"passkey\"") }
+    }
+}
+
+/// Whose approvals a rule counts.
+package struct ApprovalTerms: Equatable, Sendable {
+    static let fields = ["approvers", "passkeys"]
+
+    /// nil for the manifest set.
+    package let names: Set<String>?
+    /// How many approvals may come from passkeys.
+    package let mostPasskeys: Int
+
+    init(_ object: JSONBody, _ scope: RuleScope, approvers: [Approver]) throws {
+        if Self.fields.contains(where: { object[$0] != nil }) {
+            _ = try object.required("approvals", hint: "it says how many of the approvers must approve")
+        }
+        names = try object["approvers"]?.set { try $0.approverName() }
+        mostPasskeys = try object["passkeys"]?.number(in: 0...scope.approvals) ?? 0
+        if let names, names.count < scope.approvals {
+            throw try object.required("approvers").refusal(.badRules, "names fewer people than must approve")
+        }
+        let namesOutsider = approvers.contains { $0.member == nil && names?.contains($0.name) == true }
+        guard !scope.kinds.isDisjoint(with: [.export, .delegate]), namesOutsider || mostPasskeys > 0 else { return }
+        throw try object.required(namesOutsider ? "approvers" : "passkeys").refusal(
+            .badRules, "does not hold for export and delegate, which only members approve, with their own keys",
+            hint: "give those a rule of their own")
+    }
+
+    /// What members see of it.
+    var statements: [Statement] {
+        let people: [Statement] = names.map { [("approvers", $0.listed)] } ?? []
+        return people + (mostPasskeys == 0 ? [] : [("passkeys", "at most \(mostPasskeys) of the approvals")])
+    }
+}
+
+extension JSONNode {
+    fileprivate func approverName() throws -> String {
+        try Text(Limits.aliasBytes, isVisible: true).read(self)
+    }
+}

@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""People who approve without the tool or a browser, and an office in which they work.
+
+They follow docs/security.md and WebAuthn, with the library `cryptography`.
+"""
+
+import base64
+import hashlib
+import json
+
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec, utils
+from instances import ask
+from rules_trial import LARGE, payment
+
+ORIGIN = "https://console.example"
+PRESENT, VERIFIED = 1, 4
+
+
+def base64url(content):
+    return base64.urlsafe_b64encode(content).decode().rstrip("=")
+
+
+def point(key):
+    return key.public_key().public_bytes(serialization.Encoding.X962, serialization.PublicFormat.UncompressedPoint)
+
+
+class KeyHolder:
+    """An approver with a key like a member's, and no share."""
+
+    def __init__(self, name):
+        self.name, self.key = name, ec.generate_private_key(ec.SECP256R1())
+        encryption = ec.generate_private_key(ec.SECP256R1())
+        self.entry = {"name": name, "public_key": (point(encryption) + point(self.key)).hex()}
+
+    def sign(self, message):
+        numbers = utils.decode_dss_signature(self.key.sign(message, ec.ECDSA(hashes.SHA256())))
+        return {"name": self.name, "signature": b"".join(number.to_bytes(32) for number in numbers).hex()}
+
+
+class PasskeyHolder:
+    """An approver with a passkey. The arguments of `sign` make what a browser would not."""
+
+    def __init__(self, name, origin=ORIGIN, **entry):
+        self.name, self.origin, self.key = name, origin, ec.generate_private_key(ec.SECP256R1())
+        passkey = {"origin": origin, "id": base64url(name.encode()), "public_key": point(self.key).hex()}
+        self.entry = {"name": name, "passkey": passkey} | entry
+
+    def sign(self, message, flags=PRESENT | VERIFIED, site=None, **client):
+        site = site or self.origin.split("//")[1].split(":")[0]
+        data = hashlib.sha256(site.encode()).digest() + bytes([flags]) + bytes(4)
+        client = json.dumps({"type": "webauthn.get", "challenge": base64url(hashlib.sha256(message).digest()),
+                             "origin": self.origin, "crossOrigin": False} | client).encode()
+        signature = self.key.sign(data + hashlib.sha256(client).digest(), ec.ECDSA(hashes.SHA256()))
+        return {"name": self.name, "signature": signature.hex(), "authenticator_data": data.hex(),
+                "client_data": client.hex()}
+
+
+def approval_of(text):
+    return b"renclave/approval/v1\0" + text.encode()
+
+
+class Inbox:
+    """The inbox, as one gateway shows it."""
+
+    def __init__(self, instance, **headers):
+        self.instance, self.headers = instance, headers
+
+    def call(self, path, body=None):
+        status, _, answer = ask(self.instance.port, "GET" if body is None else "POST", path,
+                                None if body is None else json.dumps(body), self.headers)
+        return status, json.loads(answer)
+
+    def all(self):
+        return {entry["request"]: entry for entry in self.call("/inbox")[1]["requests"]}
+
+    def __getitem__(self, request):
+        return self.all()[request]
+
+    def text(self, request):
+        return json.loads(self[request]["text"])
+
+    def try_to_approve(self, request, person, text=None, **flaws):
+        signed = person.sign(approval_of(text or self[request]["text"]), **flaws)
+        return self.call("/inbox/approve", {"request": request} | signed)
+
+    def approve(self, request, *people):
+        for person in people:
+            status, entry = self.try_to_approve(request, person)
+            assert status == 200, entry
+        return entry
+
+    def reject(self, request, person, reason):
+        message = b"renclave/rejection/v1\0" + self[request]["text"].encode() + b"\0" + reason.encode()
+        return self.call("/inbox/reject", {"request": request, "reason": reason} | person.sign(message))
+
+
+class Office:
+    """Dora and Erik approve with keys, Fay and Gus with passkeys. A large payment needs two of them or Alice."""
+
+    RULE = LARGE | {"approvers": ["alice", "dora", "erik", "fay", "gus"], "passkeys": 1}
+
+    def __init__(self, members, instance):
+        self.members, self.instance, self.trial = members, instance, members.trial
+        self.dora, self.erik = KeyHolder("dora"), KeyHolder("erik")
+        self.fay, self.gus = PasskeyHolder("fay"), PasskeyHolder("gus")
+        self.people = [self.dora, self.erik, self.fay, self.gus]
+        self.inbox, self.wallet, self.count = Inbox(instance), members.caller(instance), 0
+
+    def load(self, *rules, people=None, **names):
+        people = self.people if people is None else people
+        return self.members.load(self.instance, *rules or [self.RULE], approvers=[each.entry for each in people], **names)
+
+    def payment(self, flexible=False, **fields):
+        """A request that no earlier one equals."""
+        self.count += 1
+        terms = {"flexible": {"id": f"invoice-{self.count}", "max_fee": "0.02 ETH"}} if flexible else {}
+        return payment(10**18 + self.count, **fields) | terms
+
+    def ask(self, request, wallet=None):
+        """The id under which it waits."""
+        return (wallet or self.wallet).refuses("approval_required", "/sign", **request)["request"]
