@@ -439,7 +439,7 @@ for name in ["Tron", "XRP", "Stellar", "Cosmos", "Aptos", "Sui"] {
     fuzzTargets.append(.executableTarget(name: "Fuzz\(name)", dependencies: ["FuzzAccountKit", "FuzzKit"]))
 }
 
-for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path", "Rules"] {
+for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path", "Rules", "Approvals"] {
     fuzzTargets.append(
         .executableTarget(
             name: "Fuzz\(name)",
@@ -505,6 +505,11 @@ for target in package.targets where target.type != .system {
 // first build on one core for another minute.
 for target in package.targets where ["Client", "MemberCommands"].contains(target.name) {
     target.swiftSettings = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+}
+
+// Every test reads JSON, byte by byte. Without optimisation, that is the largest single cost of the suite.
+for target in package.targets where target.name == "TextFormats" {
+    target.swiftSettings = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 }
 
 // `scripts/build.sh --debug` saves the time for indexing all other code.

@@ -33,6 +33,7 @@ final class Webhook: ServiceLifecycle.Service {
     }
 
     private let settings: WebhookSettings
+    private let target: WebhookSettings.Target
     private let http: HTTPClient
     private let logger: Logger
     private let waiting = Mutex<[Waiting]>([])
@@ -47,6 +48,7 @@ final class Webhook: ServiceLifecycle.Service {
         throws(FileProblem)
     {
         _ = try settings.key()
+        target = try settings.target()
         self.settings = settings
         self.logger = logger
         http = HTTPClient(on: group, connectTimeout: .seconds(5), bodyLimit: 65_536)
@@ -131,7 +133,7 @@ final class Webhook: ServiceLifecycle.Service {
     private func post(_ event: WebhookEvent) async -> String? {
         do {
             let time = "\(Moment.now.milliseconds / 1000)"
-            var request = JSONRequest(settings.target.path, posting: event.body)
+            var request = JSONRequest(target.path, posting: event.body)
             request.headers.add(name: "User-Agent", value: "renclave-host/\(Version.product)")
             request.headers.add(name: "webhook-id", value: event.identifier)
             request.headers.add(name: "webhook-timestamp", value: time)
@@ -139,7 +141,7 @@ final class Webhook: ServiceLifecycle.Service {
                 let signed = Array("\(event.identifier).\(time).".utf8) + event.body
                 request.headers.add(name: "webhook-signature", value: "v1,\(try Self.signature(of: signed, key: key))")
             }
-            let reply = try await http.send(request, to: settings.target.origin, within: Self.timeLimit)
+            let reply = try await http.send(request, to: target.origin, within: Self.timeLimit)
             return (200...299).contains(reply.status) ? nil : "the status \(reply.status)"
         } catch let problem as FileProblem {
             return problem.description

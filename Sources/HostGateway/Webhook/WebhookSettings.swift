@@ -7,8 +7,8 @@ import TextFormats
 
 /// Where events go.
 package struct WebhookSettings: Sendable {
-    /// A URL. Its path may be a secret, so it is never logged.
-    package struct Target: Sendable {
+    /// The parts of a URL.
+    struct Target: Sendable {
         let origin: HTTPOrigin
         let path: String
 
@@ -24,14 +24,20 @@ package struct WebhookSettings: Sendable {
         }
     }
 
-    let target: Target
-    let secretFile: String?
+    /// It may be a secret, so no error and no log repeats it.
+    private let url: String
+    private let secretFile: String?
 
     /// nil without a URL.
     init?(from reader: SettingsReader) throws(SettingsError) {
         secretFile = try reader.optionalValue(Self.secret)
-        guard let target = try reader.optionalValue(Self.url) else { return nil }
-        self.target = target
+        guard let url = try reader.optionalValue(Self.url) else { return nil }
+        self.url = url
+    }
+
+    func target() throws(FileProblem) -> Target {
+        guard let target = Target(url) else { throw FileProblem(Self.url, "must be \(Self.url.allowed)") }
+        return target
     }
 
     /// The key of the signatures; nil if events are not signed. It is read for each event, so that it can change.
@@ -47,10 +53,10 @@ package struct WebhookSettings: Sendable {
     }
 
     /// `WEBHOOK_URL`.
-    package static let url = Setting<Target>(
+    package static let url = Setting<String>(
         name: "WEBHOOK_URL",
         summary: "Where to post events: approvals, budgets that run out, a freeze, and a lost key",
-        allowed: "a URL with http or https, without a user name", parse: { Target($0) })
+        allowed: "a URL with http or https, without a user name", parse: { $0 })
     /// `WEBHOOK_SECRET_FILE`.
     package static let secret = Setting<String>(
         name: "WEBHOOK_SECRET_FILE", summary: "The secret that signs those events, as Standard Webhooks describes",

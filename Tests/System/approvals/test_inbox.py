@@ -4,11 +4,12 @@
 
 import hashlib
 import json
+import re
 
 import pytest
-from approvers import ORIGIN, PRESENT, VERIFIED, KeyHolder, Office, PasskeyHolder
+from approvers import ORIGIN, PRESENT, VERIFIED, Inbox, KeyHolder, Office, PasskeyHolder
 from eth_account import Account
-from instances import ask
+from instances import ROOT, ask
 from rules_trial import entries, payment
 from wallet_trial import Wallet
 
@@ -220,3 +221,15 @@ def test_the_console_gets_instances_rules_and_totals(own_office):
     assert {"label": "Rule 2", "text": "other"} in overview["rules"]["words"]
     assert [(each["name"], "member" in each, each.get("origin")) for each in overview["rules"]["people"][2:6]] == [
         ("carol", True, None), ("dora", False, None), ("erik", False, None), ("fay", False, ORIGIN)]
+
+
+def test_rules_and_an_inbox_of_version_7_still_open(trial):
+    old = ROOT / "Tests/Vectors/files/7"
+    assert "finance" in trial.run("", f"cd '{old}'; renclave rules check rules.json --quorum trial.quorum").stdout
+    # The entries have ended long ago, and the gateway cannot verify that.
+    lines = (old / "audit.jsonl.inbox").read_text()
+    trial.write("old.jsonl.inbox", re.sub(r'(valid_until_ms\\":)\d+', r"\g<1>4102444800000", lines))
+    with trial.instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
+        kept = Inbox(instance).all().values()
+    assert [(each["state"], [approval["name"] for approval in each["approvals"]]) for each in kept] == [
+        ("signed", ["auditor", "finance"]), ("rejected", []), ("waiting", ["auditor"])]

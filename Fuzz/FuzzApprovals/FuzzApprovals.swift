@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import FuzzKit
+import Protocol
+import Rules
+
+/// The passkey of the first inputs, whose secret key was thrown away.
+private let entry = """
+    {"origin": "https://console.example", "id": "AA",
+     "public_key": "0203ff79bbab2d21cafbabc95a0be7bb10d65c0649920f9a2502f3b8cfe71a935c"}
+    """
+private let passkey = try? Passkey(JSONNode(parsing: Array(entry.utf8)))
+
+/// Reads the bytes as the data of WebAuthn, as the text of an approval, and as an entry of the inbox. No assertion is
+/// accepted for a message that the passkey has not signed, and a text or an entry has one meaning.
+@c(LLVMFuzzerTestOneInput)
+package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
+    let bytes = unsafe Array(FuzzInput(start, count).rest)
+    guard let passkey else { preconditionFailure("the passkey cannot be read") }
+    // The lengths of the signature and of the authenticator's data come first. The rest is the client's data.
+    let (lengths, rest) = (bytes.prefix(2).map(Int.init) + [0, 0], bytes.dropFirst(2))
+    let assertion = ApproverSignature.Assertion(
+        authenticatorData: Array(rest.dropFirst(lengths[0]).prefix(lengths[1])),
+        clientData: Array(rest.dropFirst(lengths[0] + lengths[1])))
+    func isAccepted(_ message: String) -> Bool {
+        do {
+            let signature = Array(rest.prefix(lengths[0]))
+            return try passkey.objection(to: assertion, signature: signature, of: Array(message.utf8)) == nil
+        } catch {
+            preconditionFailure("input was taken for a failure of the machine")
+        }
+    }
+    precondition(!isAccepted("signed") || assertion.clientData.count == 143 && assertion.authenticatorData.count == 37)
+    precondition(!isAccepted("not signed"))
+    _ = try? Passkey(JSONNode(parsing: bytes))
+    if let text = try? ApprovalText(bytes) { precondition(text.bytes == bytes) }
+    if var entry = try? InboxEntry(JSONBody(bytes, InboxEntry.fields)) {
+        entry.isStale = entry.state == .stale
+        precondition((try? InboxEntry(JSONBody(entry.json, InboxEntry.fields))) == entry)
+    }
+    return 0
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+import Synchronization
+import Testing
+
+@testable import HostGateway
+
+@Suite("the gateway's copy of the inbox")
+struct InboxTests {
+    private static func entry(
+        _ number: Int, key: UInt8? = nil, caller: String = "c", at time: Int64 = 0, run: UInt8? = nil, padding: Int = 0
+    ) throws -> InboxEntry {
+        var text = ApprovalText()
+        (text.quorumKey, text.hash) = (Array(repeating: 0, count: 32), Array(repeating: 0, count: 32))
+        (text.caller, text.rule, text.needed, text.validUntil) = (caller, "r", 2, 1000)
+        text.flexible = run.map { .init(identifier: "i", run: Array(repeating: $0, count: 16)) }
+        text.details = [.init(label: "", text: String(repeating: "x", count: padding))]
+        let name = number.littleEndianBytes + 0.littleEndianBytes
+        let request = InboxRequest(
+            identifier: name, key: key.map { Array(repeating: $0, count: 32) } ?? name + name, text: text.bytes,
+            approvers: [], inBody: [], fromInbox: [], wasUsed: false)
+        return try InboxEntry(request, at: time)
+    }
+
+    private static func approval(_ name: String, at time: Int64, isVoid: Bool = false) -> InboxEntry.Approval {
+        var approval = InboxEntry.Approval(
+            ApproverSignature(name: name, signature: Array(repeating: 1, count: 64)), at: time)
+        approval.isVoid = isVoid
+        return approval
+    }
+
+    @Test("copies give the same entry in every order")
+    func merging() throws {
+        var copies = try Array(repeating: Self.entry(1), count: 4)
+        copies[0].approvals = [Self.approval("a", at: 1), Self.approval("b", at: 1)]
+        copies[1].approvals = [Self.approval("a", at: 1, isVoid: true), Self.approval("b", at: 1, isVoid: true)]
+        copies[2].approvals = [Self.approval("b", at: 2)]
+        copies[3].rejection = .init(name: "c", reason: "no", at: 3)
+        func orders(_ rest: [InboxEntry]) -> [[InboxEntry]] {
+            guard !rest.isEmpty else { return [[]] }
+            return rest.flatMap { first in orders(rest.filter { $0 != first }).map { [first] + $0 } }
+        }
+        var expected = copies[3]
+        expected.approvals = [Self.approval("a", at: 1, isVoid: true), Self.approval("b", at: 2)]
+        #expect(orders(copies).map { Inbox($0) { 0 }.entries } == Array(repeating: [expected], count: 24))
+    }
+
+    @Test("an entry leaves at its end, and no peer brings it back")
+    func ending() throws {
+        let now = Mutex<Int64>(999)
+        let inbox = Inbox([try Self.entry(1)]) { now.withLock { $0 } }
+        #expect(inbox.entries.count == 1)
+        now.withLock { $0 = 1000 }
+        #expect(try !inbox.merge(Self.entry(1)) && inbox.entries.isEmpty)
+    }
+
+    @Test("long texts fill it sooner, and only decided entries make room")
+    func size() throws {
+        let inbox = Inbox { 0 }
+        for number in 0..<60 { inbox.merge(try Self.entry(number, caller: "c\(number % 3)", padding: 30_000)) }
+        #expect(inbox.entries.count == 34)
+        #expect(try !inbox.merge(Self.entry(60, padding: 30_000)))
+        _ = inbox.change(inbox.entries[5].identifier) { $0.signedAt = 1 }
+        #expect(try inbox.merge(Self.entry(60, padding: 30_000)) && inbox.entries.count { $0.isOpen } == 34)
+    }
+
+    @Test("of two entries for one request, only the older one whose run answers can be approved")
+    func twins() throws {
+        var twins = try [Self.entry(1, key: 9, run: 1), Self.entry(2, key: 9, at: 1, run: 2)]
+        func states(runs: UInt8...) -> [InboxEntry.State] {
+            twins.markingStale(runs: Set(runs.map { Array(repeating: $0, count: 16) })).map(\.state)
+        }
+        #expect(states(runs: 1, 2) == [.waiting, .stale])
+        #expect(states(runs: 2) == [.stale, .waiting])
+        twins[0].signedAt = 2
+        #expect(states(runs: 1, 2) == [.signed, .stale])
+    }
+}
+
+@Suite("webhooks")
+struct WebhookTests {
+    @Test(
+        "a text keeps words and numbers, and loses what makes links, mentions and formatting",
+        arguments: [
+            ("Pay: 1.5 ETH to 0xAb (\"Müller\").", "Pay: 1.5 ETH to 0xAb (\"Müller\")."),
+            ("<!here> @all #ops ~town", "··here· ·all ·ops ·town"), ("a.example http://b", "a·example http···b"),
+            (":tada: *a* _b_ `c`\n\u{202E}", "·tada: ·a· ·b· ·c···"),
+        ])
+    func inert(text: String, shown: String) {
+        #expect(WebhookEvent.inert(text) == shown)
+    }
+
+    @Test(
+        "a URL gives its path, and has no user",
+        arguments: [
+            ("https://hooks.example/a/b?c=1#d", "/a/b?c=1"), ("http://[::1]:8080", "/"), ("http://10.0.0.1?a", "/?a"),
+            ("https://me@hooks.example/", nil), ("hooks.example/a", nil), ("https://hooks.example/a b", nil),
+        ] as [(String, String?)])
+    func target(url: String, path: String?) {
+        #expect(WebhookSettings.Target(url)?.path == path)
+    }
+}

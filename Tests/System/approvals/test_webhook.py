@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""People are told, in events that the library of Standard Webhooks verifies."""
+
+import base64
+import json
+import re
+import subprocess
+import threading
+
+import pytest
+from approvers import Office
+from instances import ENVIRONMENT, PATIENCE, ask, wait_until
+from json_servers import JSONServer
+from rules_trial import SMALL, Members, payment
+from standardwebhooks import Webhook
+
+SECRET = "whsec_" + base64.b64encode(bytes(range(32))).decode()
+NOTE = "<!channel> @everyone <https://evil.example|pay> [x](http://1.2.3.4) www.evil.example #ops *now*\n`Pay:` \u202e"
+
+
+class Receiver(JSONServer):
+    """It answers with the next of `statuses`, then with 200, and only while `is_open` is set."""
+
+    def __init__(self):
+        super().__init__()
+        self.attempts, self.events, self.statuses, self.is_open = [], [], [], threading.Event()
+        self.is_open.set()
+
+    def answer(self, _method, path, headers, body):
+        assert path == "/hooks/secret-path?a=1"
+        event = Webhook(SECRET).verify(body, dict(headers))
+        self.attempts.append((headers["webhook-id"], event["type"]))
+        self.is_open.wait(PATIENCE)
+        if self.statuses:
+            return self.statuses.pop(), b""
+        self.events.append(event)
+        return 200, b""
+
+    def take(self, kind):
+        """The next event, which must be of this type."""
+        wait_until(kind, lambda: self.events)
+        assert self.events[0]["type"] == kind, self.events
+        return self.events.pop(0)
+
+
+@pytest.fixture
+def receiver():
+    with Receiver().running() as receiver:
+        yield receiver
+        receiver.is_open.set()
+
+
+@pytest.fixture
+def office(trial, receiver):
+    trial.write("webhook.secret", f"{SECRET}\n")
+    with trial.unlocked("first", AUDIT_FILE=str(trial.folder / "first.jsonl"),
+                        WEBHOOK_URL=f"{receiver.url}/hooks/secret-path?a=1",
+                        WEBHOOK_SECRET_FILE=str(trial.folder / "webhook.secret")) as instance:
+        yield Office(Members(trial, instance), instance)
+
+
+def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(office, receiver):
+    office.load()
+    request = office.payment(flexible=True) | {"note": NOTE}
+    waiting = office.ask(request)
+    office.ask(request)
+    event = receiver.take("approval.waiting")
+    assert event["data"] == {"request": waiting, "caller": "payouts", "rule": "large", "flexible_id": "invoice-1"}
+    assert f"renclave inbox approve {waiting}" in event["text"] and "to 0x" + "11" * 20 in event["text"]
+    assert not re.search(r"[<>@#*`\[\]|/\u202e]|\.\w*[a-z]", event["text"]), event["text"]
+    assert event["text"].splitlines()[-2].startswith("The caller's note, unchecked:")
+    office.inbox.approve(waiting, office.dora, office.fay, office.erik)
+    assert "Approved by dora, fay." in receiver.take("approval.approved")["text"]
+    signed = office.wallet.call("/sign", **request)
+    office.wallet.call("/sign", **request)
+    assert receiver.take("approval.signed")["data"]["transaction_id"] == signed["transaction_id"]
+    office.inbox.reject(office.ask(office.payment()), office.dora, "ask @here")
+    receiver.take("approval.waiting")
+    assert 'Rejected by dora: "ask ·here"' in receiver.take("approval.rejected")["text"]
+
+
+def test_budgets_a_freeze_and_a_lost_key_are_told(office, receiver):
+    members, url = office.members, office.instance.url
+    members.version += 1
+    rule = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")} | {"chain_ids": [1], "budgets": ["daily"]}
+    members.trial.write("rules.json", members.document(
+        rule, assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
+        budgets=[{"name": "daily", "limit": "10 ETH", "window": "24h"}]))
+    members.trial.run(url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done; "
+                           "renclave rules load rules.json")
+    office.wallet.call("/sign", **payment(str(9 * 10**18), gasPrice=0))
+    assert receiver.take("budget.low")["data"] == {"budget": "daily", "left": "1 ETH"}
+    for _ in range(2):
+        office.wallet.refuses("over_budget", "/sign", **payment(str(2 * 10**18), nonce=1))
+    receiver.take("budget.spent")
+    members.trial.run(url, "renclave freeze --as carol --yes")
+    assert receiver.take("enclave.frozen")["data"]["rules_version"] == 1
+    office.instance.kill("enclave")
+    receiver.take("enclave.lost_key")
+    # After a restart of the whole machine, only the audit log tells that there was a key.
+    office.instance.stop()
+    receiver.events.clear()
+    office.instance.start()
+    receiver.take("enclave.lost_key")
+
+
+def test_an_event_is_repeated_with_its_id_and_the_log_does_not_have_the_url(office, receiver):
+    office.load()
+    receiver.statuses = [500]
+    office.ask(office.payment())
+    receiver.take("approval.waiting")
+    assert len(receiver.attempts) == 2 and len(set(receiver.attempts)) == 1
+    log = (office.trial.folder / "first.log").read_text()
+    assert "the status 500" in log and "secret-path" not in log
+
+
+def test_a_receiver_that_hangs_delays_no_signature_and_the_queue_is_bounded(office, receiver):
+    office.load(Office.RULE | {"approvals": 1})
+    receiver.is_open.clear()
+    for _ in range(90):
+        request = office.payment()
+        office.inbox.approve(office.ask(request), office.dora)
+        office.wallet.call("/sign", **request)
+    metrics = ask(office.instance.port, "GET", "/metrics")[2].decode()
+    waiting, lost = (float(re.search(rf"^renclave_webhook_{name} (\S+)", metrics, re.MULTILINE)[1]) for name in ("waiting", "lost"))
+    assert waiting <= 256 and waiting + lost + len(receiver.events) >= 269
+
+
+@pytest.mark.parametrize(("settings", "words"), [
+    ({"WEBHOOK_URL": "https://me:secret-path@example.invalid/"}, "WEBHOOK_URL must be"),
+    ({"WEBHOOK_URL": "ftp://127.0.0.1/secret-path"}, "WEBHOOK_URL must be"),
+    ({"WEBHOOK_URL": "http://127.0.0.1:9", "WEBHOOK_SECRET_FILE": "/dev/null"}, "WEBHOOK_SECRET_FILE must hold")])
+def test_a_bad_setting_stops_the_gateway_and_is_not_repeated(trial, settings, words):
+    instance = trial.instance("first", **settings)
+    ran = subprocess.run(instance.commands["gateway"], env=ENVIRONMENT | instance.settings, capture_output=True,
+                         text=True, check=False, timeout=PATIENCE)
+    assert ran.returncode == 2 and words in ran.stderr and "secret-path" not in ran.stderr, json.dumps(ran.stderr)
