@@ -39,7 +39,7 @@ struct NetworkRoutesTests {
         switch try route.begin(call) {
         case .answer(let answer): return String(buffer: answer.body)
         case .wait(let work): return String(buffer: try await work(eventLoop).get().body)
-        case .call: return "the enclave was asked"
+        case .call, .outcome: return "the enclave was asked"
         }
     }
 
