@@ -54,7 +54,7 @@ package enum Gateway {
         ) {
             settings.isUnprotected ? 1 : 0
         }
-        let gateway = context(settings, table, approvals.pages, enclave, lock, audit, registry, drain, logger)
+        let gateway = context(settings, table, approvals, enclave, lock, audit, registry, drain, logger)
         let scheme = settings.lock.tls == nil ? "http" : "https"
         let listeners = settings.ports.map { port in
             Listener(
@@ -162,7 +162,7 @@ package enum Gateway {
     private static func context(
         _ settings: GatewaySettings,
         _ table: RouteTable,
-        _ pages: PinnedOrigins,
+        _ approvals: ApprovalServices,
         _ enclave: EnclaveClient,
         _ lock: GatewayLock,
         _ audit: AuditWriter?,
@@ -177,7 +177,7 @@ package enum Gateway {
                     isLoopbackOnly: settings.isLoopbackOnly,
                     allowedNames: settings.allowedNames
                 ),
-                pages: pages
+                pages: approvals.pages
             ),
             conventions: ConventionsConfiguration(
                 timeout: .milliseconds(settings.requestTimeout),
@@ -193,7 +193,7 @@ package enum Gateway {
             drain: drain,
             metrics: GatewayMetrics(
                 routes: table.routes.map { .init(method: $0.method.rawValue, path: $0.path) },
-                registry: registry
+                registry: registry, inInbox: { approvals.inbox.waitingCount }
             ),
             logger: logger
         )

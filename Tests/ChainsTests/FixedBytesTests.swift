@@ -39,16 +39,20 @@ struct FixedBytesTests {
         for fixture in Fixture.all where fixture.testDescription.hasPrefix("\(family)/") && open.count < 6 {
             let body = try JSONNode(parsing: fixture.fields().required("request").written).object()
             guard let request = try? SigningRequest(body), request.kind == .transaction,
-                let signable = try? request.read(), let covered = Covered(signable), signable.payload.count < 600
+                let bytes = try? request.read().payload, bytes.count < 600
             else { continue }
-            let payload = signable.payload + (family == "stellar" ? [0, 0, 0, 0] : [])
-            let isHex = ["evm", "tron", "xrp", "aptos"].contains(family)
-            let count = try payload.indices.count { place in
+            func read(_ bytes: [UInt8]) -> Covered? {
+                let isHex = ["evm", "tron", "xrp", "aptos"].contains(family)
+                let text = JSONValue.string(isHex ? Hex.encode(bytes) : Base64.encode(bytes)).compact()
+                return Covered(
+                    try? SigningRequest(.transaction, JSONNode(parsing: text), on: request.network, path: nil).read())
+            }
+            let payload = bytes + (family == "stellar" ? [0, 0, 0, 0] : [])
+            guard let covered = read(payload) else { continue }
+            let count = payload.indices.count { place in
                 var changed = payload
                 changed[place] ^= 1
-                let text = JSONValue.string(isHex ? Hex.encode(changed) : Base64.encode(changed)).compact()
-                let other = SigningRequest(.transaction, try JSONNode(parsing: text), on: request.network, path: nil)
-                guard let other = Covered(try? other.read()), other.bytes == covered.bytes else { return false }
+                guard let other = read(changed), other.bytes == covered.bytes else { return false }
                 #expect(other == covered, "\(fixture.testDescription), byte \(place)")
                 return true
             }

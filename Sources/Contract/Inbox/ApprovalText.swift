@@ -30,6 +30,9 @@ package struct ApprovalText: Equatable, Sendable {
         }
     }
 
+    /// Milliseconds up to the year 6429, with which no sum overflows.
+    static let times: ClosedRange<Int64> = 0...1 << 47
+
     /// The fingerprint of the quorum key.
     package var quorumKey: [UInt8] = []
     package var caller = ""
@@ -75,7 +78,7 @@ extension ApprovalText {
         let needed = Field("approvals_needed", Whole<Int>(1...Limits.members), "How many.")
         let mostPasskeys = Field("passkeys", Whole<Int>(0...Limits.members), "How many of them may be by passkeys.")
         let isForMembers = Field("members_only", Truth(), "Whether only the keys of members count.")
-        let validUntil = Field("valid_until_ms", Whole<Int64>(0...1 << 47), "The end of the approvals.")
+        let validUntil = Field("valid_until_ms", Whole<Int64>(ApprovalText.times), "The end of the approvals.")
         let flexible = Field("flexible", Object(FlexibleKeys.keys).optional, "If order and fee are open.")
         let hash = Field("hash", Digits(32), "Of the fixed bytes.")
         let note = WalletCalls.request.note

@@ -102,19 +102,19 @@ extension InboxEntry {
         let text = InboxCalls.text
         let state = Field("state", Choice<State>(), "How far it is.")
         let askedAt = Field(
-            "asked_ms", Whole<Int64>(0...1 << 47), "When the caller first asked, in milliseconds since 1970.")
+            "asked_ms", Whole<Int64>(ApprovalText.times), "When the caller first asked, in milliseconds since 1970.")
         let approvers = Field(
             "approvers", List(Text(Limits.aliasBytes), 0...2 * Limits.members), "Whose approvals count.")
         let approvals = Field(
             "approvals", List(Object(ApprovalKeys.fields), 0...2 * Limits.members), "Who has approved.")
         let rejection = Field("rejection", Object(RejectionKeys.keys).optional, "Who has rejected it, and why.")
-        let signedAt = Field("signed_ms", Whole<Int64>(0...1 << 47).optional, "When it was first signed.")
+        let signedAt = Field("signed_ms", Whole<Int64>(ApprovalText.times).optional, "When it was first signed.")
         let transaction = Field("transaction_id", Text(1...128).optional, "The id on the chain.")
         let warning = Field("warning", Text(1...512).optional, "Present if approving it may pay a second time.")
     }
 
     private enum ApprovalKeys {
-        static let time = Field("time_ms", Whole<Int64>(), "When the gateway got it.")
+        static let time = Field("time_ms", Whole<Int64>(ApprovalText.times), "When the gateway got it.")
         static let isVoid = Field("void", Truth().optional, "Present if the enclave no longer counts it.")
         static let fields = Fields(Fields(ApproverSignature.Keys.keys).all + [time, isVoid])
     }

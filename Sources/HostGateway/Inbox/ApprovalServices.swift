@@ -30,8 +30,8 @@ struct ApprovalServices: Sendable {
         routes =
             InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook).routes
             + ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)).routes
-        // Without an audit log, it is a trial. Loading rules then updates the origins.
-        let watches: [any Service] = file != nil || webhook != nil ? [watcher] : []
+        // A single instance without an audit log is a trial. There, loading rules updates the origins.
+        let watches: [any Service] = file != nil || webhook != nil || peers != nil ? [watcher] : []
         services = [inbox] + (webhook.map { [$0] } ?? []) + watches
     }
 }

@@ -96,7 +96,7 @@ final class Inbox: Sendable {
     private static func add(_ entry: InboxEntry, to kept: inout [Kept]) -> Bool {
         var entry = entry
         entry.isStale = false
-        var all = kept + [Kept(entry)]
+        var all = (kept + [Kept(entry)]).sorted { $0.entry.precedes($1.entry) }
         func fit(_ some: [Kept], in share: Int) -> Bool {
             some.count <= mostEntries / share && some.map(\.byteCount).reduce(0, +) <= mostBytes * 2 / 3 / share
         }
@@ -107,7 +107,7 @@ final class Inbox: Sendable {
             guard let decided = all.firstIndex(where: { !$0.entry.isOpen }) else { return false }
             all.remove(at: decided)
         }
-        kept = all.sorted { $0.entry.precedes($1.entry) }
+        kept = all
         return kept.contains { $0.entry.identifier == entry.identifier }
     }
 

@@ -62,6 +62,11 @@ final class SharedInbox: ServiceLifecycle.Service {
         return view
     }
 
+    /// How many requests wait for people. It asks no peer, so it counts those of a run that has ended, but each only once.
+    var waitingCount: Int {
+        Dictionary(grouping: own.entries, by: \.key).values.count { $0.last?.state == .waiting }
+    }
+
     /// Returns when a changed entry is on the disk, and with all peers that answer.
     func publish(_ entry: InboxEntry) async {
         await save()

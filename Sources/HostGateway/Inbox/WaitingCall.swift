@@ -44,12 +44,12 @@ struct WaitingCall: Sendable {
 
     /// Takes note of why the enclave has not signed with the approvals of an entry.
     func learn(from second: InboxRequest, of entry: InboxEntry) {
+        let refused = entry.signatures.filter { !second.fromInbox.contains($0.name) }
         let changed = inbox.own.change(entry.identifier) { entry in
             if second.wasUsed, entry.signedAt == nil { entry.signedAt = inbox.own.time }
             entry.approvers = second.approvers
-            for place in entry.approvals.indices {
-                let signature = entry.approvals[place].signature
-                if !second.fromInbox.contains(signature.name) { entry.approvals[place].isVoid = true }
+            for place in entry.approvals.indices where refused.contains(entry.approvals[place].signature) {
+                entry.approvals[place].isVoid = true
             }
         }
         if let changed, changed.before != changed.after { inbox.publishLater(changed.after) }
@@ -92,7 +92,8 @@ extension SharedInbox {
         }
         guard let changed, changed.before != changed.after else { return nil }
         publishLater(changed.after)
-        return changed.before.signedAt == nil ? changed.after : nil
+        // A call beside this one may have found the approval used, and marked the entry without the id.
+        return changed.before.signedAt == nil || changed.before.transaction == nil ? changed.after : nil
     }
 }
 

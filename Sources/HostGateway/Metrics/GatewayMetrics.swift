@@ -35,7 +35,7 @@ package final class GatewayMetrics: Sendable {
     let rules: RulesMetrics
 
     /// Creates the metrics in `registry`. Requests refer to their route by its index in `routes`.
-    package init(routes: [Route], registry: PrometheusRegistry) {
+    package init(routes: [Route], registry: PrometheusRegistry, inInbox: @escaping @Sendable () -> Int = { 0 }) {
         let routes = routes + [Route(method: "other", path: "unmatched")]
         let statuses = Self.statuses.map { "\($0)" } + ["other"]
         requests = routes.flatMap { route in
@@ -47,7 +47,7 @@ package final class GatewayMetrics: Sendable {
         durations = routes.map {
             Timer(label: Name.requestDuration, dimensions: [("route", $0.path)], factory: registry)
         }
-        rules = RulesMetrics(registry: registry)
+        rules = RulesMetrics(registry: registry, inInbox: inInbox)
         inFlight = Meter(label: Name.requestsInFlight, factory: registry)
         for (name, help) in Name.help {
             registry.describe(name, help: help)

@@ -24,10 +24,11 @@ final class RulesMetrics: Sendable {
     private let counters = Mutex<[String: [String: Counter]]>([:])
     private let byChain: [String: Counter]
     private let byReason: [String: Counter]
-    /// Up to 4096 operations that lacked approvals, and when their time is over.
+    /// Up to 4096 operations that lacked approvals and are not in the inbox, and when their time is over.
     private let waiting = Mutex<[[UInt8]: NIODeadline]>([:])
 
-    init(registry: PrometheusRegistry) {
+    /// - Parameter inInbox: how many requests wait there.
+    init(registry: PrometheusRegistry, inInbox: @escaping @Sendable () -> Int) {
         func series(of name: String, by label: String, _ values: [String]) -> [String: Counter] {
             let counters = values.map { ($0, Counter(label: name, dimensions: [(label, $0)], factory: registry)) }
             return Dictionary(uniqueKeysWithValues: counters)
@@ -40,11 +41,11 @@ final class RulesMetrics: Sendable {
         registry.describe(Self.chainSignatures, help: "Signatures, by chain.")
         registry.describe(Self.reasonRefusals, help: "Refused calls of known callers, by the reason.")
         registry.gauge(
-            "renclave_approvals_waiting", help: "Operations that lacked approvals here, and were not done here since."
+            "renclave_approvals_waiting", help: "Operations that wait for approvals."
         ) { [self] in
             waiting.withLock { waiting in
                 waiting = waiting.filter { $0.value > .now() }
-                return Double(waiting.count)
+                return Double(waiting.count + inInbox())
             }
         }
     }
@@ -71,7 +72,7 @@ final class RulesMetrics: Sendable {
         guard let operation = decision.operation else { return }
         waiting.withLock { waiting in
             if refusal == nil, !waiting.isEmpty { waiting[operation] = nil }
-            if refusal?.wanted != nil, waiting.count < 4096 {
+            if refusal?.wanted != nil, refusal?.inboxRequest == nil, waiting.count < 4096 {
                 waiting[operation] = .now() + .milliseconds(Limits.approvalMilliseconds)
             }
         }

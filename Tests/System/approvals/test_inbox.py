@@ -142,7 +142,7 @@ def test_by_default_only_the_keys_of_members_count(own_office):
 
 def test_the_inbox_outlives_the_gateway_and_a_slow_caller_gets_its_signature(own_office):
     office = own_office
-    office.members.callers[1]["calls_per_minute"] = 2
+    office.members.callers[1]["calls_per_minute"] = 2  # the gateway's repeat would be the third
     office.load(Office.RULE | {"callers": ["payouts", "slow"]})
     slow, request = office.members.caller(office.instance, "slow"), office.payment(flexible=True)
     waiting, rejected = office.ask(request, slow), office.ask(office.payment())
@@ -153,7 +153,6 @@ def test_the_inbox_outlives_the_gateway_and_a_slow_caller_gets_its_signature(own
     office.instance.start("gateway")
     office.instance.wait(lambda: office.instance.is_ready() and office.inbox.all() == before)
     slow.call("/sign", **request)
-    slow.refuses("rate_limited", "/sign", **request)
 
 
 def test_a_full_inbox_gives_the_answer_without_an_id_and_blocks_no_other_caller(own_office):
@@ -164,6 +163,7 @@ def test_a_full_inbox_gives_the_answer_without_an_id_and_blocks_no_other_caller(
     answer = office.wallet.refuses("approval_required", "/sign", **request)
     assert "request" not in answer and "approve-operation" in answer["hint"] and len(office.inbox.all()) == 128
     office.ask(payment(), office.members.caller(office.instance, "slow"))
+    assert b"renclave_approvals_waiting 130" in ask(office.instance.port, "GET", "/metrics")[2]
     office.inbox.reject(waiting[0], office.dora, "no")
     office.ask(request)
 

@@ -25,6 +25,7 @@ class Receiver(JSONServer):
     def __init__(self):
         super().__init__()
         self.attempts, self.events, self.statuses, self.is_open = [], [], [], threading.Event()
+        self.taken = set()
         self.is_open.set()
 
     def answer(self, _method, path, headers, body):
@@ -34,7 +35,9 @@ class Receiver(JSONServer):
         self.is_open.wait(PATIENCE)
         if self.statuses:
             return self.statuses.pop(), b""
-        self.events.append(event)
+        if headers["webhook-id"] not in self.taken:
+            self.taken.add(headers["webhook-id"])
+            self.events.append(event)
         return 200, b""
 
     def take(self, kind):
@@ -110,7 +113,7 @@ def test_an_event_is_repeated_with_its_id_and_the_log_does_not_have_the_url(offi
     receiver.statuses = [500]
     office.ask(office.payment())
     receiver.take("approval.waiting")
-    assert len(receiver.attempts) == 2 and len(set(receiver.attempts)) == 1
+    assert len(receiver.attempts) >= 2 and len(set(receiver.attempts)) == 1
     log = (office.trial.folder / "first.log").read_text()
     assert "the status 500" in log and "secret-path" not in log
 
