@@ -507,7 +507,7 @@ for target in package.targets where ["Client", "MemberCommands"].contains(target
     target.swiftSettings = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 }
 
-// Every test reads JSON, byte by byte. Without optimisation, that is the largest single cost of the suite.
+// Nearly every test reads JSON, byte by byte.
 for target in package.targets where target.name == "TextFormats" {
     target.swiftSettings = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 }
