@@ -25,7 +25,7 @@ package struct RenclaveCommand: ParsableCommand {
             JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
             DrillCommand.self, RecoverCommand.self, WalletCommand.self, SignerCommand.self,
             BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
-            FreezeCommand.self, CallerCommand.self,
+            FreezeCommand.self, InboxCommand.self, CallerCommand.self,
             AuditCommand.self, TokenCommand.self, KeyCommand.self, BootCommand.self,
             ManifestCommand.self,
             ShareCommand.self, ForwardCommand.self,
@@ -58,6 +58,14 @@ struct RulesCommand: ParsableCommand {
             RulesLoadCommand.self, RulesShowCommand.self,
             RulesForgetCommand.self,
         ])
+}
+
+/// `renclave inbox …`
+struct InboxCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "inbox", abstract: "List, approve and reject the operations that wait for approvals.",
+        subcommands: [InboxListCommand.self, InboxApproveCommand.self, InboxRejectCommand.self],
+        defaultSubcommand: InboxListCommand.self)
 }
 
 /// `renclave budget …`

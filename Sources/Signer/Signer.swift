@@ -19,16 +19,22 @@ package struct Signer: Sendable {
     private let rpc: RPCEndpoint
     private let web3Signer: Web3SignerCalls
     private let wallets: WalletProxy
+    private let waiter: ApprovalWaiter
 
     private init(_ options: SignerOptions, accounts: Accounts, client: WalletClient, logger: Logger) {
         let node = options.node.map { Node($0, timeLimit: options.nodeTimeLimit) }
         let chain = ChainIdentity(named: options.chainID, node: node)
-        let sender = node.map { TransactionSender(accounts: accounts, chain: chain, node: $0) }
+        let waiter = ApprovalWaiter(limit: options.wait, logger: logger)
+        let sender = node.map {
+            TransactionSender(accounts: accounts, chain: chain, node: $0, waiter: waiter, maxFee: options.maxFee)
+        }
+        self.waiter = waiter
         token = options.token
         gateway = client.gateway
         monitor = Monitor(logger: logger)
         rpc = RPCEndpoint(
-            methods: EthereumMethods(accounts: accounts, chain: chain, sender: sender, result: options.result),
+            methods: EthereumMethods(
+                accounts: accounts, chain: chain, sender: sender, waiter: waiter, result: options.result),
             monitor: monitor)
         web3Signer = Web3SignerCalls(accounts: accounts, chain: chain)
         wallets = WalletProxy(client: client, wallet: options.wallets[0], accounts: accounts, chain: chain)
@@ -78,9 +84,18 @@ package struct Signer: Sendable {
     func answer(_ request: SignerRequest) async -> SignerResponse {
         switch request.route {
         case .rpc: await rpc.answer(request)
-        case .wallet(let call): await rest(call.declaration.path) { try await wallets.answer(call, request.body) }
+        case .wallet(let call):
+            await rest(call.declaration.path) {
+                guard WalletProxy.canWait(call, request.body) else {
+                    return try await wallets.answer(call, request.body)
+                }
+                return try await waiter.outcome(for: request.client) { try await wallets.answer(call, request.body) }
+            }
         case .publicKeys: await rest("/api/v1/eth1/publicKeys") { try await web3Signer.publicKeys() }
-        case .signBytes(let key): await rest("/api/v1/eth1/sign") { try await web3Signer.sign(request.body, key: key) }
+        case .signBytes(let key):
+            await rest("/api/v1/eth1/sign") {
+                try await waiter.outcome(for: request.client) { try await web3Signer.sign(request.body, key: key) }
+            }
         case .upcheck: SignerResponse(text: "OK")
         case .healthcheck: await web3Signer.health(of: gateway)
         case .metrics: SignerResponse(text: monitor.exposition)

@@ -29,6 +29,10 @@ package struct SignerOptions: Sendable {
     package var nodeTimeLimit = Duration.seconds(20)
     package var chainID: Amount?
     package var result = ResultForm.string
+    /// How long a call waits for approvals.
+    package var wait = Duration.zero
+    /// The highest fee of `eth_sendTransaction`. With it, approvals leave the nonce and the prices open.
+    package var maxFee: String?
 
     package init(wallets: [WalletSource], address: ListenAddress, token: String?) {
         self.wallets = wallets

@@ -29,8 +29,8 @@ extension SigningRules {
             let (before, after) = (Moment(milliseconds: old.validUntil).text, Moment(milliseconds: validUntil).text)
             time = [RuleChange("The rules end at \(after), not at \(before)", permitsMore: validUntil > old.validUntil)]
         }
-        return time + callerChanges(from: old) + nameChanges(from: old) + budgetChanges(from: old)
-            + ruleChanges(from: old)
+        return time + callerChanges(from: old) + approverChanges(from: old) + nameChanges(from: old)
+            + budgetChanges(from: old) + ruleChanges(from: old)
     }
 
     private func callerChanges(from old: SigningRules) -> [RuleChange] {
@@ -46,6 +46,22 @@ extension SigningRules {
                 return RuleChange(
                     "The caller \(caller.name) has \(hasNewKey ? "ANOTHER KEY" : "another rate")",
                     [("-", before.words.text), ("+", caller.words.text)], permitsMore: hasNewKey || isFaster)
+            }
+    }
+
+    private func approverChanges(from old: SigningRules) -> [RuleChange] {
+        let gone = old.approvers.filter { person in !approvers.contains { $0.name == person.name } }
+        return gone.map { RuleChange("The approver \($0.name.quoted) is removed", permitsMore: false) }
+            + approvers.compactMap { person in
+                let name = "The approver \(person.name.quoted)"
+                guard let before = old.approvers.first(where: { $0.name == person.name }) else {
+                    return RuleChange("\(name) is new", [("+", person.words.text)], permitsMore: true)
+                }
+                guard before != person else { return nil }
+                let gain = person.gain(over: before)
+                return RuleChange(
+                    "\(name) \(gain.map { "has \($0)" } ?? "changes")", Self.difference([before.words], [person.words]),
+                    permitsMore: gain != nil)
             }
     }
 
@@ -90,7 +106,7 @@ extension SigningRules {
         var changes = gone.map { RuleChange("The rule \($0.name.quoted) is removed", permitsMore: false) }
         let (before, after) = (old.rules.map(RuleShape.init), rules.map(RuleShape.init))
         for (index, rule) in rules.enumerated() {
-            let permitsMore = !Self.wasPermitted(after[index], behind: after[..<index], by: before)
+            let permitsMore = !wasPermitted(after[index], behind: after[..<index], by: before)
             let name = "The rule \(rule.name.quoted)"
             guard let same = old.rules.first(where: { $0.name == rule.name }) else {
                 changes.append(
@@ -109,20 +125,21 @@ extension SigningRules {
         return changes
     }
 
-    /// Whether the old rules permitted all that a rule decides, with no more approvals.
+    /// Whether the old rules permitted all that a rule decides, with approvals that are no harder to get.
     ///
     /// An old rule must cover it. And if a stricter rule came before that one, it must still come first.
-    private static func wasPermitted(
+    private func wasPermitted(
         _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape]
     ) -> Bool {
-        let approvals = rule.scope.approvals
+        let outsiders = outsiders
         return old.indices.contains { place in
-            guard old[place].scope.approvals <= approvals, old[place].covers(rule),
+            guard rule.demandsAsMuch(as: old[place], outsiders: outsiders), old[place].covers(rule),
                 old[place].budgets.isSubset(of: rule.budgets)
             else { return false }
             return old[..<place].allSatisfy { guarding in
                 let isStricter =
-                    guarding.scope.approvals > approvals || !guarding.budgets.isEmpty && !old[place].isFallback
+                    !rule.demandsAsMuch(as: guarding, outsiders: outsiders)
+                    || !guarding.budgets.isEmpty && !old[place].isFallback
                 return !isStricter || !guarding.meets(rule)
                     || earlier.contains { $0.covers(guarding) && ($0.budgets.isEmpty || !rule.isFallback) }
             }
@@ -134,5 +151,15 @@ extension SigningRules {
         let (inOld, inNew) = (Set(old), Set(new))
         return old.filter { !inNew.contains($0) }.map { ("-", $0) }
             + new.filter { !inOld.contains($0) }.map { ("+", $0) }
+    }
+}
+
+extension Approver {
+    /// What can approve under this name, and could not before.
+    fileprivate func gain(over before: Approver) -> String? {
+        if member != before.member || key != nil && key != before.key { return "ANOTHER KEY" }
+        guard let passkey else { return nil }
+        guard passkey.point == before.passkey?.point else { return "ANOTHER PASSKEY" }
+        return passkey.origin == before.passkey?.origin ? nil : "ANOTHER ORIGIN for the passkey"
     }
 }

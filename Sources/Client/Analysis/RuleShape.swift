@@ -10,6 +10,7 @@ import Rules
 /// matches, and needs none of this.
 struct RuleShape {
     let scope: RuleScope
+    let approvalTerms: ApprovalTerms
     var callers: Set<String>
     var seedTypes: Set<[UInt8]>
     var wallets: Set<[UInt8]>
@@ -30,6 +31,7 @@ struct RuleShape {
 
     init(_ rule: Rule) {
         scope = rule.scope
+        approvalTerms = rule.approvalTerms
         callers = rule.condition(Callers.self).names
         seedTypes = rule.condition(NamedWallets.self).seedTypes
         wallets = rule.condition(NamedWallets.self).identifiers
@@ -133,7 +135,8 @@ extension RuleShape {
         return scope.movesTokens && coversTokens(of: other) && (contract == nil || contract == other.contract)
     }
 
-    /// On Solana, most rules with approvals refuse a transaction that expires.
+    /// On Solana, most rules with approvals refuse a transaction that expires, unless its caller chooses to send
+    /// `flexible`.
     private func waitsAsLong(as other: RuleShape) -> Bool {
         func refusesExpiring(_ scope: RuleScope) -> Bool {
             scope.approvals > 0 && !scope.permitsAnyProgram && !scope.permitsUnread

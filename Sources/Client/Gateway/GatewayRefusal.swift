@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import TextFormats
 
 /// The gateway's error body.
 package struct GatewayRefusal: Equatable, Sendable {
@@ -13,6 +14,10 @@ package struct GatewayRefusal: Equatable, Sendable {
     package let state: String?
     let allowedStates: [String]
     package let hint: String?
+    /// The operation's id in the inbox, in hexadecimal digits.
+    package let inboxRequest: String?
+    private let rejection: String?
+    private let status: Int
 
     /// - Returns: nil if the body is not an error body.
     package init?(_ answer: GatewayAnswer) {
@@ -26,9 +31,26 @@ package struct GatewayRefusal: Equatable, Sendable {
             state = try body[keys.state.reading(Text().optional)]
             allowedStates = try body[keys.allowedStates.reading(List(Text()).optional)] ?? []
             hint = try body[keys.hint]
+            inboxRequest = try body[keys.inboxRequest].map { Hex.encode($0) }
+            let why = try body[keys.rejectionReason] ?? ""
+            rejection = try body[keys.rejectedBy].map { "\($0.quoted) has rejected this: \(why.quoted)." }
+            status = answer.status
         } catch {
             return nil
         }
+    }
+
+    /// Whether people must approve the operation first.
+    package var lacksApprovals: Bool { status == 403 && reason == Reason.approvalRequired.rawValue }
+
+    /// Whether the same request may pass a moment later.
+    package var isTemporary: Bool { status == 429 || status == 503 }
+
+    /// The error, with the id under which the operation waits. Many programs show nothing else of a refusal.
+    package var sentence: String {
+        if let rejection { return rejection }
+        guard lacksApprovals, let inboxRequest else { return error }
+        return "\(error) It waits in the inbox as \(inboxRequest)."
     }
 
     /// The lines below the error message.
@@ -64,7 +86,7 @@ extension GatewayAnswer {
             )
         }
         guard let refusal = GatewayRefusal(self) else { return notUnderstood(from: address) }
-        return .refused(refusal.error, details: refusal.details)
+        return .refused(refusal.sentence, details: refusal.details)
     }
 
     /// The failure for an answer that does not follow the API. No part of the answer is shown.

@@ -3,8 +3,9 @@
 
 package import Contract
 package import Quorum
+package import Rules
 
-/// A member and their secret key.
+/// A member or an approver, and their secret key.
 package struct OwnKey: Sendable {
     package let alias: String
     package let pair: QuorumKeyPair
@@ -90,6 +91,10 @@ extension OwnKeyChoices {
         guard let owner = people.first(where: { $0.1 == pair.publicKey })?.0 else {
             throw .failed("This key belongs to none of the members.", hint: Self.names(people))
         }
+        return try requireOwner(owner, of: pair)
+    }
+
+    private func requireOwner(_ owner: String, of pair: QuorumKeyPair) throws(CommandFailure) -> OwnKey {
         guard alias.map({ $0 == owner }) ?? true else {
             throw .failed("This is the key of \(owner.quoted), not of \((alias ?? "").quoted).")
         }
@@ -109,6 +114,53 @@ extension OwnKeyChoices {
         }
         session.output.remark("Not compared: the quorum key. Use --manifest.")
         return OwnKey(alias: alias, pair: try KeyFile.read(key, passphraseFile: passphraseFile, in: session))
+    }
+}
+
+// MARK: People without a share
+
+extension OwnKeyChoices {
+    /// A member, or a person whom rules add. Such a person's key is where `renclave key generate` has left it.
+    ///
+    /// - Parameter rules: only tell the name that belongs to a key, so they may be unverified, old or missing.
+    package func person(
+        among members: CheckedMembers, orIn rules: SigningRules?, in session: CommandSession
+    ) throws(CommandFailure) -> OwnKey {
+        func isMember(_ name: String?) -> Bool { members.people.contains { $0.0 == name } }
+        if isMember(alias) { return try read(for: members, in: session) }
+        let hint = "Name your secret key with --key FILE. People without a share get one from renclave key generate."
+        guard let path = key ?? alias.map({ $0 + Self.suffix }) else {
+            guard let member = try find(for: members, in: session) else {
+                throw .failed("The key of no member is on this machine.", hint: hint)
+            }
+            return member
+        }
+        guard key != nil || MemberFiles.exists(path) else {
+            throw .failed(
+                "There is no \((alias ?? "").quoted) in this quorum, and no \(path.quoted) in this directory.",
+                hint: "\(Self.names(members.people)) \(hint)")
+        }
+        let pair = try KeyFile.read(path, passphraseFile: passphraseFile, in: session)
+        let others = (rules?.approvers ?? []).compactMap { person in person.key.map { (person.name, $0) } }
+        if let owner = (members.people + others).first(where: { $0.1 == pair.publicKey }) {
+            return try requireOwner(owner.0, of: pair)
+        }
+        guard let name = alias ?? Self.name(inPath: path), !isMember(name) else {
+            throw .failed(
+                "This key belongs to none of the members.",
+                hint: "If the rules have it in \"approvers\", add --as with your name there.")
+        }
+        session.output.remark(
+            "You sign as \(name.quoted), who is no member. That counts only if the rules have this name and key in "
+                + "\"approvers\". For another name, use --as.")
+        return OwnKey(alias: name, pair: pair)
+    }
+
+    private static var suffix: String { ".secret" }
+
+    private static func name(inPath path: String) -> String? {
+        guard let file = path.split(separator: "/").last, file.hasSuffix(suffix) else { return nil }
+        return String(file.dropLast(suffix.count))
     }
 }
 

@@ -23,7 +23,7 @@ package struct ApprovedRules: Sendable {
     }
 
     /// The rules that an enclave holds, unverified; nil if it has none, or cannot be reached.
-    static func held(at address: GatewayAddress, in session: CommandSession) async -> ApprovedRules? {
+    package static func held(at address: GatewayAddress, in session: CommandSession) async -> ApprovedRules? {
         let answer = try? await GatewayClient.withClient(of: address, in: session) {
             try await $0.call(RulesCalls.held)
         }

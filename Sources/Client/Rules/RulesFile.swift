@@ -30,10 +30,20 @@ package struct RulesFile: Sendable {
                     quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
             }
         }
-        if let count = manifest?.manifestSet.keys.count, let rule = rules.rules.first(where: { $0.approvals > count }) {
+        // The reader compares the approvals of the other rules with their lists.
+        let ofMembers = rules.rules.filter { $0.approvalTerms.names == nil }
+        if let count = manifest?.manifestSet.keys.count, let rule = ofMembers.first(where: { $0.approvals > count }) {
             throw .failed(
-                "The rule \(rule.name.quoted) demands \(rule.approvals) approvals, but there are \(count) members.")
+                "The rule \(rule.name.quoted) demands \(rule.approvals) approvals, but there are \(count) members.",
+                hint: "People without a share count only if the rule names them in \"approvers\".")
         }
+    }
+
+    /// Refuses new rules also if their approvers do not fit the members. Rules that are approved already must still
+    /// load after a change of members.
+    package func checkDraft(against manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) {
+        try check(against: manifest, in: session)
+        if let manifest { try rules.requireApprovers(fitting: manifest.manifestSet) }
     }
 
     /// Says which rules permit more or less than they seem to, which share operations, and which can never decide.
@@ -45,7 +55,7 @@ package struct RulesFile: Sendable {
         for rule in all {
             for warning in rule.warnings { output.remark("Warning: The rule \(rule.name.quoted) \(warning).") }
         }
-        for warning in rules.budgetWarnings { output.remark("Warning: \(warning).") }
+        for warning in rules.budgetWarnings + rules.approverWarnings { output.remark("Warning: \(warning).") }
         let shapes = all.map(RuleShape.init)
         for (index, rule) in all.enumerated() {
             let cover = (0..<index).first { shapes[$0].hides(shapes[index]) }.map {

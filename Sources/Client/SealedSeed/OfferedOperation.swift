@@ -67,15 +67,7 @@ package struct OfferedOperation: Equatable, Sendable {
 
     /// Refuses an operation whose approval the enclave would refuse.
     package func demandCurrent(at now: Moment) throws(CommandFailure) {
-        let left = end.milliseconds - now.milliseconds
-        guard left > 0 else {
-            throw .failed(
-                "The time for approvals was over at \(end.text).",
-                hint: "The person who asked for it must request it again.")
-        }
-        guard left <= Limits.longestApprovalMilliseconds + Limits.clockSkewMilliseconds else {
-            throw .failed("The approvals would be valid for more than 7 days, which no enclave accepts.")
-        }
+        try end.requireSoundEndOfApprovals(at: now)
     }
 
     /// Signs the operation.
@@ -91,6 +83,21 @@ package struct OfferedOperation: Equatable, Sendable {
             return index
         } catch {
             return nil
+        }
+    }
+}
+
+extension Moment {
+    /// Refuses an end of approvals that the enclave would refuse.
+    func requireSoundEndOfApprovals(at now: Moment) throws(CommandFailure) {
+        let left = milliseconds - now.milliseconds
+        guard left > 0 else {
+            throw .failed(
+                "The time for approvals was over at \(text).",
+                hint: "The person who asked for it must request it again.")
+        }
+        guard left <= Limits.longestApprovalMilliseconds + Limits.clockSkewMilliseconds else {
+            throw .failed("The approvals would be valid for more than 7 days, which no enclave accepts.")
         }
     }
 }

@@ -34,7 +34,7 @@ struct RulesApproveCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let (file, manifest) = (try RulesFile(file, in: session), try own.manifest(in: session))
         let (rules, memory) = (file.rules, RulesMemory(quorumKey: file.rules.quorumKey, in: session))
-        try file.check(against: manifest, in: session)
+        try file.checkDraft(against: manifest, in: session)
         if let manifest, let change = try file.changedLineEnds(under: manifest, in: session) {
             session.output.remark("Warning: \(change)")
         }

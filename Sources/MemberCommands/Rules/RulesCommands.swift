@@ -34,14 +34,16 @@ struct RulesCheckCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let file = try RulesFile(file, in: session)
-        try file.check(against: own.manifest(in: session), in: session)
+        try file.checkDraft(against: own.manifest(in: session), in: session)
         guard let request else {
             try session.output.lines(LabelledLines(file.rules.words).lines)
             file.remarkOnGrant(under: try own.manifest(in: session), to: session.output)
             return file.remarkOnOrder(to: session.output) ? .done : .failed
         }
         let node = try JSONNode(file: MemberFiles.read(request, "request", in: session), "request")
-        let use = try CommandFailure.explaining { try WalletOperation(node).use }
+        var use = try CommandFailure.explaining { try WalletOperation(node).use }
+        // Rules ask only whether the field is there.
+        if try node.object()[WalletCalls.request.flexible.name] != nil { use.flexible = ("", .zero) }
         if use.intent == nil, use.walletID != nil, try node.object()[WalletCalls.source.passphrase.name] != nil {
             throw CommandFailure.failed(
                 "An export is judged by the id of the wallet without its passphrase, which this request does not tell.",

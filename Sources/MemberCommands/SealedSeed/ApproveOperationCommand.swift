@@ -21,6 +21,7 @@ struct ApproveOperationCommand: MemberCommand {
             person who asks, in person or by phone.
             The recipient of a phrase gets all money of the wallet. With --recipient, the command compares its \
             fingerprint.
+            Without a share, name the key from renclave key generate with --key.
             Prints the approval. If --output is a directory, the file is ALIAS.approval in it.
             """
     )
@@ -30,11 +31,7 @@ struct ApproveOperationCommand: MemberCommand {
 
     @OptionGroup var member: OwnKeyOptions
     @OptionGroup var own: QuorumOptions
-
-    @Option(
-        help: ArgumentHelp("Compare the recipient's fingerprint with the one that you were told.", valueName: "hex"))
-    var recipient: String?
-
+    @OptionGroup var recipient: RecipientOptions
     @OptionGroup var screen: ScreenOptions
     @OptionGroup var target: OutputOptions
 
@@ -48,9 +45,6 @@ struct ApproveOperationCommand: MemberCommand {
         guard misplaced.isEmpty else {
             throw ValidationError("There is an unexpected argument. Secrets are never accepted as arguments.")
         }
-        guard recipient.map({ Hex.decode($0)?.count == SHA256.byteCount }) ?? true else {
-            throw ValidationError("--recipient must be a fingerprint: 64 hexadecimal characters.")
-        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -62,11 +56,11 @@ struct ApproveOperationCommand: MemberCommand {
         for line in operation.lines(by: rules, isWhole: screen.whole) { session.output.remark(line) }
         try operation.demandCurrent(at: session.clock())
         let (manifest, receiver) = (try own.manifest(in: session), operation.recipientFingerprint)
-        guard !yes || manifest != nil && (receiver == nil || recipient != nil) else {
+        guard !yes || manifest != nil && (receiver == nil || recipient.recipient != nil) else {
             let needs = receiver == nil ? "--manifest" : "--recipient and --manifest"
             throw CommandFailure.misuse("--yes needs \(needs). Otherwise no one would check the operation.")
         }
-        if receiver != nil || recipient != nil { try check(receiver, in: session) }
+        try recipient.check(receiver, in: session)
         if let manifest {
             guard manifest.quorumKey.fingerprint == operation.quorumKey else {
                 throw CommandFailure.failed(
@@ -74,13 +68,10 @@ struct ApproveOperationCommand: MemberCommand {
             }
             session.output.remark("The quorum key matches your own copy.")
         }
-        let member = try member.approver(under: manifest, in: session)
+        let member = try person(for: operation, under: manifest, rules, in: session)
         let fileName = OperationFolder.approvalName(of: member.alias)
         try target.checkFree(name: fileName)
-        let question =
-            receiver == nil
-            ? "Let the enclave sign this?" : "Give this wallet's phrase, and with it all its money, to this recipient?"
-        try Confirmation.ask(question, isGiven: yes, in: session)
+        try Confirmation.ask(RecipientOptions.question(for: receiver), isGiven: yes, in: session)
         let approval = try member.approval(of: operation.message).file
         if let path = try target.write(approval, name: fileName, telling: session.output) {
             try session.output.lines(["Approved: \(path)"])
@@ -90,7 +81,39 @@ struct ApproveOperationCommand: MemberCommand {
         return .done
     }
 
-    private func check(_ receiver: [UInt8]?, in session: CommandSession) throws(CommandFailure) {
+    /// Only members give away a wallet or an account.
+    private func person(
+        for operation: OfferedOperation, under manifest: CheckedManifest?, _ rules: SigningRules?,
+        in session: CommandSession
+    ) throws(CommandFailure) -> OwnKey {
+        guard let manifest, operation.operation.use.intent?.delegations.isEmpty == true else {
+            return try member.approver(under: manifest, in: session)
+        }
+        return try member.person(among: manifest.manifestSet, orIn: rules, in: session)
+    }
+}
+
+/// Who an approver expects to get a phrase.
+struct RecipientOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Compare the recipient's fingerprint with the one that you were told.", valueName: "hex"))
+    var recipient: String?
+
+    func validate() throws {
+        guard recipient.map({ Hex.decode($0)?.count == SHA256.byteCount }) ?? true else {
+            throw ValidationError("--recipient must be a fingerprint: 64 hexadecimal characters.")
+        }
+    }
+
+    /// What an approver is asked.
+    static func question(for receiver: [UInt8]?) -> String {
+        receiver == nil
+            ? "Let the enclave sign this?" : "Give this wallet's phrase, and with it all its money, to this recipient?"
+    }
+
+    /// - Parameter receiver: the fingerprint in the operation; nil for a signature.
+    func check(_ receiver: [UInt8]?, in session: CommandSession) throws(CommandFailure) {
+        guard receiver != nil || recipient != nil else { return }
         guard let recipient else {
             return session.output.remark(
                 "Not compared: the recipient. Ask the person who needs the phrase for the fingerprint.")

@@ -58,6 +58,15 @@ struct SignerCommand: MemberCommand {
     @Flag(help: "Put no token into the URL, so that every user of this machine can sign. Only on loopback.")
     var noToken = false
 
+    @Option(help: ArgumentHelp("If people must approve a call: how long it waits for them.", valueName: "seconds"))
+    var wait: UInt32 = 0
+
+    @Option(
+        help: ArgumentHelp(
+            "The highest fee of eth_sendTransaction, such as \"0.02 ETH\". With it, approvals outlive the nonce.",
+            valueName: "amount"))
+    var maxFee: String?
+
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
@@ -66,6 +75,16 @@ struct SignerCommand: MemberCommand {
             throw ValidationError("--chain-id and --node-timeout must be at least 1.")
         }
         guard !noToken || tokenFile == nil else { throw ValidationError("Use either --no-token or --token-file.") }
+        guard maxFee.map(Self.looksLikeAmount) ?? true else {
+            throw ValidationError("--max-fee must be an amount such as \"0.02 ETH\", or digits in wei.")
+        }
+    }
+
+    /// Only the enclave knows the symbol of the chain's coin.
+    private static func looksLikeAmount(_ text: String) -> Bool {
+        let words = text.split(separator: " ")
+        guard let number = words.first, words.count <= 2 else { return false }
+        return number.allSatisfy { $0.isASCII && $0.isNumber || $0 == "." && words.count == 2 }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -90,6 +109,11 @@ struct SignerCommand: MemberCommand {
         let nodeText = node ?? session.environment(Self.nodeVariable).flatMap { $0.isEmpty ? nil : $0 }
         let nodeAddress = nodeText.flatMap(NodeAddress.init)
         guard nodeText == nil || nodeAddress != nil else { throw .misuse("The node's URL \(NodeAddress.rule).") }
+        guard maxFee == nil || nodeAddress != nil else { throw .misuse("--max-fee needs --node.") }
+        if wait > 0, nodeAddress != nil, maxFee == nil {
+            session.output.remark(
+                "Warning: Without --max-fee, a payment that waits loses its approvals to the next one.")
+        }
         let firstPath = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         var options = SignerOptions(
             wallets: try wallets.read(in: session), address: address, token: noToken ? nil : try token(in: session))
@@ -99,6 +123,8 @@ struct SignerCommand: MemberCommand {
         options.nodeTimeLimit = .seconds(nodeTimeout)
         options.chainID = chainId.map { Amount($0) }
         options.result = result
+        options.wait = .seconds(wait)
+        options.maxFee = maxFee
         return options
     }
 

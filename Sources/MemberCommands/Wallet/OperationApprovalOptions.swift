@@ -16,17 +16,83 @@ struct OperationApprovalOptions: ParsableArguments {
         completion: .directory)
     var approvals: String?
 
-    /// Makes a call with the approvals so far. If they are too few, it saves what members must approve.
+    @Flag(help: "If people must approve: wait until they have decided in the inbox.")
+    var wait = false
+
+    @Option(help: ArgumentHelp("How long --wait waits. (default: \(usualSeconds))", valueName: "seconds"))
+    var timeout: UInt32?
+
+    private static let usualSeconds: UInt32 = 3600
+
+    func validate() throws {
+        guard wait || timeout == nil else { throw ValidationError("--timeout needs --wait.") }
+        guard !wait || approvals == nil else { throw ValidationError("Use either --wait or --approvals.") }
+    }
+
+    /// Makes a call, and throws if it lacks approvals in the end.
+    ///
+    /// - Parameter advice: what the user should know if people must approve.
     func ask(
-        _ call: WalletRequest.Call, _ source: WalletSource, _ client: WalletClient, in session: CommandSession,
-        _ fields: (inout JSONObject) -> Void
+        _ call: WalletRequest.Call, _ source: WalletSource, _ client: WalletClient, advice: String?,
+        in session: CommandSession, _ fields: (inout JSONObject) -> Void
     ) async throws -> WalletClient.Exchange {
-        let path = approvals.map { Directory.path(of: "operation.json", in: $0) }
-        let saved = try path.flatMap {
-            MemberFiles.exists($0) ? try OfferedOperation(MemberFiles.read($0, "operation", in: session)) : nil
+        if let approvals { return try await ask(call, source, client, withFilesIn: approvals, in: session, fields) }
+        let exchange = try await client.ask(call, source, fields)
+        if wait { return try await decision(after: exchange, client, advice: advice, to: session.output) }
+        guard let refusal = GatewayRefusal(exchange.answer), refusal.lacksApprovals else { return exchange }
+        guard let request = refusal.inboxRequest else {
+            throw CommandFailure.failed(refusal.sentence, hint: "Run the command again with --approvals FOLDER.")
         }
-        let files =
-            approvals.map { folder in Directory.files(in: folder).map { Directory.path(of: $0, in: folder) } } ?? []
+        if let advice { session.output.remark(advice) }
+        throw CommandFailure.failed(
+            refusal.sentence,
+            hint: "Approvers run renclave inbox approve \(request). Then run this command again, or add --wait. "
+                + "For approvers who are offline, add --approvals FOLDER.")
+    }
+
+    /// Sends the same body again until the answer is final.
+    private func decision(
+        after first: WalletClient.Exchange, _ client: WalletClient, advice: String?, to output: CommandOutput
+    ) async throws -> WalletClient.Exchange {
+        let seconds = timeout ?? Self.usualSeconds
+        var (wait, exchange, told) = (ApprovalWait(limit: .seconds(seconds)), first, "")
+        while let refusal = GatewayRefusal(exchange.answer), refusal.lacksApprovals || refusal.isTemporary {
+            let isFirst = wait.request == nil
+            do {
+                if refusal.lacksApprovals { try wait.note(refusal) }
+            } catch {
+                throw CommandFailure.failed(error.sentence, hint: error.hint)
+            }
+            if refusal.lacksApprovals, refusal.error != told {
+                output.remark(refusal.error)
+                told = refusal.error
+            }
+            if isFirst, let request = wait.request {
+                if let advice { output.remark(advice) }
+                output.remark("Waiting for up to \(seconds) s. Approvers run: renclave inbox approve \(request)")
+            }
+            guard let next = wait.nextAsking() else {
+                guard let request = wait.request else { break }
+                throw CommandFailure.failed(
+                    "The request \(request) was not decided within \(seconds) s. It stays in the inbox.",
+                    hint: "Run this command again, to wait on or to get the answer.")
+            }
+            try await Task.sleep(until: next)
+            // The inbox outlives a restart of the gateway, so the wait does too.
+            exchange = (try? await client.send(first.call, first.request)) ?? exchange
+        }
+        return exchange
+    }
+
+    /// Makes a call with the approvals so far. If they are too few, it saves what members must approve.
+    private func ask(
+        _ call: WalletRequest.Call, _ source: WalletSource, _ client: WalletClient, withFilesIn approvals: String,
+        in session: CommandSession, _ fields: (inout JSONObject) -> Void
+    ) async throws -> WalletClient.Exchange {
+        let path = Directory.path(of: "operation.json", in: approvals)
+        let saved =
+            MemberFiles.exists(path) ? try OfferedOperation(MemberFiles.read(path, "operation", in: session)) : nil
+        let files = Directory.files(in: approvals).map { Directory.path(of: $0, in: approvals) }
         let given =
             saved == nil ? [] : try OperationApproval.all(in: files.filter { $0.hasSuffix(".approval") }, in: session)
         let exchange = try await client.ask(call, source) { object in
@@ -34,7 +100,7 @@ struct OperationApprovalOptions: ParsableArguments {
             object.write(WalletCalls.request.approvals, given.isEmpty ? nil : given) { $1.write(to: &$0) }
             object.write(WalletCalls.request.validUntil, saved?.end.milliseconds)
         }
-        if let approvals, let refusal = GatewayRefusal(exchange.answer), refusal.reason == "bad_approval" {
+        if let refusal = GatewayRefusal(exchange.answer), refusal.reason == "bad_approval" {
             throw CommandFailure.failed(
                 "The approvals in \(approvals) are for another operation, or their time is over.",
                 hint: "Use a new folder.")
@@ -43,9 +109,6 @@ struct OperationApprovalOptions: ParsableArguments {
             return exchange
         }
         let sentence = "\(wanted.needed) members must approve this first, by \(wanted.end.text)."
-        guard let approvals, let path else {
-            throw CommandFailure.failed(sentence, hint: "Run the command again with --approvals FOLDER.")
-        }
         if saved == nil {
             try Directory.make(approvals)
             try FileBatch.write(wanted.json.span, to: path, mode: 0o644, force: false, remarkingOn: session.output)

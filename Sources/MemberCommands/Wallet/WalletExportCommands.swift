@@ -7,6 +7,7 @@ import Contract
 import Primitives
 import Protocol
 import Quorum
+import TextFormats
 
 /// `renclave wallet export`
 struct WalletExportCommand: MemberCommand {
@@ -44,7 +45,7 @@ struct WalletExportCommand: MemberCommand {
         let own = try CommandFailure.explaining { try QuorumKeyPair.generate(from: EntropySource()) }
         let key = try recipient.map { try PublicKeyFile.read($0, "recipient's key", in: session) } ?? own.publicKey
         let exchange = try await access.withClient(in: session) { client in
-            let exchange = try await approval.ask(.export, source, client, in: session) {
+            let exchange = try await approval.ask(.export, source, client, advice: advice(for: key), in: session) {
                 $0.write(WalletCalls.request.recipient, key.bytes)
             }
             try await client.check(exchange[SealedSeed.answer.phrase], of: exchange)
@@ -61,6 +62,14 @@ struct WalletExportCommand: MemberCommand {
             try session.output.json(exchange.answer.json ?? "")
         }
         return .done
+    }
+
+    private func advice(for key: QuorumPublicKey) -> String {
+        guard recipient != nil || approval.wait else {
+            return "Warning: Without --recipient, each run has a new key, so approving this request is of no use. "
+                + "Add --wait or --recipient first."
+        }
+        return "Tell the approvers the recipient's fingerprint, in person or by phone: \(Hex.encode(key.fingerprint))"
     }
 }
 

@@ -58,6 +58,7 @@ struct WalletSignCommand: MemberCommand {
 
     @OptionGroup var screen: ScreenOptions
     @OptionGroup var approval: OperationApprovalOptions
+    @OptionGroup var order: FlexibleOptions
     @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
 
@@ -69,6 +70,9 @@ struct WalletSignCommand: MemberCommand {
             throw ValidationError(
                 "Use exactly one of --transaction, --message, --message-hex, --message-file, --typed-data, "
                     + "--digest and --authorization.")
+        }
+        guard order.flexible == nil || approval.approvals == nil else {
+            throw ValidationError("--flexible needs the inbox. The files of --approvals cover the exact bytes.")
         }
     }
 
@@ -86,16 +90,18 @@ struct WalletSignCommand: MemberCommand {
             let words = "The message is signed as text. To sign the bytes that its digits stand for, use --message-hex"
             session.output.remark("Warning: \(kind == .message ? words : hint).")
         }
+        let advice = approval.wait ? try order.advice(forWaitingWith: signable.intent) : nil
         try show(signable.intent, in: session)
         if !dryRun {
             try Confirmation.demandPossible(isGiven: yes, in: session)
             try Confirmation.ask("Sign this?", isGiven: yes, in: session)
         }
         let signed = try await access.withClient(needsProof: false, in: session) { client in
-            try await approval.ask(.sign, source, client, in: session) { object in
+            try await approval.ask(.sign, source, client, advice: advice, in: session) { object in
                 place.write(to: &object)
                 object.write(WalletCalls.request.content(kind), node)
                 object.write(WalletCalls.request.note, note)
+                order.terms?.write(to: &object)
                 object.write(WalletCalls.request.dryRun, dryRun ? true : nil)
             }
         }
@@ -169,6 +175,40 @@ extension JSONNode {
         } catch {
             throw .failed("The \(content) is not valid JSON: \(error.words(in: text.span)).")
         }
+    }
+}
+
+/// Whether approvals leave the nonce and the fee open.
+struct FlexibleOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Let approvals outlive the nonce or blockhash. The id is your name for this payment.", valueName: "id"))
+    var flexible: String?
+
+    @Option(help: ArgumentHelp("With --flexible: the highest fee, such as \"0.02 ETH\".", valueName: "amount"))
+    var maxFee: String?
+
+    var terms: FlexibleTerms? {
+        guard let flexible, let maxFee else { return nil }
+        return FlexibleTerms(identifier: flexible, maxFee: maxFee)
+    }
+
+    func validate() throws {
+        guard (flexible == nil) == (maxFee == nil) else {
+            throw ValidationError("Use --flexible and --max-fee together.")
+        }
+    }
+
+    /// `--wait` repeats the same bytes, and the approvals are spent on them even if no chain takes them any more.
+    func advice(forWaitingWith intent: Intent) throws(CommandFailure) -> String? {
+        guard flexible != nil else { return nil }
+        if case .transaction(_, .aboutAMinute, _) = intent.subject {
+            throw .misuse(
+                "This transaction would expire while --wait waits, and use up the approvals.",
+                hint: "Leave out --wait. Once it is approved, run the command again with a fresh transaction.")
+        }
+        return "Warning: --wait gets this very transaction signed. If its nonce is taken or its time ends, stop the "
+            + "command, and run it with a fresh one."
     }
 }
 

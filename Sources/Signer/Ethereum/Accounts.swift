@@ -75,11 +75,14 @@ struct Accounts: Sendable {
 
     // MARK: Signing
 
-    func sign(_ transaction: EthereumTransaction, as account: Account) async throws -> SignedTransaction {
+    func sign(
+        _ transaction: EthereumTransaction, as account: Account, flexible: FlexibleTerms? = nil
+    ) async throws -> SignedTransaction {
         let payload = transaction.encoded()
         let content = try WrittenJSON.data(payload).node(named: "transaction")
         let signed = SignedTransaction(
-            transaction, signature: try await signature(.transaction, content, payload, as: account))
+            transaction, signature: try await signature(.transaction, content, payload, as: account, flexible: flexible)
+        )
         logger.info(
             "signed a transaction",
             metadata: [
@@ -101,9 +104,13 @@ struct Accounts: Sendable {
 
     /// Only the signature is taken from the answer, and only if the account's key made it for this payload.
     private func signature(
-        _ kind: SigningKind, _ content: JSONNode, _ payload: [UInt8], as account: Account
+        _ kind: SigningKind, _ content: JSONNode, _ payload: [UInt8], as account: Account,
+        flexible: FlexibleTerms? = nil
     ) async throws -> [UInt8] {
-        let request = body(for: account) { $0.write(WalletCalls.request.content(kind), content) }
+        let request = body(for: account) {
+            $0.write(WalletCalls.request.content(kind), content)
+            flexible?.write(to: &$0)
+        }
         let text = try await client.granted(.sign, request)[WalletCalls.answer.signature]
         guard let signature = text.flatMap(Hex.decode),
             EthereumKey(signing: kind, payload, with: signature)?.address == account.address

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Chains
+import Client
 import Contract
 import Intent
+import Networks
 import TextFormats
 
 /// `eth_sendTransaction`. An account sends one transaction at a time, and a nonce is used up only when the node has a
@@ -12,13 +14,40 @@ struct TransactionSender: Sendable {
     let accounts: Accounts
     let chain: ChainIdentity
     let node: Node
+    let waiter: ApprovalWaiter
+    /// nil if approvals cover the exact bytes.
+    let maxFee: String?
 
+    /// The `id` in `flexible`. It is the same for all payments, which differ by their own bytes. So a client's retry
+    /// finds its entry, also at another signer or after a restart. A retry cannot be told from a second, equal payment:
+    /// the enclave signs one nonce for each approval, and the next entry warns its approvers of the first signature.
+    private static let flexibleIdentifier = "eth_sendTransaction"
+
+    /// What one call keeps between its askings.
+    private struct Payment {
+        let given: TransactionFields
+        let account: Accounts.Account
+        /// The last one that the gateway was asked to sign, if its approvals cover the exact bytes.
+        var fixed: (fields: TransactionFields, nonce: UInt64)?
+    }
+
+    /// While a payment waits for approvals, it holds neither the account's turn nor a nonce.
+    ///
     /// - Returns: the transaction's hash.
     func send(_ given: TransactionFields, for client: SignerRequest.Client) async throws -> [UInt8] {
-        let account = try accounts.account(given.required("from"))
+        var payment = Payment(given: given, account: try accounts.account(given.required("from")))
+        return try await waiter.outcome(for: client) { try await attempt(&payment, for: client) }
+    }
+
+    private func attempt(_ payment: inout Payment, for client: SignerRequest.Client) async throws -> [UInt8] {
+        let (given, account) = (payment.given, payment.account)
         let book = account.nonces
         let sidecar = try given.sidecar()
-        var fields = try await node.fillingCosts(of: chain.completing(given), from: account.address)
+        let priced =
+            if let fixed = payment.fixed { fixed.fields } else {
+                try await node.fillingCosts(of: chain.completing(given), from: account.address)
+            }
+        var fields = priced
 
         await book.waitForTurn()
         defer { book.endTurn() }
@@ -30,13 +59,31 @@ struct TransactionSender: Sendable {
         }
         let attempt = NonceBook.Attempt(transaction)
         if !given.has("nonce"), let nonce = book.takeFailure(repeatedBy: attempt) { throw Self.mayBeMade(at: nonce) }
+        if let fixed = payment.fixed, fixed.nonce != attempt.nonce { throw Self.overtaken }
+        let flexible = try flexibleTerms(for: transaction, of: account)
+        if flexible == nil { payment.fixed = (priced, attempt.nonce) }
         book.begin(attempt)
-        let signed = try await accounts.sign(transaction, as: account)
+        let signed = try await accounts.sign(transaction, as: account, flexible: flexible)
         try Self.require(client)
         try await deliver(signed, sidecar, at: attempt.nonce, in: book)
         book.settle(attempt.nonce)
         return signed.hash
     }
+
+    /// nil also for a deployment or a delegation, for which the enclave refuses `flexible`.
+    private func flexibleTerms(
+        for transaction: EthereumTransaction, of account: Accounts.Account
+    ) throws -> FlexibleTerms? {
+        guard let maxFee else { return nil }
+        let content = try WrittenJSON.data(transaction.encoded()).node(named: "transaction")
+        let intent = try SigningRequest(.transaction, content, on: Accounts.network, path: account.path).read().intent
+        guard !intent.deploys, intent.delegations.isEmpty else { return nil }
+        return FlexibleTerms(identifier: Self.flexibleIdentifier, maxFee: maxFee)
+    }
+
+    private static let overtaken = SignerError(
+        endingWait: "Another transaction has taken the nonce while this one waited, so its approvals are void.",
+        hint: "ask again; with the signer's --max-fee, the approvals of a payment outlive its nonce", request: nil)
 
     /// A gateway or a node can report a failure, and send the transaction all the same.
     private static func mayBeMade(at nonce: UInt64) -> SignerError {

@@ -50,6 +50,12 @@ struct WalletProxy: Sendable {
 
     // MARK: The request
 
+    /// A client that sends `flexible` brings a fresh order each time. Repeating its first one would spend the
+    /// approvals on a transaction that has gone stale.
+    static func canWait(_ call: WalletRequest.Call, _ body: [UInt8]) -> Bool {
+        call == .sign && (try? JSONNode(body: body).object()[WalletCalls.request.flexible.name]) == nil
+    }
+
     private static func namesWallet(_ fields: JSONBody) -> Bool {
         let source = WalletCalls.source
         let names: [any DeclaredField] = [

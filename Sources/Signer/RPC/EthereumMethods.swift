@@ -39,9 +39,18 @@ struct EthereumMethods: Sendable {
     let chain: ChainIdentity
     /// nil without a node.
     let sender: TransactionSender?
+    let waiter: ApprovalWaiter
     let result: SignerOptions.ResultForm
 
     func answer(_ method: Method, _ call: RPCCall, for client: SignerRequest.Client) async throws -> WrittenJSON {
+        // The sender waits itself, because it must know what stays the same between its askings.
+        guard method != .sendTransaction else { return try await attempt(method, call, for: client) }
+        return try await waiter.outcome(for: client) { try await attempt(method, call, for: client) }
+    }
+
+    private func attempt(
+        _ method: Method, _ call: RPCCall, for client: SignerRequest.Client
+    ) async throws -> WrittenJSON {
         switch method {
         case .accounts, .requestAccounts, .list:
             return .list(accounts.all.map { .text($0.address.description) })

@@ -35,6 +35,8 @@ struct SignerError: Error, Sendable {
     let status: Int
     /// The body of a refusal, as the gateway writes it.
     private(set) var body: WrittenJSON
+    /// Set if the gateway has refused.
+    private(set) var refusal: GatewayRefusal?
     private let code: Code
     /// The error object of a node, which clients get as it came.
     private var original: WrittenJSON?
@@ -77,8 +79,18 @@ struct SignerError: Error, Sendable {
         }
         self.init(
             answer.status == 400 ? .badParameters : .failed, status: answer.status, reason: refusal.reason,
-            refusal.error, [])
+            refusal.sentence, [])
         body = WrittenJSON(node)
+        self.refusal = refusal
+    }
+
+    /// A call lacks approvals, and waiting for them is of no use.
+    ///
+    /// - Parameter request: the id under which it waits now, if it does.
+    init(endingWait sentence: String, hint: String, request: String?) {
+        self.init(
+            .failed, status: 403, reason: Reason.approvalRequired.rawValue, sentence,
+            [("request", request.map(WrittenJSON.text)), ("hint", .text(hint))])
     }
 
     /// The node's own error, such as the data of a revert.

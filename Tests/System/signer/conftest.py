@@ -31,8 +31,8 @@ class Bench:
         self._wallets = itertools.count()
         self.load()
 
-    def load(self, *more):
-        self.members.load(self.instance, *RULES, *more)
+    def load(self, *more, **names):
+        self.members.load(self.instance, *RULES, *more, **names)
 
     @contextlib.contextmanager
     def signer(self, *arguments, gateway=None, **settings):

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// Decides when a caller asks again for an operation that waits in the inbox, and when it gives up. Each asking
+/// writes an audit entry and counts against the caller's rate, so the pauses grow.
+package struct ApprovalWait: Sendable {
+    /// Why more waiting is of no use.
+    package struct Obstacle: Error {
+        package let sentence: String
+        package let hint: String
+    }
+
+    private static let longestPause = Duration.seconds(5)
+
+    /// The id of the entry; nil until an answer has named it.
+    package private(set) var request: String?
+    private let deadline: ContinuousClock.Instant
+    private var pause = Duration.milliseconds(500)
+
+    package init(limit: Duration) {
+        deadline = .now + limit
+    }
+
+    /// Takes note of an answer that lacks approvals.
+    ///
+    /// Another id ends the wait: the approvals so far are gone, perhaps because they have paid for a signature.
+    package mutating func note(_ refusal: GatewayRefusal) throws(Obstacle) {
+        guard let named = refusal.inboxRequest else {
+            throw Obstacle(
+                sentence: "\(refusal.error) It cannot wait in the inbox, which is full or does not take it.",
+                hint: "Try again later, or collect approvals as files: renclave wallet sign --approvals FOLDER")
+        }
+        if let request, request != named {
+            throw Obstacle(
+                sentence: "The entry \(request) is closed, and the request has begun again. \(refusal.sentence)",
+                hint: "Find out whether it was signed before you ask again: renclave inbox --all")
+        }
+        request = named
+    }
+
+    /// When to ask again; nil if the time is over. The last asking is at the limit.
+    package mutating func nextAsking() -> ContinuousClock.Instant? {
+        let now = ContinuousClock.now
+        guard now < deadline else { return nil }
+        defer { pause = min(pause * 3 / 2, Self.longestPause) }
+        return min(now + pause, deadline)
+    }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+import Primitives
+import Protocol
+package import Quorum
+package import TextFormats
+
+extension GatewayClient {
+    /// The entries of the inbox, unchecked.
+    package func inbox() async throws(CommandFailure) -> [InboxEntry] {
+        try await call(InboxCalls.list).read(InboxCalls.list, from: address) { body throws(RequestError) in
+            try body[InboxCalls.entries].map(InboxEntry.init)
+        }
+    }
+
+    /// Signs a person's decision on an entry, and sends it.
+    ///
+    /// - Parameter reason: why they reject it; nil if they approve.
+    /// - Returns: the entry, as the gateway has it afterwards.
+    package func decide(
+        _ entry: InboxEntry, as person: OwnKey, rejectingFor reason: String?
+    ) async throws(CommandFailure) -> InboxEntry {
+        let text = entry.text.bytes
+        let message = reason.map { ApprovalText.rejection(of: text, reason: $0) } ?? ApprovalText.approval(of: text)
+        var object = JSONObject()
+        object.write(InboxCalls.request, entry.identifier)
+        object.write(InboxCalls.reason.optional, reason)
+        ApproverSignature(name: person.alias, signature: try person.approval(of: message).signature).write(to: &object)
+        let decision = reason == nil ? InboxCalls.approve : InboxCalls.reject
+        return try await call(decision, object.finished()).read(decision, from: address, InboxEntry.init)
+    }
+}
+
+extension [InboxEntry] {
+    /// The one entry whose id begins with these digits, in lower case.
+    package func entry(beginningWith digits: String) throws(CommandFailure) -> InboxEntry {
+        let found = filter { $0.name.hasPrefix(digits) }
+        guard let entry = found.first else {
+            throw .failed(
+                "The inbox has no request \(digits). Its time may be over.", hint: "Run renclave inbox --all.")
+        }
+        guard found.count == 1 else {
+            throw .failed(
+                "Several ids begin with \(digits).", hint: "Give more digits. renclave inbox --all lists them.")
+        }
+        return entry
+    }
+}
+
+extension InboxEntry {
+    /// The id in hexadecimal digits.
+    package var name: String { Hex.encode(identifier) }
+
+    /// Whether the id is the hash of the text, and so stands for it.
+    package var isNamedByItsText: Bool { SHA256.digest(text.bytes).starts(with: identifier) }
+
+    /// Refuses an entry that a person should not sign. Its id, its quorum key and its end are all that can be checked
+    /// here; the enclave checks the rest of the text.
+    package func check(against manifest: CheckedManifest, at now: Moment) throws(CommandFailure) {
+        guard isNamedByItsText else {
+            throw .failed(
+                "The gateway shows another text than the one with the id \(name). Nothing was signed.",
+                hint: "Do not trust this gateway. Tell the members.")
+        }
+        guard text.quorumKey == manifest.quorumKey.fingerprint else {
+            throw .failed(
+                "The request is for another quorum key than the one in your quorum file. Nothing was signed.",
+                hint: "Check --url and --quorum.")
+        }
+        try Moment(milliseconds: text.validUntil).requireSoundEndOfApprovals(at: now)
+    }
+}
+
+extension ApprovalText {
+    /// The fingerprint of the key that gets a phrase; nil for a signature. No caller chooses a label of the summary.
+    package var recipientFingerprint: [UInt8]? {
+        summary.first { $0.label == "Recipient" }.map { Hex.decode($0.text) ?? [] }
+    }
+}

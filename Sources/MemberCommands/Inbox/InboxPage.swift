@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Contract
+import Intent
+import Protocol
+import TextFormats
+
+/// Entries of the inbox for a person. A hostile gateway can put anything into any part of one. So only the tool's own
+/// headings begin at the left edge, and all else is escaped, indented, and broken before the terminal would break it.
+struct InboxPage {
+    private static let indent = "  "
+
+    private(set) var lines: [String] = []
+    private let width: Int
+
+    init(for output: CommandOutput) {
+        width = max(output.width ?? 100, 40)
+    }
+
+    /// Adds an entry as the list shows it.
+    mutating func addOverview(of entry: InboxEntry) {
+        let text = entry.text
+        var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
+        rows += text.summary.map { ($0.label, $0.text) }
+        if let note = text.note { rows.append(("Caller's note", ForeignText.quoted(note))) }
+        rows += Self.progress(of: entry)
+        if let warning = entry.warning { rows.append(("WARNING", warning)) }
+        if !entry.isNamedByItsText { rows.append(("WARNING", "The id is not that of this text. The gateway lies.")) }
+        if !lines.isEmpty { lines.append("") }
+        add("\(entry.name)  \(entry.state.rawValue)", rows)
+    }
+
+    /// Adds all of an entry's text. A terminal shows the end of a long screen, so receivers and amounts come last.
+    mutating func addWhole(_ entry: InboxEntry) {
+        let text = entry.text
+        add("Request \(entry.name)", Self.terms(of: text) + Self.progress(of: entry))
+        let note = text.note.map(Screen.rows(ofNote:)) ?? []
+        add("Details, whose labels a caller can choose", note + text.details.map { ($0.label, $0.text) })
+        add("What it does", text.summary.map { ($0.label, $0.text) })
+        if let warning = entry.warning { add("WARNING from the gateway", [("", warning)]) }
+    }
+
+    private static func terms(of text: ApprovalText) -> [Statement] {
+        var rows: [Statement] = [
+            ("Caller", text.caller), ("Rule", text.rule), ("Quorum key", Hex.encode(text.quorumKey)),
+            ("Hash", Hex.encode(text.hash)),
+        ]
+        if let flexible = text.flexible {
+            rows += [
+                ("Flexible", "signed once, by the run \(Hex.encode(flexible.run)), with any nonce or expiry"),
+                ("Caller's id", ForeignText.quoted(flexible.identifier)),
+            ]
+        }
+        if text.isForMembers { rows.append(("Only members", "with their own keys")) }
+        if text.mostPasskeys > 0 { rows.append(("Passkeys", "at most \(text.mostPasskeys) of the approvals")) }
+        return rows
+    }
+
+    private static func progress(of entry: InboxEntry) -> [Statement] {
+        let given = entry.signatures.map { $0.name + ($0.assertion == nil ? "" : " (passkey)") }
+        let missing = entry.approvers.filter { name in !entry.signatures.contains { $0.name == name } }
+        let names = given.isEmpty ? "" : ": " + given.joined(separator: ", ")
+        var rows: [Statement] = [("Approvals", "\(entry.count()) of \(entry.text.needed)\(names)")]
+        if entry.state == .waiting { rows.append(("Can approve", missing.joined(separator: ", "))) }
+        if let rejection = entry.rejection {
+            rows.append(("Rejected", "by \(rejection.name): \(ForeignText.quoted(rejection.reason))"))
+        }
+        if let transaction = entry.transaction { rows.append(("Signed as", transaction)) }
+        return rows + [("Until", Moment(milliseconds: entry.text.validUntil).text)]
+    }
+
+    private mutating func add(_ heading: String, _ rows: [Statement]) {
+        lines.append(heading)
+        let margin = Self.indent.count + Screen.labelColumns + 2
+        for (label, text) in rows {
+            var labels = Self.lines(of: label, width: width - Self.indent.count).map { Self.indent + $0 }
+            let beside = labels.count == 1 && labels[0].count < margin - 1 ? labels.removeLast() : ""
+            lines += labels
+            for (place, line) in Self.lines(of: text, width: width - margin).enumerated() {
+                lines.append((place == 0 ? beside : "").padded(to: margin) + line)
+            }
+        }
+    }
+
+    /// The escaped text, broken at spaces where it has them.
+    private static func lines(of text: String, width: Int) -> [String] {
+        var rest = Array(text.unicodeScalars.lazy.flatMap { escaped($0).unicodeScalars })[...]
+        var lines: [String] = []
+        repeat {
+            let space = rest.count > width ? rest.prefix(width + 1).dropFirst().lastIndex(of: " ") : nil
+            let line = space.map { rest[..<$0] } ?? rest.prefix(width)
+            lines.append(String(String.UnicodeScalarView(line)))
+            rest = rest.dropFirst(line.count + (space == nil ? 0 : 1))
+        } while !rest.isEmpty
+        return lines
+    }
+
+    /// Printable ASCII and Latin letters stay, because each takes one column and moves no other.
+    private static func escaped(_ scalar: Unicode.Scalar) -> String {
+        let stays = (0x20...0x7E).contains(scalar.value) || (0xC0...0x17F).contains(scalar.value)
+        return stays ? String(scalar) : scalar.escaped(asASCII: true)
+    }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Logging
+import ServiceLifecycle
+
+/// Repeats a call that lacks approvals until people have decided, for as long as `--wait` says.
+struct ApprovalWaiter: Sendable {
+    /// How soon a pause notices that the client has left, or that the signer stops.
+    private static let glance = Duration.milliseconds(100)
+
+    let limit: Duration
+    let logger: Logger
+
+    /// - Parameter ask: holds nothing, such as a nonce, once it has thrown.
+    /// - Throws: the last `approval_required`, if the time is over, the client leaves or the signer stops.
+    func outcome<Value>(for client: SignerRequest.Client, of ask: () async throws -> Value) async throws -> Value {
+        guard limit > .zero else { return try await ask() }
+        var wait = ApprovalWait(limit: limit)
+        var lack: SignerError?
+        while true {
+            do {
+                return try await ask()
+            } catch {
+                let error = SignerError(error)
+                if let refusal = error.refusal, refusal.lacksApprovals {
+                    try note(refusal, in: &wait)
+                    lack = error
+                }
+                guard let lack, error.mayPass else { throw error }
+                guard let next = wait.nextAsking(), await pause(until: next, for: client) else { throw lack }
+            }
+        }
+    }
+
+    private func note(_ refusal: GatewayRefusal, in wait: inout ApprovalWait) throws(SignerError) {
+        let isFirst = wait.request == nil
+        do {
+            try wait.note(refusal)
+        } catch {
+            throw SignerError(endingWait: error.sentence, hint: error.hint, request: refusal.inboxRequest)
+        }
+        if isFirst { logger.info("waits for approvals", metadata: ["request": "\(wait.request ?? "")"]) }
+    }
+
+    /// - Returns: whether to ask again.
+    private func pause(until end: ContinuousClock.Instant, for client: SignerRequest.Client) async -> Bool {
+        while client.isWaiting(), !Task.isShuttingDownGracefully, !Task.isCancelled {
+            guard ContinuousClock.now < end else { return true }
+            try? await Task.sleep(until: min(end, .now + Self.glance))
+        }
+        return false
+    }
+}
+
+extension SignerError {
+    /// Whether a call that waits goes on after this. Prices fall again, and the inbox outlives its gateway.
+    fileprivate var mayPass: Bool {
+        guard let refusal else { return reason == Cause.gatewayUnavailable.rawValue }
+        return refusal.lacksApprovals || refusal.isTemporary || refusal.isOfMaxFee
+    }
+}
