@@ -64,6 +64,7 @@ struct RulesCommand: ParsableCommand {
 struct InboxCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "inbox", abstract: "List, approve and reject the operations that wait for approvals.",
+        discussion: "renclave inbox lists what waits, and with --all also what is decided.",
         subcommands: [InboxListCommand.self, InboxApproveCommand.self, InboxRejectCommand.self],
         defaultSubcommand: InboxListCommand.self)
 }

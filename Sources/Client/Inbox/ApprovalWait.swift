@@ -28,7 +28,7 @@ package struct ApprovalWait: Sendable {
         guard let named = refusal.inboxRequest else {
             throw Obstacle(
                 sentence: "\(refusal.error) It cannot wait in the inbox, which is full or does not take it.",
-                hint: "Try again later, or collect approvals as files: renclave wallet sign --approvals FOLDER")
+                hint: "Try again later, or collect approvals as files, with --approvals FOLDER of renclave wallet.")
         }
         if let request, request != named {
             throw Obstacle(

@@ -29,7 +29,20 @@ extension GatewayClient {
         object.write(InboxCalls.reason.optional, reason)
         ApproverSignature(name: person.alias, signature: try person.approval(of: message).signature).write(to: &object)
         let decision = reason == nil ? InboxCalls.approve : InboxCalls.reject
-        return try await call(decision, object.finished()).read(decision, from: address, InboxEntry.init)
+        let answer = try await call(decision, object.finished())
+        if let refusal = GatewayRefusal(answer), let cause = Self.cause(of: refusal, for: person.alias) {
+            throw .failed(cause, hint: refusal.hint ?? "Check --key and --as against renclave rules show.")
+        }
+        return try answer.read(decision, from: address, InboxEntry.init)
+    }
+
+    /// The gateway speaks of fields, which this person has never seen.
+    private static func cause(of refusal: GatewayRefusal, for name: String) -> String? {
+        switch Reason(rawValue: refusal.reason) {
+        case .unknownMember: "The rules give \(name.quoted) no say in this request."
+        case .badApproval: "The rules do not have this key for \(name.quoted)."
+        default: nil
+        }
     }
 }
 

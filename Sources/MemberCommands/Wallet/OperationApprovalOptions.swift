@@ -64,7 +64,7 @@ struct OperationApprovalOptions: ParsableArguments {
                 throw CommandFailure.failed(error.sentence, hint: error.hint)
             }
             if refusal.lacksApprovals, refusal.error != told {
-                output.remark(refusal.error)
+                output.remark("Not yet: \(refusal.error)")
                 told = refusal.error
             }
             if isFirst, let request = wait.request {

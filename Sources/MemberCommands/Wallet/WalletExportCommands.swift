@@ -65,11 +65,7 @@ struct WalletExportCommand: MemberCommand {
     }
 
     private func advice(for key: QuorumPublicKey) -> String {
-        guard recipient != nil || approval.wait else {
-            return "Warning: Without --recipient, each run has a new key, so approving this request is of no use. "
-                + "Add --wait or --recipient first."
-        }
-        return "Tell the approvers the recipient's fingerprint, in person or by phone: \(Hex.encode(key.fingerprint))"
+        "Tell the approvers the recipient's fingerprint, in person or by phone: \(Hex.encode(key.fingerprint))"
     }
 }
 

@@ -39,6 +39,18 @@ def test_approvers_who_do_not_fit_the_members_are_refused(authors, subtests):
                 assert words in run(authors, command, rule, approvers, 1)
 
 
+def test_approved_rules_still_load_when_their_approvers_no_longer_fit(authors):
+    """Without a quorum file, nothing is compared: these rules are as if Zoe had been a member."""
+    authors.trial.write("old.json", authors.members.document(
+        LARGE | {"approvers": ["alice", "zoe"]}, approvers=[FAY | {"name": "zoe", "member": "00" * 32}]))
+    authors.trial.run(authors.instance.url, """export XDG_STATE_HOME=$PWD/other
+        for name in alice bob; do
+            key=$(find keys -name $name.secret)
+            env -u RENCLAVE_QUORUM renclave rules approve old.json --as $name --key $key --yes
+        done
+        renclave rules load old.json""")
+
+
 def test_the_hint_has_the_text_that_gives_a_member_a_passkey(authors):
     rule, entry = LARGE | {"passkeys": 1}, FAY | {"name": "bob"}
     added = re.search(r'"member":"\w+"', run(authors, "check", rule, [entry], 1))[0]

@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """The tool's side of approvals: `inbox`, and wallet commands that wait."""
 
+import base64
 import contextlib
 import hashlib
 import json
@@ -14,6 +15,10 @@ from approvers import Office
 from eth_account import Account
 from instances import PATIENCE
 from json_servers import Hangup, HostileGateway
+from solders.hash import Hash
+from solders.message import Message
+from solders.pubkey import Pubkey
+from solders.system_program import transfer
 from terminal import run_at_terminal
 
 WALLET = "--type hot --data 1 --caller payouts.pem"
@@ -27,10 +32,11 @@ class Desk(Office):
         super().__init__(shared.members, shared.instance)
         self.gateway = gateway
         hana = json.loads(self.run("key generate hana --no-passphrase --json").stdout)
-        self.fingerprint = hana["fingerprint"]
-        export = {"name": "export", "callers": ["payouts"], "seed_types": ["hot"], "allows": ["export"], "approvals": 1}
+        export = {"name": "export", "callers": ["payouts"], "seed_types": ["hot"], "allows": ["export"], "approvals": 1,
+                  "recipients": [hana["public_key"]]}
+        people = [self.dora.entry, self.erik.entry, {"name": "hana", "public_key": hana["public_key"]}]
         self.members.load(self.instance, self.RULE | {"approvers": ["alice", "dora", "erik", "hana"]}, export,
-                          approvers=[self.dora.entry, self.erik.entry, {"name": "hana", "public_key": hana["public_key"]}])
+                          approvers=people)
 
     def run(self, command, code=0):
         return self.trial.run(self.gateway.url, f"renclave {command}", code)
@@ -129,12 +135,13 @@ def test_the_first_digits_of_an_id_need_a_person(desk):
     assert "whole id" in desk.run(f"inbox approve {request[:8]} --as alice --yes", 2).stderr
     for answer, code, count in ("no", 1, 0), ("yes", 0, 1):
         ended, shown = run_at_terminal(["renclave", "inbox", "approve", request[:8], "--as", "hana"],
-                                       desk.trial.environment(desk.gateway.url), desk.trial.folder, [("confirm: ", answer)])
+                                       desk.trial.environment(desk.gateway.url), desk.trial.folder,
+                                       [("confirm: ", answer)])
         assert (ended, len(desk.inbox[request]["approvals"])) == (code, count), shown
 
 
 @pytest.mark.parametrize(("who", "words"), [
-    ("", "Add --as"), ("--as nora", "--key FILE"), ("--as bob", "the approvers are"),
+    ("", "Add --as"), ("--as nora", "--key FILE"), ("--as bob", 'give "bob" no say'),
     ("--as dora --key hana.secret", 'the key of "hana"'), ("--as alice --key hana.secret", "none of the members")])
 def test_an_error_about_the_person_names_the_way_out(desk, who, words):
     assert words in desk.run(f"inbox approve {desk.ask(desk.payment())} {who} --yes", 1).stderr
@@ -150,14 +157,14 @@ def test_a_person_without_a_share_approves_with_files_too(desk):
 
 
 def test_an_export_waits_for_a_member_who_knows_the_recipient(desk):
-    with desk.waiting(f"wallet export {WALLET} --json") as (caller, request, said):
+    with desk.waiting(f"wallet export {WALLET} --recipient hana.pub") as (caller, request, said):
         approve, recipient = f"inbox approve {request} --yes", re.search(r"by phone: (\w{64})", said)[1]
         assert "--recipient" in desk.run(f"{approve} --as alice", 2).stderr
-        assert "Do not approve" in desk.run(f"{approve} --as alice --recipient {desk.fingerprint}", 1).stderr
+        assert "Do not approve" in desk.run(f"{approve} --as alice --recipient {'00' * 32}", 1).stderr
         desk.run(f"{approve} --as hana --recipient {recipient}", 1)
         assert not desk.has_sent_a_decision()
         desk.run(f"{approve} --as alice --recipient {recipient}")
-        assert len(json.loads(caller.communicate(timeout=PATIENCE)[0])["seed_phrase"].split()) == 24
+        assert json.loads(caller.communicate(timeout=PATIENCE)[0]) and caller.returncode == 0
 
 
 @pytest.mark.parametrize(("lie", "words"), [
@@ -182,10 +189,12 @@ def test_hostile_texts_neither_steer_the_terminal_nor_begin_a_line_and_their_app
     assert desk.inbox.call("/inbox/approve", decision | {"request": request})[1]["reason"] == "bad_approval"
 
 
-@pytest.mark.parametrize(("later", "words"), [({"request": None}, "--approvals FOLDER"), ({"request": "ab" * 16}, "closed")])
+@pytest.mark.parametrize(("later", "words"), [
+    ({"request": None}, "--approvals FOLDER"), ({"request": "ab" * 16}, "closed")])
 def test_the_wait_ends_without_an_entry_or_with_another(desk, later, words):
     changes = iter([{}, later])
-    desk.gateway.changes["/sign"] = lambda answer: {name: value for name, value in (answer | next(changes)).items() if value}
+    desk.gateway.changes["/sign"] = lambda answer: {
+        name: value for name, value in (answer | next(changes)).items() if value}
     assert words in desk.run(desk.signing("--wait"), 1).stderr
 
 
@@ -213,6 +222,21 @@ def test_the_wait_has_a_limit(desk):
                                      "--flexible a --max-fee 1 --approvals a"])
 def test_options_that_do_not_fit_together_are_refused(desk, options):
     desk.run(desk.signing(options), 2)
+
+
+def test_a_blockhash_matches_a_rule_with_approvals_only_if_flexible_and_never_waits(desk):
+    payer = Pubkey.new_unique()
+    payment = transfer({"from_pubkey": payer, "to_pubkey": Pubkey.new_unique(), "lamports": 1})
+    message = base64.b64encode(bytes(Message.new_with_blockhash([payment], payer, Hash.new_unique()))).decode()
+    source = {"seed_type": "hot", "seed_data": "1", "chain": "solana", "transaction": message}
+    desk.trial.write("solana.json", desk.members.document(
+        {"name": "large", "callers": ["payouts"], "seed_types": ["hot"], "chain": "solana", "approvals": 1}))
+    for fields, code in ({}, 1), ({"flexible": {"id": "a", "max_fee": "1 SOL"}}, 0):
+        desk.trial.write("request.json", source | fields)
+        desk.run("rules check solana.json request.json", code)
+    desk.trial.write("message", message)
+    command = f"wallet sign {WALLET} --chain solana --transaction message --flexible a --max-fee 5000 --wait --yes"
+    assert "would expire" in desk.run(command, 2).stderr
 
 
 def test_a_token_can_have_the_role_of_an_approver(desk):

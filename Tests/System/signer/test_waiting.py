@@ -110,7 +110,8 @@ def test_every_protocol_waits(patient, node, inbox, begin):
     unsigned = rlp.encode([0, 1, 21000, bytes.fromhex(ANN[2:]), next(VALUES), b"", node.id, 0, 0])
     calls = [begin(patient.ask, *call) for call in [
         ("", {"jsonrpc": "2.0", "id": 1, "method": "eth_signTransaction", "params": [whole()]}),
-        ("sign", {"chain": "ethereum", "transaction": whole()}), (f"api/v1/eth1/sign/{key}", {"data": f"0x{unsigned.hex()}"})]]
+        ("sign", {"chain": "ethereum", "transaction": whole()}),
+        (f"api/v1/eth1/sign/{key}", {"data": f"0x{unsigned.hex()}"})]]
     for _, request in calls:
         inbox.approve(request, DORA)
     for future, _ in calls:
