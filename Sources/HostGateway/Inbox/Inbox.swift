@@ -175,7 +175,7 @@ extension [InboxEntry] {
 
     /// What the approvers of a further entry must know of these.
     fileprivate var warning: String? {
-        let risk = "Approve it again only if that transaction can no longer be mined."
+        let risk = "Approve it only if that transaction can no longer be mined, or if a second payment is meant."
         if let signed = last(where: { $0.signedAt != nil && $0.text.flexible != nil }) {
             return "This payment was signed before\(signed.transaction.map { ", as \($0)" } ?? ""). \(risk)"
         }

@@ -67,6 +67,9 @@ struct WaitingCall: Sendable {
             let (entry, isNew) = inbox.own.enter(
                 new, runs: view.runs.union([new.text.flexible?.run].compactMap(\.self)))
         else { return refusal }
+        if entry.approvers != request.approvers {
+            _ = inbox.own.change(entry.identifier) { $0.approvers = request.approvers }
+        }
         if isNew {
             webhook?.send(.waiting(entry))
             await inbox.publish(entry)
