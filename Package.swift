@@ -68,6 +68,7 @@ let package = Package(
         .target(name: "CNetwork"),
         .target(name: "CTokenHash"),
         .target(name: "CRecovery", linkerSettings: [.linkedLibrary("secp256k1")]),
+        .target(name: "CConsolePage", exclude: ["Page"]),
 
         // MARK: What both processes share
 
@@ -227,15 +228,34 @@ let package = Package(
             ]
         ),
         .target(
+            name: "LocalServer",
+            dependencies: [
+                "Contract", .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ]
+        ),
+        .target(
+            name: "Console",
+            dependencies: [
+                "CConsolePage", "Client", "Contract", "LocalServer", "Primitives", "SecretMemory", "TextFormats",
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+                .product(name: "UnixSignals", package: "swift-service-lifecycle"),
+            ]
+        ),
+        .target(
             name: "Signer",
             dependencies: [
                 "CRecovery", "Chains", "Client", "Contract", "HTTPClient", "Intent", "Networks", "Primitives",
-                "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
+                "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "UnixSignals", package: "swift-service-lifecycle"),
             ]
@@ -245,7 +265,7 @@ let package = Package(
             dependencies: [
                 "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
                 "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
-                "Settings", "Signer", "StructuredLog",
+                "Console", "Settings", "Signer", "StructuredLog",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),

@@ -50,6 +50,8 @@ python3-seccomp|-|runs the processes under the system call filters of their unit
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
 litecoind|litecoind|accepts the spends of Litecoin in a test
+chromium|chromium|shows the console in its tests
+chromium-driver|chromedriver|controls that browser
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_bench='

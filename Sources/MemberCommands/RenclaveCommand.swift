@@ -26,7 +26,7 @@ package struct RenclaveCommand: ParsableCommand {
             DrillCommand.self, RecoverCommand.self, WalletCommand.self, SignerCommand.self,
             BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
             FreezeCommand.self, CallerCommand.self,
-            AuditCommand.self, TokenCommand.self, KeyCommand.self, BootCommand.self,
+            AuditCommand.self, ConsoleCommand.self, TokenCommand.self, KeyCommand.self, BootCommand.self,
             ManifestCommand.self,
             ShareCommand.self, ForwardCommand.self,
             AttestationCommand.self, SeedCommand.self, ApproveOperationCommand.self, NetworkCommand.self,

@@ -3,6 +3,7 @@
 
 package import Client
 import Contract
+import LocalServer
 package import Logging
 import NIOCore
 import Protocol
@@ -44,9 +45,9 @@ package struct Signer: Sendable {
         let accounts = try await Accounts(options, client: client, logger: logger)
         let signer = Signer(options, accounts: accounts, client: client, logger: logger)
         try await signer.checkNode()
-        let listener: SignerListener
+        let listener: Listener<SignerResponder>
         do {
-            listener = try await SignerListener(signer, on: options.address.socket)
+            listener = try await Listener(SignerResponder(signer: signer), on: options.address.socket)
         } catch let error as IOError {
             let address = "\(options.address.host):\(options.address.socket.port ?? 0)"
             throw CommandFailure.system("The signer cannot listen on \(address) (--listen)", error.errnoCode)

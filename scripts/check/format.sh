@@ -13,7 +13,8 @@ failures=0
 
 # Published and generated tables are data.
 texts=(':!Tests/Vectors' ':!Package.resolved')
-sources=('*.swift' '*.[ch]' '*.sh' '*.py' '*.mjs' '*.lua' '*.modulemap' '.ci/*' Makefile '*Dockerfile*' "${texts[@]}")
+sources=('*.swift' '*.[ch]' '*.sh' '*.py' '*.mjs' '*.lua' '*.modulemap' '.ci/*' Makefile '*Dockerfile*'
+    'Sources/CConsolePage/Page/*' "${texts[@]}")
 visible=(':(glob)[A-Z]*.md' Makefile docs docker packaging scripts Sources Tests/System ':!*/Wordlists/*'
     ':!*/check/format.sh')
 
@@ -35,7 +36,7 @@ unclear='\b([Aa]new|[Ww]hoever|[Ss]omebody|[Aa]nybody|(an|the) own|(be|is|are|wa
 mapfile -t files < <(git grep --untracked -lI '' -- "${sources[@]}")
 # The two lines may stand after one line that must come first.
 report "the two licence lines are not at the top" "$(awk '
-    FNR <= 3 { sub("^(//|#|--) ", ""); top[FILENAME] = top[FILENAME] "|" $0 }
+    FNR <= 3 { sub("^(//|#|--|/[*]|<!--| +) ", ""); top[FILENAME] = top[FILENAME] "|" $0 }
     END {
         lines = "^([|][^|]*)?[|]SPDX-License-Identifier: MIT[|]Copyright [(]c[)] the renclave authors"
         for (name in top) if (top[name] !~ lines) print name

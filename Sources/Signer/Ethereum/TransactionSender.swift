@@ -4,6 +4,7 @@
 import Chains
 import Contract
 import Intent
+import LocalServer
 import TextFormats
 
 /// `eth_sendTransaction`. An account sends one transaction at a time, and a nonce is used up only when the node has a

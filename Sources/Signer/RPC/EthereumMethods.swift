@@ -5,6 +5,7 @@ import Chains
 import Client
 import Contract
 import Intent
+import LocalServer
 import Networks
 import Protocol
 import TextFormats

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import LocalServer
 
 /// Answers a body of JSON-RPC.
 struct RPCEndpoint: Sendable {

@@ -1,45 +1,39 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
+import LocalServer
 import NIOHTTP1
 
-/// A whole request whose head was accepted.
-struct SignerRequest: Sendable {
-    struct Client: Sendable {
-        /// False once it has closed its connection.
-        let isWaiting: @Sendable () -> Bool
-    }
+typealias SignerRequest = Request<SignerRoute>
+typealias SignerResponse = Response
 
-    let route: SignerRoute
-    let body: [UInt8]
-    let client: Client
-}
-
-struct SignerResponse: Sendable {
-    let status: Int
-    let mediaType: String
-    let body: [UInt8]
-
+extension Response {
     init(_ json: WrittenJSON, status: Int = 200) {
-        self.status = status
-        mediaType = "application/json"
-        body = json.bytes
+        self.init(json.bytes, mediaType: "application/json", status: status)
     }
 
     init(text: String, status: Int = 200) {
-        self.status = status
-        mediaType = "text/plain; charset=utf-8"
-        body = Array(text.utf8)
+        self.init(Array(text.utf8), mediaType: "text/plain; charset=utf-8", status: status)
     }
 
     /// A refusal in the form of the REST API.
     init(_ error: SignerError) {
         self.init(error.body, status: error.status)
     }
+}
 
-    func head(keepAlive: Bool) -> HTTPResponseHead {
-        var headers: HTTPHeaders = ["Content-Type": mediaType, "Content-Length": "\(body.count)"]
-        if !keepAlive { headers.add(name: "Connection", value: "close") }
-        return HTTPResponseHead(version: .http1_1, status: HTTPResponseStatus(statusCode: status), headers: headers)
+/// The signer, as its listener sees it.
+struct SignerResponder: Responder {
+    /// 2 MiB of blobs take a little over 4 MiB in hexadecimal digits.
+    static let bodyLimit = 8 << 20
+
+    let signer: Signer
+
+    func route(for head: HTTPRequestHead) throws(RequestError) -> SignerRoute {
+        try SignerRoute(head, token: signer.token)
     }
+
+    func answer(_ request: SignerRequest) async -> Response { await signer.answer(request) }
+    func refusal(_ cause: RequestError, on route: SignerRoute?) -> Response { signer.refusal(cause, on: route) }
 }

@@ -3,12 +3,13 @@
 
 import Client
 import Contract
+import LocalServer
 import NIOHTTP1
 import Protocol
 import SecretMemory
 
 /// What a request asks for.
-enum SignerRoute: Sendable {
+enum SignerRoute: Route {
     case rpc
     case wallet(WalletRequest.Call)
     case publicKeys

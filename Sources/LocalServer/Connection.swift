@@ -7,28 +7,26 @@ import NIOHTTP1
 import Synchronization
 
 /// Answers the requests of one connection, one after the other.
-struct SignerConnection {
+struct Connection<Handler: Responder> {
     typealias Parts = NIOAsyncChannel<HTTPServerRequestPart, HTTPServerResponsePart>
 
     /// The bytes of all bodies that are in memory.
     final class BodyBudget: Sendable {
-        private static let mostBytes = 8 * bodyLimit
+        private let mostBytes = 8 * Handler.bodyLimit
         private let used = Atomic(0)
 
         /// The bytes count even if they are too many.
-        func take(_ count: Int) -> Bool { used.add(count, ordering: .relaxed).newValue <= Self.mostBytes }
+        func take(_ count: Int) -> Bool { used.add(count, ordering: .relaxed).newValue <= mostBytes }
         func release(_ count: Int) { used.subtract(count, ordering: .relaxed) }
     }
 
-    /// 2 MiB of blobs take a little over 4 MiB in hexadecimal digits.
-    static let bodyLimit = 8 << 20
     /// A stranger cannot hold a connection for longer.
-    private static let timeForStrangers = TimeAmount.seconds(10)
+    private static var timeForStrangers: TimeAmount { .seconds(10) }
     /// Longer than clients keep an idle connection, so that none is closed while a request is on its way.
-    private static let timeForRequest = TimeAmount.seconds(300)
+    private static var timeForRequest: TimeAmount { .seconds(300) }
 
     let parts: Parts
-    let signer: Signer
+    let handler: Handler
     let budget: BodyBudget
 
     private typealias Part = HTTPServerResponsePart
@@ -51,15 +49,15 @@ struct SignerConnection {
     ) async throws -> Bool {
         var body: [UInt8] = []
         defer { budget.release(body.count) }
-        var known: SignerRoute?
+        var known: Handler.Route?
         do {
-            let route = try SignerRoute(head, token: signer.token)
+            let route = try handler.route(for: head)
             known = route
             if !route.isOpen { exchange(&deadline, with: closing(in: Self.timeForRequest)).cancel() }
-            try await read(head, from: &incoming, into: &body, limit: route.isOpen ? 0 : Self.bodyLimit)
+            try await read(head, from: &incoming, into: &body, limit: route.isOpen ? 0 : Handler.bodyLimit)
             deadline.cancel()
-            let client = SignerRequest.Client { [channel = parts.channel] in channel.isActive }
-            let response = await signer.answer(SignerRequest(route: route, body: body, client: client))
+            let client = Request<Handler.Route>.Client { [channel = parts.channel] in channel.isActive }
+            let response = await handler.answer(Request(route: route, body: body, client: client))
             deadline = closing(in: Self.timeForRequest)
             let staysOpen = head.isKeepAlive && !route.isOpen
             try await write(response, keepAlive: staysOpen)
@@ -70,7 +68,7 @@ struct SignerConnection {
             if !body.isEmpty || !head.expectsContinue {
                 while case .body = try await incoming.next(isolation: #isolation) {}
             }
-            try await write(signer.refusal(error, on: known), keepAlive: false)
+            try await write(handler.refusal(error, on: known), keepAlive: false)
             return false
         }
     }
@@ -96,7 +94,7 @@ struct SignerConnection {
             case .body(let bytes):
                 body += bytes.readableBytesView
                 guard budget.take(bytes.readableBytes) else {
-                    throw RequestError(.busy, message: "The signer holds too many large requests.", hint: "try again")
+                    throw RequestError(.busy, message: "The server holds too many large requests.", hint: "try again")
                 }
                 guard body.count <= limit else { throw tooLarge }
             case .end: return
@@ -106,7 +104,7 @@ struct SignerConnection {
     }
 
     /// Returns when all is written, so that closing cuts nothing off.
-    private func write(_ response: SignerResponse, keepAlive: Bool) async throws {
+    private func write(_ response: Response, keepAlive: Bool) async throws {
         let channel = parts.channel
         channel.write(Part.head(response.head(keepAlive: keepAlive)), promise: nil)
         channel.write(Part.body(.byteBuffer(ByteBuffer(bytes: response.body))), promise: nil)

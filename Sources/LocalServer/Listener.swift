@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import NIOCore
+package import NIOCore
 import NIOHTTP1
 import NIOPosix
 import ServiceLifecycle
 import Synchronization
 
 /// Accepts connections. On a graceful shutdown it closes its port, and answers the requests that have begun.
-final class SignerListener: Service {
-    private static let mostConnections = 512
+package final class Listener<Handler: Responder>: Service {
+    private static var mostConnections: Int { 512 }
 
     private let socket: NIOAsyncChannel<any Channel, Never>
-    private let signer: Signer
-    private let budget = SignerConnection.BodyBudget()
+    private let handler: Handler
+    private let budget = Connection<Handler>.BodyBudget()
     private let connections = Atomic(0)
 
     /// - Throws: `IOError` if the address is not available.
-    init(_ signer: Signer, on address: SocketAddress) async throws {
-        self.signer = signer
+    package init(_ handler: Handler, on address: SocketAddress) async throws {
+        self.handler = handler
         socket = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .serverChannelOption(.backlog, value: Int32(Self.mostConnections))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -35,9 +35,10 @@ final class SignerListener: Service {
     }
 
     /// The one that the system chose, if 0 was asked for.
-    var port: Int { socket.channel.localAddress?.port ?? 0 }
+    package var port: Int { socket.channel.localAddress?.port ?? 0 }
 
-    func run() async throws {
+    /// Serves until a graceful shutdown.
+    package func run() async throws {
         try await withGracefulShutdownHandler {
             try await withThrowingDiscardingTaskGroup { group in
                 try await socket.executeThenClose { accepted in
@@ -49,24 +50,27 @@ final class SignerListener: Service {
         }
     }
 
+    /// Gives the port back, in place of ``run()``.
+    package func close() async { try? await socket.executeThenClose { _ in } }
+
     private func serve(_ channel: any Channel) async {
         defer { connections.subtract(1, ordering: .relaxed) }
         let hasRoom = connections.add(1, ordering: .relaxed).newValue <= Self.mostConnections
         guard hasRoom, let parts = try? await Self.parts(of: channel) else { return channel.close(promise: nil) }
         await withGracefulShutdownHandler {
             await withTaskExecutorPreference(LoopExecutor(loop: parts.channel.eventLoop)) {
-                await SignerConnection(parts: parts, signer: self.signer, budget: self.budget).serve()
+                await Connection(parts: parts, handler: self.handler, budget: self.budget).serve()
             }
         } onGracefulShutdown: {
             parts.channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
         }
     }
 
-    private static func parts(of channel: any Channel) async throws -> SignerConnection.Parts {
+    private static func parts(of channel: any Channel) async throws -> Connection<Handler>.Parts {
         try await channel.eventLoop.submit {
             try channel.pipeline.syncOperations.configureHTTPServerPipeline()
             try channel.syncOptions?.setOption(.autoRead, value: true)
-            return try SignerConnection.Parts(wrappingChannelSynchronously: channel)
+            return try Connection<Handler>.Parts(wrappingChannelSynchronously: channel)
         }.get()
     }
 }

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// Calls of the gateway, and their token.
+
+// Empty if `renclave console` serves the page, and passes the calls on.
+const GATEWAY = document.querySelector("meta[name=renclave-gateway]").content;
+const TOKEN = `renclave token ${GATEWAY}`;
+const PATIENCE_MS = 30_000;
+const MOST_ANSWER_BYTES = 64 << 20;
+
+// Its message is a sentence for the person.
+class Failure extends Error {
+  constructor(message, status = 0) {
+    super(message);
+    this.status = status;
+  }
+}
+
+const sentence = (error) => (error instanceof Failure ? error.message : "The console cannot read the answer.");
+
+// A browser can forbid storage. Then values last as long as the page.
+const memory = new Map();
+
+function recall(key) {
+  try {
+    return sessionStorage.getItem(key) ?? localStorage.getItem(key) ?? memory.get(key);
+  } catch {
+    return memory.get(key);
+  }
+}
+
+// An empty value is forgotten.
+function remember(key, value, isLasting = false) {
+  memory.set(key, value);
+  try {
+    sessionStorage.removeItem(key);
+    localStorage.removeItem(key);
+    if (value) (isLasting ? localStorage : sessionStorage).setItem(key, value);
+  } catch {
+    // `memory` has it.
+  }
+}
+
+async function readJSON(response) {
+  let count = 0;
+  const transform = (part, output) => {
+    count += part.length;
+    if (count > MOST_ANSWER_BYTES) throw new RangeError();
+    output.enqueue(part);
+  };
+  return new Response(response.body.pipeThrough(new TransformStream({ transform }))).json();
+}
+
+async function send(path, body) {
+  const headers = body ? { "Content-Type": "application/json" } : {};
+  if (recall(TOKEN)) headers.Authorization = `Bearer ${recall(TOKEN)}`;
+  try {
+    return await fetch(GATEWAY + path, {
+      method: body ? "POST" : "GET", headers, body: body && JSON.stringify(body), cache: "no-store",
+      credentials: "omit", redirect: "error", signal: AbortSignal.timeout(PATIENCE_MS),
+    });
+  } catch {
+    // A browser does not tell a gateway that is down from one that refuses this origin.
+    throw new Failure(GATEWAY
+      ? `${GATEWAY} does not answer this page. It may be down, or its rules have no passkey from ${location.origin}.`
+      : "renclave console does not answer. Start it again, and open the URL that it prints.");
+  }
+}
+
+async function call(path, body) {
+  const response = await send(path, body);
+  const answer = await readJSON(response).catch(() => null);
+  if (response.status === 200 && answer === asObject(answer)) return answer;
+  const [error, hint] = [asText(answer?.error).slice(0, 400), asText(answer?.hint).slice(0, 200)];
+  const words = error ? `The answer, unchecked: “${error}${hint && ` Hint: ${hint}`}”` : "";
+  throw new Failure(words || `The console cannot read the answer (status ${response.status}).`, response.status);
+}
+
+const needsToken = (error) => Boolean(GATEWAY) && (error.status === 401 || error.status === 403);
+
+function tokenForm(done) {
+  const [input, token] = field("token", "Token", "Your operator creates one with the role approver or member.",
+    { type: "password", required: "", pattern: "\\s*[!-~]+\\s*" });
+  const lasting = el("input", { type: "checkbox" });
+  const keep = () => {
+    remember(TOKEN, input.value.trim(), lasting.checked);
+    done();
+  };
+  return el("div.card.narrow", el("h2", "The gateway needs a token"),
+    recall(TOKEN) && el("p.notice.bad", { role: "alert" }, "The gateway has refused this token. Enter another one."),
+    form(keep, token, el("label.check", lasting, "Keep it on this device"), el("button.primary", "Continue")));
+}

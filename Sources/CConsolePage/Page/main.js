@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// The views, and when they change.
+
+const POLL_MS = 10_000;
+const VIEWS = {
+  inbox: { title: "Inbox", load: loadInbox, show: showInbox },
+  activity: { title: "Activity", load: () => call("/activity"), show: showActivity },
+  budgets: { title: "Budgets", load: () => call("/budgets"), show: showBudgets },
+  instances: { title: "Instances", load: () => call("/overview"), show: showInstances },
+  rules: { title: "Rules", load: () => call("/overview"), show: showRules },
+  passkey: { title: "Passkey", show: showRegistration },
+};
+
+const [area, title, refresh, news, footer] =
+  ["view", "title", "refresh", "news", "footer"].map((id) => document.getElementById(id));
+let view = VIEWS.inbox;
+// What the view shows, as JSON; null while it shows no answer.
+let shown = null;
+// Only the answer to the last question is used.
+let turn = 0;
+let isAsking = false;
+
+// The button has a fixed size, so that its words move nothing.
+function offer(label, tone = "", spoken = "") {
+  refresh.className = tone;
+  fill(refresh, label);
+  if (news.textContent !== spoken) fill(news, spoken);
+}
+
+function present(answer) {
+  const hadFocus = area.contains(document.activeElement);
+  fill(area, view.show(answer));
+  shown = JSON.stringify(answer);
+  offer("Refresh");
+  if (hadFocus) title.focus();
+}
+
+function presentFailure(error) {
+  shown = null;
+  offer("Refresh");
+  fill(area, needsToken(error) ? tokenForm(() => update("asked"))
+    : el("div.card.empty", { role: "alert" }, el("h2", "This view is not available"), el("p", sentence(error))));
+  area.querySelector("input")?.focus();
+}
+
+// Unless the person has asked, nothing changes that they may be reading or about to touch.
+function presentUnasked(answer, cause) {
+  if (JSON.stringify(answer) === shown) return offer("Refresh");
+  if (!area.querySelector(".entry, .decided, details[open]") && !area.contains(document.activeElement)) return present(answer);
+  if (view !== VIEWS.inbox) return offer("Show changes", "primary");
+  const cards = [...area.querySelectorAll(".entry")].map((card) => card.dataset.request);
+  const count = waitingIn(answer).filter((entry) => !cards.includes(entry.approval.id)).length;
+  if (count) return offer(`Show ${count} new`, "primary", `${counted(count, "new request")}. Refresh to see the list.`);
+  return offer("Show changes", cause === "decided" ? "" : "primary");
+}
+
+// `cause` is "asked" if the person wants the view as it is now.
+async function update(cause) {
+  if (!view.load || (cause === "timer" && (isAsking || document.hidden || area.querySelector("#token")))) return;
+  const own = ++turn;
+  isAsking = true;
+  if (cause === "asked") area.setAttribute("aria-busy", "true");
+  try {
+    const answer = await view.load();
+    if (own !== turn) return;
+    if (cause === "asked") present(answer);
+    else presentUnasked(answer, cause);
+    const waiting = view === VIEWS.inbox ? waitingIn(answer).length : 0;
+    document.title = `${waiting ? `(${waiting}) ` : ""}${view.title} · renclave`;
+  } catch (error) {
+    if (own !== turn) return;
+    if (cause === "asked") presentFailure(error);
+    else if (shown !== null) offer("No answer · Retry", "danger", "The gateway does not answer.");
+  } finally {
+    if (own === turn) finish();
+  }
+}
+
+function finish() {
+  isAsking = false;
+  area.removeAttribute("aria-busy");
+  const forget = () => {
+    remember(TOKEN, "");
+    location.reload();
+  };
+  const canForget = Boolean(GATEWAY && recall(TOKEN));
+  if (footer.firstChild && canForget === Boolean(footer.querySelector("button"))) return;
+  fill(footer, el("p", GATEWAY ? `Gateway: ${GATEWAY}` : "Served by renclave console on this machine"),
+    canForget && button(".link", "Forget the token", forget));
+}
+
+function navigate() {
+  // The secret leaves the address bar, so that it is not shared by mistake.
+  const secret = !GATEWAY && /^#secret=([0-9a-f]+)$/.exec(location.hash);
+  if (secret) {
+    remember(TOKEN, secret[1]);
+    history.replaceState(null, "", "#inbox");
+  }
+  const name = lookUp(VIEWS, location.hash.slice(1)) ? location.hash.slice(1) : "inbox";
+  [view, shown] = [VIEWS[name], null];
+  turn += 1;
+  for (const link of document.querySelectorAll("nav a")) link.setAttribute("aria-current", link.hash === `#${name}`);
+  fill(title, view.title);
+  document.title = `${view.title} · renclave`;
+  refresh.hidden = !view.load;
+  offer("Refresh");
+  fill(area, view.load ? el("p.muted", "Loading…") : view.show());
+  finish();
+  update("asked");
+}
+
+function start() {
+  addEventListener("hashchange", () => {
+    navigate();
+    title.focus();
+  });
+  refresh.addEventListener("click", () => Card.isBusy || update("asked"));
+  area.addEventListener("decided", () => update("decided"));
+  document.addEventListener("visibilitychange", () => update("timer"));
+  setInterval(() => update("timer"), POLL_MS);
+  navigate();
+}
+
+// A page around this one could cover what a person approves. A file cannot forbid frames by its policy.
+if (window.top !== window.self) {
+  fill(document.body, el("main", el("p.notice.bad", "The console does not work inside another page.")));
+} else if (!isSecureContext) {
+  fill(document.body, el("main", el("p.notice.bad", "The console needs https, or http://localhost.")));
+} else {
+  start();
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// Elements and words. Every text reaches the page through `el`.
+
+// Characters that hide, move or reorder others or look like a space, and marks that pile up over other lines.
+const HIDDEN = /[\p{C}\p{Default_Ignorable_Code_Point}\u2800]|(?! )\p{Z}|(?<=\p{M}{3})\p{M}/gu;
+
+function visible(text) {
+  const code = (character) => character.codePointAt(0).toString(16).toUpperCase().padStart(4, "0");
+  return text.replace(HIDDEN, (character) => `[U+${code(character)}]`);
+}
+
+// `name` is a tag with classes, such as "p.muted". A first plain object has attributes and listeners. Children that
+// are false, null or empty are left out.
+function el(name, ...children) {
+  const [tag, ...classes] = name.split(".");
+  const element = document.createElement(tag);
+  if (classes.length) element.classList.add(...classes);
+  const attributes = children[0]?.constructor === Object ? children.shift() : {};
+  for (const [key, value] of Object.entries(attributes)) {
+    if (typeof value === "function") element.addEventListener(key, value);
+    else element.setAttribute(key, visible(String(value)));
+  }
+  return fill(element, children);
+}
+
+function fill(element, ...children) {
+  element.replaceChildren();
+  for (const child of children.flat(Infinity)) {
+    if (child) element.append(child instanceof Node ? child : visible(String(child)));
+  }
+  return element;
+}
+
+// Another person's text inside a sentence: its direction stays its own.
+const foreign = (text) => el("bdi", text);
+const button = (name, label, click) => el(`button${name}`, { type: "button", click }, label);
+const badge = (tone, label) => el(`span.badge.${tone}`, label);
+const empty = (title, ...words) => el("div.card.empty", el("h2", title), el("p", words));
+const unchecked = (words = "The gateway says all this. No one has checked it.") => el("p.source", words);
+const row = (label, ...content) => el("div", el("dt", label), el("dd", content));
+
+function field(id, label, help, attributes = {}) {
+  const plain = { autocomplete: "off", autocapitalize: "none", spellcheck: "false" };
+  const input = el("input", { id, "aria-describedby": `${id}-help`, ...plain, ...attributes });
+  return [input, el("div.field", el("label", { for: id }, label), input, el("p.muted", { id: `${id}-help` }, help))];
+}
+
+function form(submit, ...children) {
+  const send = (event) => {
+    event.preventDefault();
+    submit();
+  };
+  return el("form", { submit: send }, children);
+}
+
+// An answer can have any form. These give each value the expected one.
+const asText = (value) => (typeof value === "string" ? value.slice(0, 8192) : "");
+const asNumber = (value) => (Number.isFinite(value) ? value : null);
+const asObject = (value) => (value?.constructor === Object ? value : {});
+const asList = (value, most = 4096) => (Array.isArray(value) ? value.slice(0, most) : []);
+const asObjects = (value, most) => asList(value, most).map(asObject);
+const lookUp = (table, key) => (typeof key === "string" && Object.hasOwn(table, key) ? table[key] : null);
+
+// Joins each line without a label to the one above.
+function paragraphs(lines) {
+  const all = [];
+  for (const { label, text } of lines) {
+    if (label || !all.length) all.push({ label, texts: [text] });
+    else all.at(-1).texts.push(text);
+  }
+  return all;
+}
+
+const counted = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
+const listed = (names) => names.map((name, place) => [place > 0 && ", ", foreign(name)]);
+
+function moment(milliseconds) {
+  const date = new Date(asNumber(milliseconds) ?? NaN);
+  if (Number.isNaN(date.getTime())) return "an unknown time";
+  const year = date.getFullYear() === new Date().getFullYear() ? undefined : "numeric";
+  const parts = { year, month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", timeZoneName: "short" };
+  return date.toLocaleString("en-GB", parts);
+}
+
+function duration(milliseconds) {
+  const minutes = Math.max(1, Math.round(milliseconds / 60_000));
+  if (minutes < 120) return counted(minutes, "minute");
+  return minutes < 2880 ? counted(Math.round(minutes / 60), "hour") : counted(Math.round(minutes / 1440), "day");
+}
+
+const utf8 = (text) => new TextEncoder().encode(text);
+const hex = (bytes) => Array.from(new Uint8Array(bytes), (byte) => byte.toString(16).padStart(2, "0")).join("");
+const sha256 = (text) => crypto.subtle.digest("SHA-256", utf8(text));

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+#include "console_page.h"
+
+// A package can choose a standard of C only for all its targets.
+#pragma clang diagnostic ignored "-Wc23-extensions"
+
+static const unsigned char html[] = {
+#embed "Page/page.html" suffix(,)
+    0};
+
+static const unsigned char style[] = {
+#embed "Page/page.css" suffix(,)
+#embed "Page/views.css" suffix(,)
+    0};
+
+// They share one scope, and the last one starts the page.
+static const unsigned char script[] = {
+#embed "Page/text.js" suffix(,)
+#embed "Page/gateway.js" suffix(,)
+#embed "Page/passkey.js" suffix(,)
+#embed "Page/approval.js" suffix(,)
+#embed "Page/inbox.js" suffix(,)
+#embed "Page/activity.js" suffix(,)
+#embed "Page/overview.js" suffix(,)
+#embed "Page/register.js" suffix(,)
+#embed "Page/main.js" suffix(,)
+    0};
+
+const unsigned char *renclave_console_html(void) { return html; }
+const unsigned char *renclave_console_style(void) { return style; }
+const unsigned char *renclave_console_script(void) { return script; }

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CConsolePage
+package import Client
+import Primitives
+import TextFormats
+
+/// The console as one file (`docs/console.md`).
+package struct ConsolePage: Sendable {
+    /// HTML in UTF-8.
+    package let bytes: [UInt8]
+
+    /// The page that calls the server it came from.
+    static var local: ConsolePage { ConsolePage(url: "", source: "'self'") }
+
+    /// The page for hosting, which calls a gateway. nil if a Content-Security-Policy cannot name that host: it has no
+    /// form for an IPv6 address or an underscore.
+    package init?(calling gateway: GatewayAddress) {
+        guard !gateway.host.contains(":"), !gateway.host.contains("_") else { return nil }
+        // The path stays out of the policy, because it may contain a semicolon.
+        self.init(url: gateway.text, source: String(gateway.text.dropLast(gateway.path.count)))
+    }
+
+    /// - Parameter source: all that the page may connect to.
+    private init(url: String, source: String) {
+        // Each of these is a constant that ends with a zero byte.
+        let html = unsafe String(cString: renclave_console_html())
+        let style = unsafe String(cString: renclave_console_style())
+        let script = unsafe String(cString: renclave_console_script())
+        let policy = [
+            "default-src 'none'", "script-src \(Self.hash(script))", "style-src \(Self.hash(style))",
+            "connect-src \(source)", "img-src data:", "base-uri 'none'", "form-action 'none'",
+            "require-trusted-types-for 'script'", "trusted-types 'none'",
+        ]
+        let page = html.replacing("{{policy}}", with: policy.joined(separator: "; "))
+            .replacing("{{gateway}}", with: url.replacing("&", with: "&amp;"))
+            .replacing("{{style}}", with: style)
+            .replacing("{{script}}", with: script)
+        bytes = Array(page.utf8)
+    }
+
+    private static func hash(_ text: String) -> String { "'sha256-\(Base64.encode(SHA256.digest(Array(text.utf8))))'" }
+}

@@ -1,0 +1,368 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The console in Chromium, with a virtual authenticator. Fay has registered a passkey there."""
+
+import contextlib
+import hashlib
+import json
+import socket
+import types
+
+import pytest
+from approvers import KeyHolder, Office
+from browser import hosting, running_browser, running_console
+from evm import ETHER, Chain, Treasury
+from instances import find_executables, free_port
+from json_servers import HostileGateway
+from rules_trial import SMALL, entries, payment
+from selenium.webdriver import Keys
+
+MARKUP = "<img src=x onerror=alert(1)></script>"
+RULES = [
+    SMALL, Office.RULE | {"name": "keys only", "seed_types": ["cold"], "passkeys": 0},
+    {name: value for name, value in Office.RULE.items() if name != "chain_ids"}
+    | {"approvers": ["dora", "fay", MARKUP]}]
+
+
+class LyingGateway(HostileGateway):
+    """It also changes the bodies of calls, by `rewrite`."""
+
+    rewrite = None
+
+    def answer(self, method, path, headers, body):
+        return super().answer(method, path, headers, self.rewrite(body) if self.rewrite else body)
+
+
+def card(request):
+    return f"[data-request='{request}']"
+
+
+def identifier(text):
+    return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:32]
+
+
+def person(entry):
+    return types.SimpleNamespace(entry=entry)
+
+
+@pytest.fixture(scope="module")
+def chromium():
+    with running_browser() as browser:
+        yield browser
+
+
+@pytest.fixture
+def browser(chromium):
+    chromium.errors()
+    yield chromium
+    assert not chromium.errors()
+
+
+@pytest.fixture(scope="module")
+def desk(share, ceremony, chromium):
+    """`renclave console`, which calls an instance through a gateway that can lie."""
+    shared = share(ceremony)
+    office = Office(shared.members, shared.instance)
+    with LyingGateway(shared.instance).running() as gateway, running_console(shared.trial, gateway.url) as console:
+        chromium.open(console.url)
+        office.load(*RULES, people=[office.dora, person(chromium.register("fay")), KeyHolder(MARKUP)])
+        yield types.SimpleNamespace(office=office, gateway=gateway, console=console)
+
+
+@pytest.fixture
+def office(desk):
+    return desk.office
+
+
+@pytest.fixture
+def console(desk):
+    return desk.console
+
+
+@pytest.fixture
+def gateway(desk):
+    """It is honest again after the test."""
+    desk.gateway.bodies.clear()
+    yield desk.gateway
+    desk.gateway.changes.clear()
+    desk.gateway.rewrite = None
+
+
+def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(browser, office, console):
+    chain = Chain(office.wallet.call("/derive-address", chain="ethereum")["address"])
+
+    def order(value):
+        return {"chain": "ethereum", "transaction": chain.transaction(Treasury.ANN, value=value)}
+
+    terms = {"flexible": {"id": "invoice-4711", "max_fee": str(ETHER // 50)}, "note": "rent"}
+    waiting = office.ask(order(5 * ETHER) | terms)
+    browser.open(console.url)
+    assert "secret" not in browser.driver.current_url
+    summary = browser.text(f"{card(waiting)} .decision .summary")
+    assert all(line["label"] + line["text"] in summary for line in office.inbox.text(waiting)["summary"])
+    assert Treasury.ANN in summary and "rent" not in summary
+    assert "rent" in browser.text(f"{card(waiting)} .words", "unchecked")
+    browser.click(f"{card(waiting)} .approve")
+    assert browser.text(f"{card(waiting)} .outcome") == "You approved as fay."
+    assert not browser.texts(f"{card(waiting)} .approve")
+    chain.send(office.wallet.call("/sign", **order(1)))
+    office.inbox.approve(waiting, office.dora)
+    signed = office.wallet.call("/sign", **order(5 * ETHER) | terms)
+    chain.send(signed)
+    assert chain.eth.get_balance(Treasury.ANN) == 5 * ETHER + 1
+    assert "fay approved with a passkey" in [entry["text"] for entry in entries(office.instance)]
+    browser.click("#refresh")
+    browser.text(".decided > summary", Treasury.ANN)
+    assert not browser.texts(card(waiting))
+    browser.view("activity")
+    browser.text(".signature", signed["transaction_id"])
+    assert "signatures in 14 days" in browser.find(".chart").accessible_name
+
+
+def test_a_person_approves_and_rejects_with_the_keyboard_alone(browser, office, console):
+    request = office.payment()
+    approved, rejected = office.ask(office.payment()), office.ask(request)
+    browser.open(console.url)
+    browser.tab_to(f"{card(approved)} .approve")
+    browser.press(Keys.ENTER)
+    assert browser.text(f"{card(approved)} .outcome") == "You approved as fay."
+    assert browser.has_focus(f"{card(approved)} .outcome")
+    browser.tab_to(f"{card(rejected)} .reject")
+    browser.press(Keys.SPACE, Keys.ESCAPE)
+    assert browser.has_focus(f"{card(rejected)} .reject")
+    browser.press(Keys.ENTER)
+    assert browser.driver.switch_to.active_element.accessible_name == "Why do you reject it?"
+    browser.press("the wrong <b>café</b>", Keys.ENTER)
+    assert browser.text(f"{card(rejected)} .outcome") == "You rejected it as fay."
+    answer = office.wallet.refuses("rejected", "/sign", **request)
+    assert (answer["rejected_by"], answer["rejection_reason"]) == ("fay", "the wrong <b>café</b>")
+
+
+def test_a_refresh_moves_no_entry_and_keeps_the_focus(browser, office, console):
+    first, second = office.ask(office.payment()), office.ask(office.payment())
+    browser.open(console.url)
+    browser.click(f"{card(second)} .reject")
+    browser.press("not yet")
+    field = browser.find(f"{card(second)} input")
+    place = field.rect
+    office.inbox.reject(first, office.dora, "no")
+    third = office.ask(office.payment())
+    browser.poll()
+    browser.text("#refresh", "Show 1 new")
+    assert (field.rect, field.get_property("value")) == (place, "not yet") and browser.has_focus("input")
+    browser.click("#refresh")
+    browser.find(card(third))
+    assert not browser.texts(card(first))
+
+
+def test_the_page_says_when_no_passkey_counts(browser, office, console):
+    waiting = office.ask(office.payment(), office.members.caller(office.instance, seed_type="cold", seed_data="1"))
+    browser.open(console.url)
+    assert f"renclave inbox approve {waiting}" in browser.text(f"{card(waiting)} .actions", "Passkeys do not count")
+    assert not browser.texts(f"{card(waiting)} .approve")
+
+
+def test_a_gateway_that_lies_gets_an_approval_that_fits_nothing(browser, office, console, gateway):
+    request = office.payment()
+    waiting = office.ask(request)
+    entry = office.inbox.approve(waiting, office.dora)
+    text = entry["text"].replace("0x" + "11" * 20, "0x" + "22" * 20)
+    gateway.changes["/inbox"] = lambda _: {"requests": [entry | {"text": text}]}
+    browser.open(console.url)
+    assert browser.text("#view", "false id") and not browser.texts(".entry")
+    gateway.changes["/inbox"] = lambda _: {"requests": [entry | {"text": text, "request": identifier(text)}]}
+    gateway.rewrite = lambda body: body.replace(identifier(text).encode(), waiting.encode())
+    browser.open(console.url)
+    browser.text(".summary", "0x" + "22" * 20)
+    browser.click(".approve")
+    assert "is for another text" in browser.text(".outcome")
+    signed, = (json.loads(body) for path, body in gateway.bodies if path == "/inbox/approve")
+    del signed["request"]
+    # Nor does it count if the gateway keeps it without asking the enclave.
+    office.inbox.call("/inbox/copy", entry | {"approvals": [signed | {"time_ms": 1}]})
+    assert office.inbox[waiting]["state"] == "approved" and office.ask(request) == waiting
+
+
+def test_other_peoples_texts_stay_text(browser, office, console, gateway):
+    waiting = office.ask(office.payment() | {"note": MARKUP})
+    browser.open(console.url)
+    assert browser.text(f"{card(waiting)} .note") == MARKUP and browser.text(f"{card(waiting)} .progress", MARKUP)
+    hostile = f"{MARKUP}\u202e\u200b\n\u3164"
+    text = json.dumps(office.inbox.text(waiting) | {
+        "caller": hostile, "rule": hostile, "note": hostile, "details": [{"label": "Pay", "text": f"1 ETH {hostile}"}]})
+    gateway.changes["/inbox"] = lambda _: {"requests": [
+        office.inbox[waiting] | {"text": text, "request": identifier(text), "warning": hostile}]}
+    browser.open(console.url)
+    for part in "h3", ".note", ".details[open]", ".decision .warning":
+        browser.text(part, f"{MARKUP}[U+202E][U+200B][U+000A][U+3164]")
+    assert "\u202e" not in browser.text("body") and MARKUP not in browser.text(".summary")
+    assert not browser.texts("img, .details .amount")
+    browser.view("rules")
+    assert browser.text("#view", MARKUP) and not browser.texts("img")
+
+
+def test_a_text_with_a_part_that_would_stay_unseen_cannot_be_approved(browser, office, console, gateway):
+    entry = office.inbox[office.ask(office.payment())]
+    fields = json.loads(entry["text"])
+    texts = [json.dumps(fields | {"also": "pay more"}), json.dumps(fields | {"summary": [{"text": 1}]}), "null", "{",
+             json.dumps(fields | {"note": "\ud800"}, ensure_ascii=False)]
+    gateway.changes["/inbox"] = lambda _: {"requests": [
+        entry | {"text": text, "request": identifier(text.replace("\ud800", "\ufffd"))} for text in texts]}
+    browser.open(console.url)
+    assert browser.text("#view", "5 requests that this page cannot read") and not browser.texts(".entry")
+
+
+@pytest.mark.parametrize("junk", [None, "__proto__", 1e300, {"constructor": [], "toString": 1}])
+def test_bad_answers_do_not_break_the_page(browser, office, console, gateway, junk):
+    def spoil(value, name=""):
+        if isinstance(value, dict):
+            return {name: spoil(each, name) for name, each in value.items()}
+        if isinstance(value, list):
+            return [*map(spoil, value), junk]
+        return value if name in ("text", "request") or value == "waiting" else junk
+
+    waiting = office.ask(office.payment())
+    office.inbox.approve(waiting, office.dora)
+    office.wallet.call("/sign", **payment())
+    gateway.changes.update(dict.fromkeys(["/inbox", "/overview", "/activity", "/budgets"], spoil))
+    browser.open(console.url)
+    browser.find(card(waiting))
+    for view in "activity", "budgets", "instances", "rules":
+        browser.view(view)
+        assert browser.text(".source", "The gateway says")
+    gateway.changes["/inbox"] = lambda _: junk
+    browser.view("inbox")
+    browser.text("[role=alert]", "cannot read")
+    gateway.changes.clear()
+    browser.click("#refresh")
+    browser.find(f"{card(waiting)} .approve")
+
+
+def test_an_authenticator_that_verifies_no_one_neither_registers_nor_approves(browser, office, console, gateway):
+    waiting = office.ask(office.payment())
+    browser.open(console.url)
+    with browser.other_device(hasUserVerification=False, isUserVerified=False):
+        browser.click(f"{card(waiting)} .approve")
+        assert "Nothing was signed" in browser.text(f"{card(waiting)} .outcome")
+        browser.view("passkey")
+        browser.find("#name").send_keys("gus", Keys.ENTER)
+        browser.text("[role=alert]", "No passkey was created")
+    assert "/inbox/approve" not in dict(gateway.bodies)
+
+
+def test_budgets_instances_and_rules_fit_a_phone(browser, office, console, gateway, stack):
+    budget = {"name": "daily", "limit": "10 ETH", "window": "24h", "left": "1.5 ETH"}
+    gateway.changes["/budgets"] = lambda answer: answer | {"budgets": [budget]}
+    office.ask(office.payment() | {"note": "w" * 200})
+    browser.command("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1, mobile=False)
+    stack.callback(browser.command, "Emulation.clearDeviceMetricsOverride")
+    browser.open(console.url)
+    for view, words in [("inbox", "www"), ("instances", "Ready"), ("rules", "keys only"), ("budgets", "Nearly spent")]:
+        browser.view(view)
+        browser.text("#view", words)
+        assert browser.script("return document.documentElement.scrollWidth") <= 390
+    assert browser.find("[role=meter]").get_attribute("aria-valuenow") == "15"
+
+
+def test_the_hosted_page_registers_without_a_gateway_and_then_calls_it_with_a_token(browser, own_office, stack):
+    office, trial, instance = own_office, own_office.trial, own_office.instance
+    trial.run("", f"mkdir site; renclave console --write site/index.html --url http://localhost:{instance.port}; "
+                  "renclave token create alice --role approver --file tokens >alice.token")
+    origin = stack.enter_context(hosting(trial.folder / "site"))
+    browser.open(origin)
+    browser.text("[role=alert]", f"its rules have no passkey from {origin}")
+    instance.stop("gateway")
+    browser.view("passkey")
+    member = hashlib.sha256(bytes.fromhex(trial.public_key("alice"))).hexdigest()
+    browser.find("#member").send_keys(member)
+    entry = browser.register("alice")
+    assert (entry["member"], entry["passkey"]["origin"]) == (member, origin)
+    instance.start("gateway")
+    instance.wait()
+    office.load(Office.RULE | {"approvers": ["alice"], "approvals": 1}, people=[person(entry)])
+    request = office.payment()
+    waiting = office.ask(request)
+    instance.restart("gateway", API_TOKENS_FILE=trial.folder / "tokens")
+    browser.wait("the gateway admits the page", lambda: browser.open(origin) or browser.texts("#token"))
+    browser.find("#token").send_keys("wrong", Keys.ENTER)
+    browser.text("[role=alert]", "refused this token")
+    browser.find("#token").send_keys((trial.folder / "alice.token").read_text().strip(), Keys.ENTER)
+    browser.click(f"{card(waiting)} .approve")
+    assert browser.text(".outcome") == "You approved as alice."
+    office.wallet.call("/sign", **request)
+    browser.click("footer button")
+    browser.find("#token")
+
+
+def test_the_written_page_runs_in_no_frame_and_with_no_other_script_or_server(browser, office, gateway, folder):
+    office.trial.run("", f"renclave console --write {folder}/index.html --url http://localhost:{gateway.server_port}")
+    (folder / "frame.html").write_text('<iframe src="index.html"></iframe>')
+    (folder / "changed.html").write_text((folder / "index.html").read_text().replace("10_000", "10_001"))
+    with hosting(folder) as origin:
+        browser.open(f"{origin}/frame.html")
+        assert browser.script("return frames[0].document.body.innerText").endswith("not work inside another page.")
+        browser.open(f"{origin}/changed.html")
+        assert browser.text("h1") == "Console"
+        browser.open(origin)
+        assert browser.script("return fetch('/frame.html').then(() => 'read', () => 'refused')") == "refused"
+    assert all("Content Security Policy" in error for error in browser.errors())
+
+
+def test_a_members_fingerprint_is_filled_in(browser, office, console):
+    browser.open(console.url)
+    browser.view("passkey")
+    browser.find("#name").send_keys("bob")
+    member = hashlib.sha256(bytes.fromhex(office.trial.public_key("bob"))).hexdigest()
+    browser.wait("it has the fingerprint", lambda: browser.find("#member").get_property("value") == member)
+
+
+@pytest.mark.parametrize(("method", "path", "fields", "status"), [
+    ("GET", "/inbox", {"Authorization": None}, 401), ("GET", "/inbox", {"Authorization": "Bearer " + "0" * 32}, 401),
+    ("GET", "/", {"Host": "evil.example"}, 403), ("GET", "/inbox", {"Host": "localhost:1"}, 403),
+    ("POST", "/inbox/approve", {"Origin": "http://localhost:1"}, 403), ("GET", "/inbox", {"Origin": "null"}, 403),
+    ("POST", "/sign", {}, 404), ("GET", "/rules", {}, 404), ("POST", "/inbox/copy", {}, 404),
+    ("GET", "/inbox/../rules", {}, 404), ("POST", "/inbox", {}, 404), ("OPTIONS", "/inbox", {}, 404)])
+def test_the_local_server_passes_on_only_the_calls_of_its_page(console, gateway, method, path, fields, status):
+    answer = console.ask(method, path, "marker", **fields)
+    assert answer[0] == status and "Access-Control-Allow-Origin" not in answer[1]
+    assert all(body != b"marker" and seen != "/rules" for seen, body in gateway.bodies)
+
+
+def test_a_gateway_cannot_serve_a_page_on_the_consoles_origin(console, gateway):
+    gateway.changes["/overview"] = lambda _: MARKUP
+    status, fields, body = console.ask("GET", "/overview")
+    assert (status, fields["Content-Type"], fields["X-Content-Type-Options"]) == (200, "application/json", "nosniff")
+    assert json.loads(body) == MARKUP
+    status, fields, page = console.ask("GET", "/", Authorization=None)
+    assert (status, fields["Content-Security-Policy"]) == (200, "frame-ancestors 'none'")
+    assert b"default-src 'none'" in page and console.secret.encode() not in page
+    assert console.ask("POST", "/inbox/approve", " " * 20_000)[0] == 413
+    assert b"navigator.credentials" not in (find_executables() / "renclave-host").read_bytes()
+
+
+def test_the_tool_sends_its_own_token_and_says_when_the_gateway_is_down(trial, instance):
+    trial.run("", "renclave token create fay --role approver --file tokens >fay.token")
+    instance.restart("gateway", API_TOKENS_FILE=trial.folder / "tokens")
+    with running_console(trial, instance.url, RENCLAVE_TOKEN_FILE="fay.token") as console:
+        assert [console.ask("GET", path)[0] for path in ("/inbox", "/overview", "/activity", "/budgets")] == [200] * 4
+        instance.stop("gateway")
+        status, _, answer = console.ask("GET", "/inbox")
+        assert status == 502 and instance.url in json.loads(answer)["error"]
+    assert console.process.returncode == 0
+
+
+@pytest.mark.parametrize(("family", "address"), [(socket.AF_INET, "127.0.0.1"), (socket.AF_INET6, "::1")])
+def test_the_console_does_not_share_its_origin_with_another_program(office, family, address):
+    with contextlib.ExitStack() as stack:
+        try:
+            stack.enter_context(socket.create_server((address, port := free_port()), family=family))
+        except OSError:
+            pytest.skip(f"this machine has no {address}")
+        assert "cannot listen" in office.trial.run(office.instance.url, f"renclave console --port {port}", 1).stderr
+
+
+@pytest.mark.parametrize(("options", "words"), [
+    ("--port 0", "from 1"), ("--port 1 --write page.html", "either"), ("--force", "needs --write"),
+    ("--write page.html --url http://[::1]:3000", "IPv6")])
+def test_wrong_usage_is_explained(office, options, words):
+    assert words in office.trial.run(office.instance.url, f"set -f; renclave console {options}", 2).stderr
