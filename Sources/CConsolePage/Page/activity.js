@@ -102,10 +102,10 @@ function signatureRow(entry) {
 function showActivity(activity) {
   const [days, signatures] = [readDays(activity), asObjects(activity.signatures, 50)];
   if (!days.size && !signatures.length) {
-    return [unchecked(), empty("No signatures yet", "They appear here if the gateway has an audit log (AUDIT_FILE).")];
+    return [unchecked(), empty("No signatures yet", "They appear here if the gateway has an `AUDIT_FILE`.")];
   }
   return [
-    unchecked("The gateway says all this, and rounds the totals. renclave audit verify checks the log."),
+    unchecked("Totals are rounded. Check with `renclave audit verify`."),
     asNumber(activity.since_ms) && el("p.notice", `Signatures before ${moment(activity.since_ms)} are not counted.`),
     el("section", el("h2", "By day"), chart(days)),
     el("section", el("h2", "Recent signatures"), el("ol.card.rows", signatures.map(signatureRow))),

@@ -49,7 +49,8 @@ function styled(label, text) {
   return [el("strong.amount", coins), wei && el("span.wei", wei), receiver && el("span.to", addresses(receiver))];
 }
 
-const addresses = (text) => text.split(/(\w{25,})/).map((piece, place) => (place % 2 ? el("code", piece) : piece));
+const addresses = (text) =>
+  text.split(/(\w{25,})/).map((piece, place) => (place % 2 && /\D/.test(piece) ? el("code", piece) : piece));
 
 function summaryOf(approval) {
   return el("dl.summary", paragraphs(approval.summary).map(({ label, texts }) => {
@@ -61,7 +62,7 @@ function summaryOf(approval) {
 }
 
 // What every payment has. Any other line, such as a memo, can decide who gets the money.
-const ROUTINE = /^(Seed type|Seed data|Strength|Wallet id|Path|Nonce|Gas|Gas limit|Gas price|Type)$/;
+const ROUTINE = /^(Seed type|Seed data|Strength|Wallet id|Path|Nonce|Gas)$/;
 
 function isPlainPayment({ summary, details }) {
   const has = (...labels) => summary.some((line) => labels.includes(line.label));

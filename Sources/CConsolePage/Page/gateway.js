@@ -80,7 +80,7 @@ async function call(path, body) {
 const needsToken = (error) => Boolean(GATEWAY) && (error.status === 401 || error.status === 403);
 
 function tokenForm(done) {
-  const [input, token] = field("token", "Token", "Your operator creates one with the role approver or member.",
+  const [input, token] = field("token", "Token", "Your operator creates one with the role `approver` or `member`.",
     { type: "password", required: "", pattern: "\\s*[!-~]+\\s*" });
   const lasting = el("input", { type: "checkbox" });
   const keep = () => {

@@ -8,6 +8,7 @@ const STATES = {
   rejected: ["bad", "Rejected"], stale: ["plain", "Stale"],
 };
 const MOST_REASON_BYTES = 256;
+const MOST_WARNING_CHARACTERS = 512;
 
 // All that the gateway says about an entry, beside its text.
 function readProgress(entry) {
@@ -19,7 +20,8 @@ function readProgress(entry) {
       .map((each) => ({ name: asText(each.name), isByPasskey: "authenticator_data" in each })),
     rejection: entry.rejection ? { name: asText(rejection.name), reason: asText(rejection.reason) } : null,
     transaction: asText(entry.transaction_id),
-    warning: asText(entry.warning),
+    // A longer one could push the summary away from the button.
+    warning: visible(asText(entry.warning)).slice(0, MOST_WARNING_CHARACTERS),
   };
 }
 
@@ -87,7 +89,7 @@ class Card {
       el("div.context", el("h3", { id: `by-${approval.id}` }, foreign(approval.caller), " asks"), termsOf(approval),
         callersWords(approval), this.progress, detailsOf(approval)),
       el("div.decision", el("p.checked", "You sign this, and the enclave checks it"), summary,
-        approval.flexible && el("p.muted", "Paid once. The caller picks the nonce, and the fee up to this limit."),
+        approval.flexible && el("p.muted", "This approval pays at most once. Only the order and the fee stay open."),
         warning, this.actions, this.outcome));
     this.show(entry);
   }
@@ -138,8 +140,8 @@ class Card {
     this.element.setAttribute("aria-busy", "true");
     try {
       const signed = await signWithPasskey(message, signers);
-      this.show({ approval: this.approval, ...readProgress(await call(path, { request: this.approval.id, ...fields,
-        ...signed })) });
+      const answer = await call(path, { request: this.approval.id, ...fields, ...signed });
+      this.show({ approval: this.approval, ...readProgress(answer) });
       this.tell("good", done, foreign(signed.name), ".");
     } catch (error) {
       this.tell("bad", sentence(error));
@@ -168,8 +170,9 @@ function showInbox(inbox) {
   const waiting = waitingIn(inbox);
   const decided = inbox.entries.filter((entry) => entry.state !== "waiting").reverse();
   return [
+    waiting.length + decided.length === 0 && unchecked(),
     inbox.unread > 0 && el("p.notice.bad", `The gateway sent ${counted(inbox.unread, "request")} that this page `
-      + "cannot read, or with a false id. Such requests are left out. Look at them with renclave inbox."),
+      + "cannot read, or with a false id. Look at them with ", el("code", "renclave inbox"), "."),
     inbox.people?.length === 0 && el("p.notice", "The rules have no passkey for this page yet. ",
       el("a", { href: "#passkey" }, "Register one"), " to approve here."),
     waiting.length === 0
@@ -177,7 +180,7 @@ function showInbox(inbox) {
       : el("section", el("h2", `Waiting · ${waiting.length}`),
         waiting.map((entry) => new Card(entry, inbox.people).element)),
     decided.length > 0 && el("section", el("h2", `Decided · ${decided.length}`),
-      unchecked("The gateway says how these ended. No one has checked it."),
+      unchecked(),
       el("div.card.rows", decided.map((entry) => decidedRow(entry, inbox.people)))),
   ];
 }

@@ -7,7 +7,11 @@ const POLL_MS = 10_000;
 const VIEWS = {
   inbox: { title: "Inbox", load: loadInbox, show: showInbox },
   activity: { title: "Activity", load: () => call("/activity"), show: showActivity },
-  budgets: { title: "Budgets", load: () => call("/budgets"), show: showBudgets },
+  // Each answer has other milliseconds, so only its words tell whether it has changed.
+  budgets: {
+    title: "Budgets", load: () => call("/budgets"), show: showBudgets,
+    content: (answer) => el("div", showBudgets(answer)).textContent,
+  },
   instances: { title: "Instances", load: () => call("/overview"), show: showInstances },
   rules: { title: "Rules", load: () => call("/overview"), show: showRules },
   passkey: { title: "Passkey", show: showRegistration },
@@ -16,11 +20,13 @@ const VIEWS = {
 const [area, title, refresh, news, footer] =
   ["view", "title", "refresh", "news", "footer"].map((id) => document.getElementById(id));
 let view = VIEWS.inbox;
-// What the view shows, as JSON; null while it shows no answer.
+// The content of the view; null while it shows no answer.
 let shown = null;
 // Only the answer to the last question is used.
 let turn = 0;
 let isAsking = false;
+
+const contentOf = (answer) => (view.content ?? JSON.stringify)(answer);
 
 // The button has a fixed size, so that its words move nothing.
 function offer(label, tone = "", spoken = "") {
@@ -32,7 +38,7 @@ function offer(label, tone = "", spoken = "") {
 function present(answer) {
   const hadFocus = area.contains(document.activeElement);
   fill(area, view.show(answer));
-  shown = JSON.stringify(answer);
+  shown = contentOf(answer);
   offer("Refresh");
   if (hadFocus) title.focus();
 }
@@ -47,8 +53,9 @@ function presentFailure(error) {
 
 // Unless the person has asked, nothing changes that they may be reading or about to touch.
 function presentUnasked(answer, cause) {
-  if (JSON.stringify(answer) === shown) return offer("Refresh");
-  if (!area.querySelector(".entry, .decided, details[open]") && !area.contains(document.activeElement)) return present(answer);
+  if (contentOf(answer) === shown) return offer("Refresh");
+  const isInUse = area.querySelector(".entry, .decided, details[open]") || area.contains(document.activeElement);
+  if (!isInUse) return present(answer);
   if (view !== VIEWS.inbox) return offer("Show changes", "primary");
   const cards = [...area.querySelectorAll(".entry")].map((card) => card.dataset.request);
   const count = waitingIn(answer).filter((entry) => !cards.includes(entry.approval.id)).length;
@@ -83,7 +90,8 @@ function finish() {
   area.removeAttribute("aria-busy");
   const forget = () => {
     remember(TOKEN, "");
-    location.reload();
+    navigate();
+    title.focus();
   };
   const canForget = Boolean(GATEWAY && recall(TOKEN));
   if (footer.firstChild && canForget === Boolean(footer.querySelector("button"))) return;

@@ -5,9 +5,9 @@
 
 const PHASES = {
   ApplicationReady: ["good", "Ready"],
-  WaitingForBootInstruction: ["wait", "Locked", "It has no key. Members run renclave unlock, or a peer gives it."],
+  WaitingForBootInstruction: ["wait", "Locked", "It has no key. Members run `renclave unlock`, or a peer gives it."],
   GenesisBooted: ["wait", "In a ceremony", "It has created a quorum key, and returns the shares."],
-  WaitingForQuorumShards: ["wait", "Waits for shares", "More members must run renclave unlock."],
+  WaitingForQuorumShards: ["wait", "Waits for shares", "More members must run `renclave unlock`."],
   WaitingForForwardedKey: ["wait", "Waits for a peer", "Another enclave is to give it the key."],
   QuorumKeyProvisioned: ["wait", "Starting"],
   UnrecoverableError: ["bad", "Failed", "It has erased its secrets. Restart the enclave."],
@@ -15,6 +15,8 @@ const PHASES = {
 const FROZEN = "A member has stopped all signing. Members must approve new rules.";
 // Of a budget, the part below which its bar warns.
 const LOW = 0.2;
+
+const grouped = (amount) => foreign(amount.replace(/^\d{1,100}/, (whole) => BigInt(whole).toLocaleString("en")));
 
 function budgetCard(budget) {
   const [name, limit, left] = [asText(budget.name), asText(budget.limit), asText(budget.left)];
@@ -27,18 +29,18 @@ function budgetCard(budget) {
     "aria-valuetext": `${left} of ${limit} left` };
   const [returning, next, full] = [asText(budget.next_return), budget.next_return_in_ms, budget.full_in_ms];
   return el("li.card.budget", el("div.head", el("h2", foreign(name)), word && badge(tone, word)),
-    left && el("p", el("strong.amount", foreign(left)), " left"), el("div.meter", left ? meter : {}, level),
-    el("p.muted", "At most ", foreign(limit), " in any ", foreign(asText(budget.window)), "."),
-    returning && asNumber(next) !== null && el("p.muted", foreign(returning), ` returns in ${duration(next)}`,
+    left && el("p", el("strong.amount", grouped(left)), " left"), el("div.meter", left ? meter : {}, level),
+    el("p.muted", "At most ", grouped(limit), " in any ", foreign(asText(budget.window)), "."),
+    returning && asNumber(next) !== null && el("p.muted", grouped(returning), ` returns in ${duration(next)}`,
       asNumber(full) > next ? `, and all in ${duration(full)}.` : "."));
 }
 
 function showBudgets(answer) {
   const budgets = asObjects(answer.budgets, 256);
   const grant = answer.grant ? el("p.muted", `Their grant lasts until ${moment(answer.grant.valid_until_ms)}.`)
-    : el("p.notice.wait", "No enclave holds the grant, so budgets pay nothing. Members run renclave budget grant.");
+    : el("p.notice.wait", prose("Without the grant, budgets pay nothing. Members run `renclave budget grant`."));
   return [
-    unchecked("The gateway says all this. renclave budget show checks it."),
+    unchecked("Check with `renclave budget show`."),
     answer.frozen === true && el("p.notice.bad", FROZEN),
     budgets.length ? [el("ul.grid", budgets.map(budgetCard)), grant]
       : empty("No budgets", "A budget in the rules limits how much is signed in a period."),
@@ -51,14 +53,14 @@ function instanceCard(instance) {
   const [key, version] = [asText(instance.quorum_key_fingerprint), asNumber(instance.rules_version)];
   return el("li.card.instance",
     el("div.head", el("h2", foreign(asText(instance.peer) || "This gateway")), badge(tone, word)),
-    help && el("p.muted", help),
+    help && el("p.muted", prose(help)),
     key && el("dl.facts", row("Rules", version === null ? "none" : `version ${version}`),
       instance.holds_grant === true && row("Budgets", "counted here"), row("Quorum key", el("code", key))));
 }
 
 function showInstances(overview) {
   const instances = asObjects(overview.instances, 256);
-  return [unchecked("The gateway says all this. renclave status checks an instance."),
+  return [unchecked("Check with `renclave status`."),
     instances.length ? el("ul.grid", instances.map(instanceCard)) : empty("No instances", "The gateway names none.")];
 }
 
@@ -68,9 +70,9 @@ const GROUPS = { Caller: "Callers", Approver: "Approvers", Budget: "Budgets", As
 function showRules(overview) {
   const words = asObjects(asObject(overview.rules).words, 16_384);
   const lines = paragraphs(words.map((line) => ({ label: asText(line.label), text: asText(line.text) })));
-  const source = unchecked("The gateway says all this. renclave rules show checks the rules.");
+  const source = unchecked("Check with `renclave rules show`.");
   if (!overview.rules) return [source, empty("The enclave is locked", "It has rules only while it has its key.")];
-  if (!lines.length) return [source, empty("No rules", "Members write some with renclave rules new.")];
+  if (!lines.length) return [source, empty("No rules", "Members write some with `renclave rules new`.")];
   const [rules, groups] = [[], new Map()];
   for (const { label, texts } of lines) {
     const content = texts.map((text) => el("p", addresses(text)));

@@ -21,16 +21,15 @@ function entryCard(entry) {
     el("p", "It is public. The passkey counts once members have approved and loaded rules with it."), text,
     el("div.head", button(".primary", "Copy", copy), copied),
     el("ol.steps",
-      el("li", "Add the entry to ", el("code", "approvers"), " in the rules."),
-      el("li", "Give a rule ", el("code", '"passkeys": 1'), " or more. Unless you are a member, put your name into "
-        + "its ", el("code", "approvers"), "."),
-      el("li", "Compare the key with you in a call, then approve and load the rules.")));
+      el("li", prose("Members add the entry to `approvers` in the rules.")),
+      el("li", prose('They give a rule `"passkeys": 1` or more. If you hold no share, its `approvers` must name you.')),
+      el("li", "They confirm with you that the key is yours, then approve and load the rules.")));
 }
 
 function showRegistration() {
   const [name, nameField] = field("name", "Your name", "As the rules will call you.", { required: "" });
   const [member, memberField] = field("member", "Fingerprint of your key, if you are a member",
-    "renclave key show prints it. Leave it empty if you hold no share.", { pattern: "\\s*[0-9a-fA-F]{64}\\s*" });
+    "`renclave key show` prints it. Leave it empty if you hold no share.", { pattern: "\\s*[0-9a-fA-F]{64}\\s*" });
   const [problem, result] = [el("div", { role: "alert" }), el("div")];
   let [people, suggested] = [[], ""];
   const suggest = () => {

@@ -37,14 +37,17 @@ function fill(element, ...children) {
 const foreign = (text) => el("bdi", text);
 const button = (name, label, click) => el(`button${name}`, { type: "button", click }, label);
 const badge = (tone, label) => el(`span.badge.${tone}`, label);
-const empty = (title, ...words) => el("div.card.empty", el("h2", title), el("p", words));
-const unchecked = (words = "The gateway says all this. No one has checked it.") => el("p.source", words);
+// The page's own words, with commands in backticks.
+const prose = (text) => text.split("`").map((piece, place) => (place % 2 ? el("code", piece) : piece));
+const empty = (title, words) => el("div.card.empty", el("h2", title), el("p", prose(words)));
+const unchecked = (more = "") => el("p.source", prose(`The gateway says this, unchecked. ${more}`));
 const row = (label, ...content) => el("div", el("dt", label), el("dd", content));
 
 function field(id, label, help, attributes = {}) {
   const plain = { autocomplete: "off", autocapitalize: "none", spellcheck: "false" };
   const input = el("input", { id, "aria-describedby": `${id}-help`, ...plain, ...attributes });
-  return [input, el("div.field", el("label", { for: id }, label), input, el("p.muted", { id: `${id}-help` }, help))];
+  const below = el("p.muted", { id: `${id}-help` }, prose(help));
+  return [input, el("div.field", el("label", { for: id }, label), input, below)];
 }
 
 function form(submit, ...children) {
