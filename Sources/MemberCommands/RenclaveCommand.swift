@@ -25,7 +25,7 @@ package struct RenclaveCommand: ParsableCommand {
             JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
             DrillCommand.self, RecoverCommand.self, WalletCommand.self, SignerCommand.self,
             BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
-            FreezeCommand.self, InboxCommand.self, CallerCommand.self,
+            FreezeCommand.self, InboxCommand.self, ConsoleCommand.self, CallerCommand.self,
             AuditCommand.self, TokenCommand.self, KeyCommand.self, BootCommand.self,
             ManifestCommand.self,
             ShareCommand.self, ForwardCommand.self,
