@@ -59,7 +59,7 @@ extension Decision: FlatMessage {
         (caller, rule, chain) = try (fields.readOptionalText(), fields.readOptionalText(), fields.readOptionalText())
         (operation, receipt) = try (fields.readOptionalBytes(), fields.readOptionalFlat())
         lacksGrant = try fields.readPresence() ? fields.readBool() : nil
-        requestKey = try fields.readOptionalBytes()
+        (fixedHash, flexibleID) = try (fields.readOptionalBytes(), fields.readOptionalText())
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -67,7 +67,8 @@ extension Decision: FlatMessage {
         fields.append(optional: operation) { fields.append($0) }
         try fields.append(optional: receipt, fields.write(flat:))
         fields.append(optional: lacksGrant) { fields.append(presence: $0) }
-        fields.append(optional: requestKey) { fields.append($0) }
+        fields.append(optional: fixedHash) { fields.append($0) }
+        fields.append(optional: flexibleID) { fields.append($0) }
     }
 }
 

@@ -34,8 +34,9 @@ package struct Decision: Codable, Equatable, Sendable {
     package var receipt: Receipt?
     /// Set if budgets would have decided, but another run may hold their grant.
     package var lacksGrant: Bool?
-    /// If approvals have permitted it: its ``InboxRequest/key``.
-    package var requestKey: [UInt8]?
+    /// For a request with `flexible`: the hash of its fixed bytes, and its id.
+    package var fixedHash: [UInt8]?
+    package var flexibleID: String?
 
     package init() {}
 }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Client
+import LocalServer
 import Logging
 import ServiceLifecycle
 

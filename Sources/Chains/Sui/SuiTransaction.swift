@@ -40,9 +40,9 @@ struct SuiTransaction: AccountTransaction {
         owner = sender
         fee = Fee(Amount(budget), isExact: false, remark: payer == sender ? "" : ", paid by \(payer)")
         payload = bytes
-        // A program that is unread may send the whole gas coin, so there it matters which coins those are.
+        // A program that is unread may send the whole gas coin, whose value another version of it can raise.
         let isRead = effects.actions.allSatisfy { if case .pay = $0 { true } else { false } }
-        fixedBytes = written + sender.bytes + payer.bytes + (isRead ? [] : coins.flatMap(\.bytes))
+        fixedBytes = isRead ? written + sender.bytes + payer.bytes : nil
     }
 
     private static func expiry(_ reader: inout TransactionReader) throws -> [Detail] {

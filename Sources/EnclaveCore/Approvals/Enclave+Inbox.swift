@@ -16,8 +16,8 @@ extension Enclave {
         return (Roster(members, adding: rules?.approvers ?? []), rules)
     }
 
-    /// Tells a person at once if their approval or rejection would not count. The text is the gateway's, so this permits
-    /// nothing: each signature verifies its approvals again.
+    /// Tells a person at once if their approval or rejection would not count. The text is the gateway's, so this
+    /// permits nothing: each signature verifies its approvals again.
     func verifyForInbox(_ json: [UInt8]) throws -> [UInt8] {
         let body = try JSONBody(json, InboxCalls.verification)
         let (bytes, signature) = (Array(try body[InboxCalls.text].utf8), try ApproverSignature(body))

@@ -70,7 +70,7 @@ extension SigningPipeline {
         let carried = context?.approvals.flatMap { (try? open.verifier.end($0.validUntil)) == nil ? nil : $0 }
         var text = text(of: open, under: rule, panel, run: keys.live.publicKey.run)
         text.validUntil = carried?.validUntil ?? open.validUntil
-        let (bytes, key) = (text.bytes, text.requestKey)
+        let bytes = text.bytes
         let message = ApprovalText.approval(of: bytes)
         let valid = try (carried?.signatures ?? []).filter { try panel.objection(to: $0, of: message) == nil }
         let counted = panel.counted(
@@ -88,12 +88,11 @@ extension SigningPipeline {
             var lack = lack(open, rule: rule.name, needed: rule.approvals, given: wasUsed ? 0 : count)
             guard bytes.count <= Limits.approvalTextBytes else { throw lack }
             lack.request = InboxRequest(
-                identifier: Array(SHA256.digest(bytes).prefix(16)), key: key, text: bytes,
+                identifier: Array(SHA256.digest(bytes).prefix(16)), key: text.requestKey, text: bytes,
                 approvers: panel.people.map(\.name), inBody: panel.counted(byKey: open.inBody, byPasskey: []).byKey,
                 fromInbox: valid.map(\.name), wasUsed: wasUsed)
             throw lack
         }
-        if spends { progress.withLock { $0.decision.requestKey = key } }
         return Permission(approvers: counted.byKey, byPasskey: counted.byPasskey)
     }
 

@@ -46,7 +46,8 @@ extension Enclave {
         return Run(key: key.pair, members: members.checked, custody: keys.custody)
     }
 
-    /// Does one task. Those for the grant and the freeze answer with a signed handover, or the signed status afterwards.
+    /// Does one task. Those for the grant and the freeze answer with a signed handover, or the signed status
+    /// afterwards.
     func perform(_ request: RunRequest) throws -> WalletResult {
         let run = try run()
         var nonce: [UInt8]?

@@ -34,6 +34,7 @@ extension SigningPipeline {
             // The gateway must not count it as an operation.
             progress.decision.rule = nil
             progress.decision.operation = nil
+            progress.decision.fixedHash = nil
             return DryRun(use: progress.use ?? operation.use, names: progress.names, refusal: refusal, rule: rule)
         }
     }

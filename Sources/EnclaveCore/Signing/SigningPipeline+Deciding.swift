@@ -122,6 +122,9 @@ extension SigningPipeline {
         progress.withLock { progress in
             progress.decision.operation = operation.hash(quorumKey: rules.quorumKey)
             progress.names = rules.names
+            guard let flexible = operation.use.flexible else { return }
+            progress.decision.fixedHash = operation.fixedHash(quorumKey: rules.quorumKey)
+            progress.decision.flexibleID = flexible.identifier
         }
         guard let match = rules.match(operation.use, by: caller.name) else {
             let nearest = rules.nearest(to: operation.use, by: caller.name)

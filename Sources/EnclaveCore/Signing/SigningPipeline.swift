@@ -39,8 +39,8 @@ final class SigningPipeline: Sendable {
     /// For the gateway's metrics and the receipt; nil if nothing was decided.
     var decision: Decision? { progress.withLock { $0.decision == Decision() ? nil : $0.decision } }
 
-    /// Whether the gateway repeats a call, with approvals from its inbox. The first time has counted against the caller's
-    /// rate, so a repeat does not. In return, only approvals can permit it.
+    /// Whether the gateway repeats a call, with approvals from its inbox. The first time has counted against the
+    /// caller's rate, so a repeat does not. In return, only approvals can permit it.
     var isRepeat: Bool { context?.approvals != nil }
 
     /// The symbols and names in the rules.

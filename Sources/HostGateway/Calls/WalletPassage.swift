@@ -5,8 +5,8 @@ import Contract
 import NIOCore
 import Protocol
 
-/// The way of a wallet call through the gateway. Usually the enclave answers at once. Two answers lead further: one that
-/// lacks approvals goes to the inbox, and one that lacks the grant to the peer that holds it.
+/// The way of a wallet call through the gateway. Usually the enclave answers at once. Two answers lead further: one
+/// that lacks approvals goes to the inbox, and one that lacks the grant to the peer that holds it.
 struct WalletPassage: Sendable {
     let timeout: TimeAmount
     /// nil without peers.
@@ -29,37 +29,41 @@ struct WalletPassage: Sendable {
     private func answer(_ result: WalletResult, entry: [UInt8]?) throws -> Answer {
         if let short = result.refusal?.budget { webhook?.note(short) }
         let answer = try Answer(result)
-        if let key = result.decision?.requestKey,
-            let signed = inbox.noteSignature(result.answer, key: key, entry: entry)
+        if let decision = result.decision, decision.operation != nil,
+            let signed = inbox.noteSignature(result.answer, decision, used: entry)
         {
             webhook?.send(.signed(signed))
         }
         return answer
     }
 
-    /// Approved operations count against no budget, so approvals come before the search for the grant.
+    /// Most calls that lack the grant are payments within a budget, which must not wait for a look into every peer's
+    /// inbox. One that is in the inbox goes there first, because approvals need no grant.
     private func step(
         after result: WalletResult, _ received: Received, _ call: WalletRequest.Call, isRepeat: Bool
     ) async -> Step {
-        var waiting: WaitingCall?
-        if let refusal = result.refusal, let request = refusal.wanted?.request {
-            waiting = await WaitingCall(
-                Refusal(refusal, result.decision), request, in: inbox, webhook: webhook,
-                requestIdentifier: received.requestIdentifier)
-        }
-        if let waiting, let entry = waiting.approved { return await step(with: entry, of: waiting, received, call) }
-        if result.decision?.lacksGrant == true {
-            guard !received.isPassed else {
-                return .outcome(.failure(RequestError(.noGrant, message: "This peer does not hold the grant.")))
-            }
-            switch await holder?.pass(received, mayReturn: !isRepeat) {
-            case .answered(let answer): return .answer(answer)
-            case .isHere: if let step = try? step(received, call, isRepeat: true) { return step }
-            case .nowhere, nil: break
-            }
-        }
-        guard let waiting else { return .outcome(Result { try Answer(result) }) }
+        let (request, lacksGrant) = (result.refusal?.wanted?.request, result.decision?.lacksGrant == true)
+        let isInInbox = inbox.own.entries.contains { $0.key == request?.key }
+        if lacksGrant, !isInInbox, let step = await stepToGrant(received, call, isRepeat: isRepeat) { return step }
+        guard let refusal = result.refusal, let request else { return .outcome(Result { try Answer(result) }) }
+        let waiting = await WaitingCall(
+            Refusal(refusal, result.decision), request, in: inbox, webhook: webhook,
+            requestIdentifier: received.requestIdentifier)
+        if let entry = waiting.approved { return await step(with: entry, of: waiting, received, call) }
+        if lacksGrant, isInInbox, let step = await stepToGrant(received, call, isRepeat: isRepeat) { return step }
         return .outcome(.failure(await waiting.wait()))
+    }
+
+    /// nil if no instance holds the grant.
+    private func stepToGrant(_ received: Received, _ call: WalletRequest.Call, isRepeat: Bool) async -> Step? {
+        guard !received.isPassed else {
+            return .outcome(.failure(RequestError(.noGrant, message: "This peer does not hold the grant.")))
+        }
+        switch await holder?.pass(received, mayReturn: !isRepeat) {
+        case .answered(let answer): return .answer(answer)
+        case .isHere: return try? step(received, call, isRepeat: true)
+        case .nowhere, nil: return nil
+        }
     }
 
     /// Repeats a call with its approvals: here, or at the peer whose run they name.
@@ -67,7 +71,7 @@ struct WalletPassage: Sendable {
         with entry: InboxEntry, of waiting: WaitingCall, _ received: Received, _ call: WalletRequest.Call
     ) async -> Step {
         if let peer = waiting.peer(for: entry) {
-            if !received.isPassed, let answer = await holder?.answer(of: peer, to: received) { return .answer(answer) }
+            if let answer = await holder?.answer(of: peer, to: received) { return .answer(answer) }
             let busy = RequestError(.busy, message: "The run that must sign this does not answer.", hint: "try again")
             return .outcome(.failure(busy))
         }

@@ -26,6 +26,8 @@ final class Inbox: Sendable {
 
     /// The oldest first.
     private let kept = Mutex<[Kept]>([])
+    /// Those that answered at the last look; nil before it.
+    private let runs = Mutex<Set<[UInt8]>?>(nil)
     private let now: @Sendable () -> Int64
 
     /// - Parameter now: milliseconds since 1970.
@@ -39,6 +41,9 @@ final class Inbox: Sendable {
     /// The entries whose time is not over, the oldest first.
     var entries: [InboxEntry] { withCurrent { $0.map(\.entry) } }
 
+    /// Takes note of the runs that answer. The entries of others make room, if none is left.
+    func note(runs: Set<[UInt8]>) { self.runs.withLock { $0 = runs } }
+
     /// Adds an entry, or what it knows beyond the one that is here.
     ///
     /// - Returns: whether anything has changed.
@@ -46,7 +51,7 @@ final class Inbox: Sendable {
     func merge(_ entry: InboxEntry) -> Bool {
         withCurrent { kept in
             guard let place = kept.firstIndex(where: { $0.entry.identifier == entry.identifier }) else {
-                return entry.text.validUntil > now() && Self.add(entry, to: &kept)
+                return entry.text.validUntil > now() && add(entry, to: &kept)
             }
             let merged = kept[place].entry.merged(with: entry)
             return merged != kept[place].entry && Self.replace(at: place, by: merged, in: &kept)
@@ -63,8 +68,8 @@ final class Inbox: Sendable {
             let same = twins.first { $0.identifier == new.identifier }
             if let open = twins.first(where: \.isOpen) ?? same { return (open, false) }
             var new = new
-            new.warning = twins.warning
-            return Self.add(new, to: &kept) ? (new, true) : nil
+            new.warning = kept.map(\.entry).filter { $0.payment == new.payment }.warning
+            return add(new, to: &kept) ? (new, true) : nil
         }
     }
 
@@ -91,21 +96,28 @@ final class Inbox: Sendable {
         }
     }
 
-    /// Decided entries make room, the oldest first. New entries leave a third of the bytes for approvals, and one
-    /// caller can fill only half, so that a stolen key blocks no other caller.
-    private static func add(_ entry: InboxEntry, to kept: inout [Kept]) -> Bool {
+    /// Decided entries make room, the oldest first, and then those whose run has ended. New entries leave a third of
+    /// the bytes for approvals, and one caller can fill only half, so that a stolen key blocks no other caller.
+    private func add(_ entry: InboxEntry, to kept: inout [Kept]) -> Bool {
         var entry = entry
         entry.isStale = false
         var all = (kept + [Kept(entry)]).sorted { $0.entry.precedes($1.entry) }
+        let runs = runs.withLock { $0 }
+        func hasEnded(_ one: Kept) -> Bool {
+            guard let run = one.entry.text.flexible?.run, let runs else { return false }
+            return !runs.contains(run) && run != entry.text.flexible?.run
+        }
         func fit(_ some: [Kept], in share: Int) -> Bool {
-            some.count <= mostEntries / share && some.map(\.byteCount).reduce(0, +) <= mostBytes * 2 / 3 / share
+            let byteCount = some.map(\.byteCount).reduce(0, +)
+            return some.count <= Self.mostEntries / share && byteCount <= Self.mostBytes * 2 / 3 / share
         }
-        guard fit(all.filter { $0.entry.text.caller == entry.text.caller && $0.entry.isOpen }, in: 2) else {
-            return false
-        }
+        let ofCaller = all.filter { $0.entry.text.caller == entry.text.caller && $0.entry.isOpen && !hasEnded($0) }
+        guard fit(ofCaller, in: 2) else { return false }
         while !fit(all, in: 1) {
-            guard let decided = all.firstIndex(where: { !$0.entry.isOpen }) else { return false }
-            all.remove(at: decided)
+            guard let spare = all.firstIndex(where: { !$0.entry.isOpen }) ?? all.firstIndex(where: hasEnded) else {
+                return false
+            }
+            all.remove(at: spare)
         }
         kept = all
         return kept.contains { $0.entry.identifier == entry.identifier }
@@ -121,7 +133,18 @@ final class Inbox: Sendable {
     }
 }
 
+/// What tells one payment from others, whatever its note, its rule and its order.
+struct Payment: Equatable, Sendable {
+    let caller: String?
+    /// Of its fixed bytes.
+    let hash: [UInt8]?
+    /// The id in `flexible`.
+    let identifier: String?
+}
+
 extension InboxEntry {
+    var payment: Payment { Payment(caller: text.caller, hash: text.hash, identifier: text.flexible?.identifier) }
+
     /// Whether it can still lead to its first signature.
     var isOpen: Bool { state == .waiting || state == .approved }
 
@@ -175,7 +198,7 @@ extension [InboxEntry] {
 
     /// What the approvers of a further entry must know of these.
     fileprivate var warning: String? {
-        let risk = "Approve it only if that transaction can no longer be mined, or if a second payment is meant."
+        let risk = "Approving it pays again, unless the first one and all its replacements can never be mined."
         if let signed = last(where: { $0.signedAt != nil && $0.text.flexible != nil }) {
             return "This payment was signed before\(signed.transaction.map { ", as \($0)" } ?? ""). \(risk)"
         }

@@ -6,10 +6,11 @@ import Logging
 import NIOPosix
 import Protocol
 import ServiceLifecycle
+import Synchronization
 import TextFormats
 
-/// The fleet's one inbox: this gateway's copy, its file, and the copies of its peers. Each change goes to all peers, and
-/// each look asks them, so a peer that was down catches up.
+/// The fleet's one inbox: this gateway's copy, its file, and the copies of its peers. Each change goes to all peers,
+/// and each look asks them, so a peer that was down catches up.
 final class SharedInbox: ServiceLifecycle.Service {
     /// What the fleet knows now.
     struct View: Sendable {
@@ -29,6 +30,7 @@ final class SharedInbox: ServiceLifecycle.Service {
     private let enclave: any JoiningEnclave
     private let file: InboxFile?
     private let logger: Logger
+    private let saved = Mutex<[InboxEntry]?>(nil)
     private let disk = NIOThreadPool(numberOfThreads: 1)
     private let later = AsyncStream.makeStream(
         of: InboxEntry.self, bufferingPolicy: .bufferingNewest(Inbox.mostEntries))
@@ -52,17 +54,18 @@ final class SharedInbox: ServiceLifecycle.Service {
         let copies = await (asksPeers ? peers : nil)?.collect(requestIdentifier: requestIdentifier) { peer in
             try? PeerCopy(await peer.ask(InboxCalls.list, query: query[...]), from: peer.endpoint)
         }
-        var hasNews = false
         for copy in copies ?? [] {
             if let run = copy.run { view.peerRuns[run] = copy.peer }
-            for entry in copy.entries where own.merge(entry) { hasNews = true }
         }
-        if hasNews { await save() }
+        if asksPeers { own.note(runs: view.runs) }
+        let news = (copies ?? []).flatMap(\.entries).count { own.merge($0) }
+        if news > 0 { await save() }
         view.entries = own.entries.filter { key == nil || $0.key == key }.markingStale(runs: view.runs)
         return view
     }
 
-    /// How many requests wait for people. It asks no peer, so it counts those of a run that has ended, but each only once.
+    /// How many requests wait for people. It asks no peer, so it counts those of a run that has ended, but each only
+    /// once.
     var waitingCount: Int {
         Dictionary(grouping: own.entries, by: \.key).values.count { $0.last?.state == .waiting }
     }
@@ -85,7 +88,13 @@ final class SharedInbox: ServiceLifecycle.Service {
     private func save() async {
         guard let file else { return }
         do {
-            try await disk.runIfActive { [own] in try file.write(own.entries) }
+            try await disk.runIfActive { [self] in
+                // One write serves all who have waited for it.
+                let entries = own.entries
+                guard saved.withLock({ $0 }) != entries else { return }
+                try file.write(entries)
+                saved.withLock { $0 = entries }
+            }
         } catch {
             logger.error("\(error)")
         }
@@ -111,6 +120,6 @@ private struct PeerCopy: Sendable {
         let body = try JSONBody(answer: answer, InboxCalls.list)
         self.peer = peer
         run = try body[InboxCalls.run]
-        entries = try body[InboxCalls.entries].prefix(Inbox.mostEntries).map(InboxEntry.init)
+        entries = try body[InboxCalls.entries].prefix(Inbox.mostEntries).compactMap { try? InboxEntry($0) }
     }
 }

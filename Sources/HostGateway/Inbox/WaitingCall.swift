@@ -8,8 +8,12 @@ import TextFormats
 
 /// A caller's request that lacks approvals, with what the fleet's inbox knows of it.
 ///
-/// The gateway does not read bodies. So the enclave gets each call first without approvals, and tells which request it is.
+/// The gateway does not read bodies. So the enclave gets each call first without approvals, and tells which request it
+/// is.
 struct WaitingCall: Sendable {
+    /// Milliseconds. A caller that chooses an early end must not get past the limits of the inbox.
+    private static let shortestLife: Int64 = 600_000
+
     private let refusal: Refusal
     private let request: InboxRequest
     private let view: SharedInbox.View
@@ -63,10 +67,11 @@ struct WaitingCall: Sendable {
         // Clocks of gateways differ, and an entry that seems older than its signed twin would be stale.
         let time = max(
             inbox.own.time, inbox.own.entries.filter { $0.key == request.key }.compactMap(\.signedAt).max() ?? 0)
-        guard let new = try? InboxEntry(request, at: time),
+        guard let new = try? InboxEntry(request, at: time), new.text.validUntil - time >= Self.shortestLife,
             let (entry, isNew) = inbox.own.enter(
                 new, runs: view.runs.union([new.text.flexible?.run].compactMap(\.self)))
         else { return refusal }
+        guard entry.signedAt == nil else { return refusal.signedBefore }
         if entry.approvers != request.approvers {
             _ = inbox.own.change(entry.identifier) { $0.approvers = request.approvers }
         }
@@ -79,24 +84,29 @@ struct WaitingCall: Sendable {
 }
 
 extension SharedInbox {
-    /// Marks the entry of a request that approvals have permitted.
+    /// Closes the entries of a payment that is signed: with the approvals of one of them, with files, or under a budget
+    /// that has enough again. Approvals that it has not used up become void, or they could pay a second time.
     ///
-    /// - Parameter entry: the one whose approvals were used; nil if those in the body were enough.
+    /// - Parameter used: the entry whose approvals it had.
     /// - Returns: the entry, if this is its first signature.
-    func noteSignature(_ answer: [UInt8], key: [UInt8], entry: [UInt8]?) -> InboxEntry? {
-        let identifier = entry ?? own.entries.first { $0.key == key && $0.isOpen }?.identifier
-        let transaction = try? JSONBody(answer: answer, WalletRequest.Call.sign.declaration)[
-            WalletCalls.answer.transactionID]
-        let changed = identifier.flatMap { identifier in
-            own.change(identifier) { entry in
+    func noteSignature(_ answer: [UInt8], _ decision: Decision, used: [UInt8]?) -> InboxEntry? {
+        let payment = Payment(
+            caller: decision.caller, hash: decision.fixedHash ?? decision.operation, identifier: decision.flexibleID)
+        var first: InboxEntry?
+        for entry in own.entries where entry.identifier == used || entry.isOpen && entry.payment == payment {
+            let body = try? JSONBody(answer: answer, WalletRequest.Call.sign.declaration)
+            let changed = own.change(entry.identifier) { entry in
                 entry.signedAt = entry.signedAt ?? own.time
-                entry.transaction = transaction
+                entry.transaction = entry.transaction ?? (try? body?[WalletCalls.answer.transactionID])
+                for place in entry.approvals.indices where entry.identifier != used {
+                    entry.approvals[place].isVoid = true
+                }
             }
+            guard let changed, changed.before != changed.after else { continue }
+            publishLater(changed.after)
+            first = first ?? changed.after
         }
-        guard let changed, changed.before != changed.after else { return nil }
-        publishLater(changed.after)
-        // A call beside this one may have found the approval used, and marked the entry without the id.
-        return changed.before.signedAt == nil || changed.before.transaction == nil ? changed.after : nil
+        return first
     }
 }
 
@@ -110,6 +120,14 @@ extension Refusal {
         }
         if let warning = entry.warning { refusal.message += " \(warning)" }
         refusal.hint = "approvers run renclave inbox approve \(identifier); then send the same request again"
+        return refusal
+    }
+
+    /// The body's own end makes the very text again that is used up.
+    fileprivate var signedBefore: Refusal {
+        var refusal = self
+        refusal.message = "This request was signed before, and its approvals are used up."
+        refusal.hint = "to ask for a second payment, leave out \"approvals\" and \"valid_until_ms\""
         return refusal
     }
 

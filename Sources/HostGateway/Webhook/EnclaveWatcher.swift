@@ -7,7 +7,8 @@ import Protocol
 import ServiceLifecycle
 import Synchronization
 
-/// Looks at the enclave once a second. It tells the webhook what has changed, and keeps the origins of passkeys current.
+/// Looks at the enclave once a second. It tells the webhook what has changed, and keeps the origins of passkeys
+/// current.
 final class EnclaveWatcher: ServiceLifecycle.Service {
     private struct Seen {
         /// The enclave that had the key; empty if only the audit log tells of it.

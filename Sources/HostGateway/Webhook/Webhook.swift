@@ -12,9 +12,10 @@ import ServiceLifecycle
 import Synchronization
 import TextFormats
 
-/// Posts events to `WEBHOOK_URL`, signed as Standard Webhooks describes. Nothing waits for it, and its queue is bounded.
+/// Posts events to `WEBHOOK_URL`, signed as Standard Webhooks describes. Nothing waits for it, and its queue is
+/// bounded.
 final class Webhook: ServiceLifecycle.Service {
-    /// A further event replaces the oldest one.
+    /// A further event replaces the oldest one about approvals, of which a caller can cause many.
     static let mostWaiting = 256
     /// The pauses double from a second to an hour, so the attempts span about nine hours.
     static let mostAttempts = 21
@@ -65,7 +66,7 @@ final class Webhook: ServiceLifecycle.Service {
         waiting.withLock { waiting in
             waiting.append(Waiting(event: event))
             guard waiting.count > Self.mostWaiting else { return }
-            waiting.removeFirst()
+            waiting.remove(at: waiting.firstIndex { $0.event.type.hasPrefix("approval.") } ?? 0)
             lost.add(1, ordering: .relaxed)
         }
         wake.continuation.yield()

@@ -67,7 +67,7 @@ extension WebhookEvent {
 
     static func signed(_ entry: InboxEntry) -> WebhookEvent {
         WebhookEvent(
-            "approval.signed", entry, "Signed for \(entry.text.caller), after approval.",
+            "approval.signed", entry, "Signed for \(entry.text.caller).",
             end: entry.transaction.map { ["Transaction: \($0)"] } ?? [])
     }
 
@@ -101,7 +101,8 @@ extension WebhookEvent {
         WebhookEvent(
             "enclave.frozen",
             lines: [
-                "A member has frozen the enclave on \(host). It signs nothing until members approve rules above version \(version)."
+                "A member has frozen the enclave on \(host).",
+                "It signs nothing until members approve rules above version \(version).",
             ],
             data: ["host": .string(host), "rules_version": .number(version)])
     }
@@ -110,7 +111,8 @@ extension WebhookEvent {
         WebhookEvent(
             "enclave.lost_key",
             lines: [
-                "The enclave on \(host) has lost its key. Unless a peer gives it back, members must run renclave unlock."
+                "The enclave on \(host) has lost its key.",
+                "Unless a peer gives it back, members must run renclave unlock.",
             ],
             data: ["host": .string(host)])
     }

@@ -73,8 +73,8 @@ package struct Understood: Safeguard {
 
 /// Members are not asked for a transaction that expires before they can answer.
 ///
-/// There are three exceptions: a flexible approval leaves the blockhash open, the first nonce account is created without
-/// a nonce, and a rule for all that is unread is the members' last resort.
+/// There are three exceptions: a flexible approval leaves the blockhash open, the first nonce account is created
+/// without a nonce, and a rule for all that is unread is the members' last resort.
 package struct CanWait: Safeguard {
     package static let name = "approvals"
 

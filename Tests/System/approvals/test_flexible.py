@@ -66,8 +66,9 @@ def test_a_payment_is_mined_after_another_took_its_nonce(chains):
     with pytest.raises(Exception, match="nonce"):
         chain.send(first)
     again = wallet.refuses("approval_required", "/sign", **large())
-    assert again["request"] != waiting and replacement["transaction_id"] in again["error"]
+    assert again["request"] != waiting and first["transaction_id"] in again["error"]
     assert "signed before" in chains.inbox[again["request"]]["warning"]
+    assert "signed before" in chains.inbox[chains.ask(large() | {"note": "once more"})]["warning"]
     assert chain.eth.get_balance(Treasury.ANN) == 5 * 10**18
 
 
@@ -137,6 +138,7 @@ def test_each_other_chain_signs_one_later_order(chains, chain):
 
 
 def test_it_is_refused_where_the_order_matters(chains):
+    sui = account_on("sui")
     xrp, stellar, terms = account_on("xrp"), account_on("stellar"), {"flexible": {"id": "1", "max_fee": "10000000000"}}
     far_ahead = stellar.builder().set_min_sequence_number(1).append_bump_sequence_op(5).build().to_xdr()
     psbt = psbt_of(Wallet(None, PHRASE), random.Random(0), [84])
@@ -146,7 +148,7 @@ def test_it_is_refused_where_the_order_matters(chains):
             payment(to=None, data="0x6000"), {"chain": "ethereum", "typed_data": typed},
             {"chain": "ethereum", "message": "hello"}, {"chain": "stellar", "transaction": far_ahead},
             {"chain": "xrp", "transaction": xrp.handover(xrp.stranger(random.Random(0)))},
-            {"chain": "bitcoin", "transaction": psbt.to_string()}]:
+            {"chain": "sui", "transaction": sui.unread()}, {"chain": "bitcoin", "transaction": psbt.to_string()}]:
         assert chains.phrase.refuses("not_supported", "/sign", **request | terms)["field"] == "flexible"
     for fee in "0.02 BTC", "0.5", "-1", "1e9":
         chains.phrase.refuses("out_of_range", "/sign", **payment(), flexible={"id": "1", "max_fee": fee})
@@ -171,7 +173,8 @@ def test_a_restarted_enclave_takes_no_approval_of_its_earlier_run(own_office):
 
 
 def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
-    fleet = [trial.instance(f"tee{number}", AUDIT_FILE=str(trial.folder / f"tee{number}.jsonl")) for number in (1, 2, 3)]
+    fleet = [trial.instance(f"tee{number}", AUDIT_FILE=str(trial.folder / f"tee{number}.jsonl"))
+             for number in (1, 2, 3)]
     for each in fleet:
         each.settings["PEERS"] = ",".join(peer.url for peer in fleet)
     trial.unlock(stack.enter_context(fleet[0].running()))
@@ -203,3 +206,29 @@ def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
     assert inboxes[2][lost]["state"] == "stale" and "may have signed" in inboxes[2][again]["warning"]
     inboxes[1].approve(again, office.dora, office.erik)
     wallets[2].call("/sign", **orphan)
+
+
+def test_a_request_that_a_budget_has_paid_waits_no_longer_and_its_approvals_are_void(own_office):
+    office, members = own_office, own_office.members
+    payouts = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")}
+
+    def load(limit):
+        members.version += 1
+        members.trial.write("rules.json", members.document(
+            payouts | {"chain_ids": [1], "budgets": ["daily"]}, Office.RULE,
+            approvers=[person.entry for person in office.people],
+            assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
+            budgets=[{"name": "daily", "limit": limit, "window": "24h"}]))
+        members.trial.run(office.instance.url, "for name in alice bob; do renclave rules approve rules.json "
+                          "--as $name --yes; done; renclave rules load rules.json")
+
+    load("0.5 ETH")
+    approved, request = office.payment(flexible=True), office.payment(flexible=True, nonce=1)
+    waiting = office.ask(request)
+    for each in office.ask(approved), waiting:
+        office.inbox.approve(each, office.dora, office.erik)
+    office.wallet.call("/sign", **approved)
+    load("1.5 ETH")
+    signed = office.wallet.call("/sign", **request)
+    assert office.inbox[waiting]["transaction_id"] == signed["transaction_id"]
+    assert "signed before" in office.inbox[office.ask(with_fields(request, nonce=2))]["warning"]

@@ -86,7 +86,8 @@ def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(offic
 def test_budgets_a_freeze_and_a_lost_key_are_told(office, receiver):
     members, url = office.members, office.instance.url
     members.version += 1
-    rule = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")} | {"chain_ids": [1], "budgets": ["daily"]}
+    rule = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")}
+    rule |= {"chain_ids": [1], "budgets": ["daily"]}
     members.trial.write("rules.json", members.document(
         rule, assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
         budgets=[{"name": "daily", "limit": "10 ETH", "window": "24h"}]))
@@ -126,7 +127,8 @@ def test_a_receiver_that_hangs_delays_no_signature_and_the_queue_is_bounded(offi
         office.inbox.approve(office.ask(request), office.dora)
         office.wallet.call("/sign", **request)
     metrics = ask(office.instance.port, "GET", "/metrics")[2].decode()
-    waiting, lost = (float(re.search(rf"^renclave_webhook_{name} (\S+)", metrics, re.MULTILINE)[1]) for name in ("waiting", "lost"))
+    waiting, lost = (float(re.search(rf"^renclave_webhook_{name} (\S+)", metrics, re.MULTILINE)[1])
+                     for name in ("waiting", "lost"))
     assert waiting <= 256 and waiting + lost + len(receiver.events) >= 269
 
 

@@ -110,7 +110,8 @@ class Office:
 
     def load(self, *rules, people=None, **names):
         people = self.people if people is None else people
-        return self.members.load(self.instance, *rules or [self.RULE], approvers=[each.entry for each in people], **names)
+        entries = [each.entry for each in people]
+        return self.members.load(self.instance, *rules or [self.RULE], approvers=entries, **names)
 
     def payment(self, flexible=False, **fields):
         """A request that no earlier one equals."""
