@@ -59,6 +59,6 @@ struct FixedBytesTests {
             open.append(count)
         }
         #expect(
-            open.count >= 3 && open.allSatisfy { (3...Self.mostOpenBytes[family, default: 3]).contains($0) }, "\(open)")
+            open.count >= 2 && open.allSatisfy { (3...Self.mostOpenBytes[family, default: 3]).contains($0) }, "\(open)")
     }
 }

@@ -19,7 +19,8 @@ from selenium.webdriver import Keys
 
 MARKUP = "<img src=x onerror=alert(1)></script>"
 RULES = [
-    SMALL, Office.RULE | {"name": "keys only", "seed_types": ["cold"], "passkeys": 0},
+    SMALL, Office.RULE | {"name": "keys only", "seed_types": ["cold"], "passkeys": 0,
+                          "approvers": ["alice", "dora", "fay"]},
     {name: value for name, value in Office.RULE.items() if name != "chain_ids"}
     | {"approvers": ["dora", "fay", MARKUP]}]
 
