@@ -179,14 +179,14 @@ def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
         each.settings["PEERS"] = ",".join(peer.url for peer in fleet)
     trial.unlock(stack.enter_context(fleet[0].running()))
     office = Office(Members(trial, fleet[0]), fleet[0])
-    office.load()
+    office.load_budget("0.5 ETH")
     for each in fleet[1:]:
         each.settings["EXPECTED_QUORUM_KEY"] = office.members.quorum_key
         stack.enter_context(each.running())
     wait_until("all have the rules", lambda: all(information(each).get("rules", {}).get("version") for each in fleet))
     inboxes, wallets = [*map(Inbox, fleet)], [*map(office.members.caller, fleet)]
     request, orphan, exact = office.payment(flexible=True), office.payment(flexible=True), office.payment()
-    waiting, = {office.ask(request, wallet) for wallet in wallets}
+    waiting, = {office.ask(request, wallet) for wallet in reversed(wallets)}
     inboxes[1].approve(waiting, office.dora)
     inboxes[2].approve(waiting, office.fay)
     assert inboxes[0].all() == inboxes[1].all() == inboxes[2].all()
@@ -194,7 +194,8 @@ def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
         answers = pool.map(lambda nonce: wallets[nonce % 3].ask("/sign", with_fields(request, nonce=nonce)), range(9))
     assert [status for status, _ in answers].count(200) == 1
     assert sum(entry["state"] == "waiting" for entry in inboxes[2].all().values()) == 1
-    assert sum(day["signatures"] for day in inboxes[2].call("/activity")[1]["days"]) == 1
+    wallets[1].call("/sign", **payment(nonce=20))
+    assert sum(day["signatures"] for day in inboxes[2].call("/activity")[1]["days"]) == 2
     assert [each.get("state") for each in inboxes[1].call("/overview")[1]["instances"]] == ["ApplicationReady"] * 3
 
     lost = office.ask(orphan)
@@ -209,26 +210,14 @@ def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
 
 
 def test_a_request_that_a_budget_has_paid_waits_no_longer_and_its_approvals_are_void(own_office):
-    office, members = own_office, own_office.members
-    payouts = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")}
-
-    def load(limit):
-        members.version += 1
-        members.trial.write("rules.json", members.document(
-            payouts | {"chain_ids": [1], "budgets": ["daily"]}, Office.RULE,
-            approvers=[person.entry for person in office.people],
-            assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
-            budgets=[{"name": "daily", "limit": limit, "window": "24h"}]))
-        members.trial.run(office.instance.url, "for name in alice bob; do renclave rules approve rules.json "
-                          "--as $name --yes; done; renclave rules load rules.json")
-
-    load("0.5 ETH")
+    office = own_office
+    office.load_budget("0.5 ETH")
     approved, request = office.payment(flexible=True), office.payment(flexible=True, nonce=1)
     waiting = office.ask(request)
     for each in office.ask(approved), waiting:
         office.inbox.approve(each, office.dora, office.erik)
     office.wallet.call("/sign", **approved)
-    load("1.5 ETH")
+    office.load_budget("1.5 ETH")
     signed = office.wallet.call("/sign", **request)
     assert office.inbox[waiting]["transaction_id"] == signed["transaction_id"]
     assert "signed before" in office.inbox[office.ask(with_fields(request, nonce=2))]["warning"]

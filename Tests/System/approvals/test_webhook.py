@@ -12,7 +12,7 @@ import pytest
 from approvers import Office
 from instances import ENVIRONMENT, PATIENCE, ask, wait_until
 from json_servers import JSONServer
-from rules_trial import SMALL, Members, payment
+from rules_trial import Members, payment
 from standardwebhooks import Webhook
 
 SECRET = "whsec_" + base64.b64encode(bytes(range(32))).decode()
@@ -84,21 +84,13 @@ def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(offic
 
 
 def test_budgets_a_freeze_and_a_lost_key_are_told(office, receiver):
-    members, url = office.members, office.instance.url
-    members.version += 1
-    rule = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")}
-    rule |= {"chain_ids": [1], "budgets": ["daily"]}
-    members.trial.write("rules.json", members.document(
-        rule, assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
-        budgets=[{"name": "daily", "limit": "10 ETH", "window": "24h"}]))
-    members.trial.run(url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done; "
-                           "renclave rules load rules.json")
+    office.load_budget("10 ETH", later=[])
     office.wallet.call("/sign", **payment(str(9 * 10**18), gasPrice=0))
     assert receiver.take("budget.low")["data"] == {"budget": "daily", "left": "1 ETH"}
     for _ in range(2):
         office.wallet.refuses("over_budget", "/sign", **payment(str(2 * 10**18), nonce=1))
     receiver.take("budget.spent")
-    members.trial.run(url, "renclave freeze --as carol --yes")
+    office.trial.run(office.instance.url, "renclave freeze --as carol --yes")
     assert receiver.take("enclave.frozen")["data"]["rules_version"] == 1
     office.instance.kill("enclave")
     receiver.take("enclave.lost_key")

@@ -113,6 +113,18 @@ class Office:
         entries = [each.entry for each in people]
         return self.members.load(self.instance, *rules or [self.RULE], approvers=entries, **names)
 
+    def load_budget(self, limit, later=(RULE,)):
+        """Payments within a daily budget need no approvals. Only the tool delivers its grant."""
+        payouts = {name: value for name, value in LARGE.items() if name != "approvals"}
+        self.members.version += 1
+        self.trial.write("rules.json", self.members.document(
+            payouts | {"name": "payouts", "budgets": ["daily"]}, *later,
+            approvers=[each.entry for each in self.people],
+            assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
+            budgets=[{"name": "daily", "limit": limit, "window": "24h"}]))
+        self.trial.run(self.instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name "
+                                          "--yes; done; renclave rules load rules.json")
+
     def payment(self, flexible=False, **fields):
         """A request that no earlier one equals."""
         self.count += 1
