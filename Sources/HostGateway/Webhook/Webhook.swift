@@ -147,8 +147,11 @@ final class Webhook: ServiceLifecycle.Service {
         } catch let problem as FileProblem {
             return problem.description
         } catch {
-            return TLSFault(error).map { "\($0)" }
-                ?? (error is TimeLimitExceeded ? "no answer in time" : "no connection")
+            guard TLSFault(error) == nil else {
+                return "TLS has failed; the certificate must be for this name, and from one of "
+                    + "the system's authorities"
+            }
+            return error is TimeLimitExceeded ? "no answer in time" : "no connection"
         }
     }
 
