@@ -66,12 +66,7 @@ package final class AuditFile: Sendable {
 
     var byteCount: Int { size.load(ordering: .relaxed) }
 
-    /// Some of its bytes, or fewer if they cannot be read; this blocks.
-    func read(_ range: Range<Int>) -> [UInt8] {
-        var bytes = [UInt8](repeating: 0, count: range.count)
-        let count = unsafe pread(descriptor, &bytes, bytes.count, range.lowerBound)
-        return Array(bytes.prefix(max(0, count)))
-    }
+    func read(_ range: Range<Int>) -> [UInt8] { Array(range, ofFile: descriptor) }
 
     var hasRoom: Bool {
         var status = statvfs()
@@ -99,5 +94,15 @@ package final class AuditFile: Sendable {
         else {
             throw FileProblem(LockSettings.audit, "was removed, replaced or cut; put it back, and restart the gateway")
         }
+    }
+}
+
+extension [UInt8] {
+    /// Some bytes of a file, or fewer if they cannot be read; this blocks.
+    init(_ range: Range<Int>, ofFile descriptor: Int32) {
+        var bytes = [UInt8](repeating: 0, count: range.count)
+        // The buffer has room for the count.
+        let count = unsafe pread(descriptor, &bytes, bytes.count, range.lowerBound)
+        self = Array(bytes.prefix(Swift.max(0, count)))
     }
 }

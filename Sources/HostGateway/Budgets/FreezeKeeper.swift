@@ -72,10 +72,9 @@ struct FreezeFile: Sendable {
     init?(beside auditFile: String) {
         let descriptor = unsafe open("\(auditFile).freeze", O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else { return nil }
-        var bytes = [UInt8](repeating: 0, count: Self.mostBytes)
-        let count = unsafe pread(descriptor, &bytes, bytes.count, 0)
+        let bytes = [UInt8](0..<Self.mostBytes, ofFile: descriptor)
         self.descriptor = descriptor
-        notice = try? SignedText(json: Array(bytes.prefix(max(0, count)).prefix { $0 != 0x0A }))
+        notice = try? SignedText(json: Array(bytes.prefix { $0 != 0x0A }))
     }
 
     /// Only the first line counts, so the file never needs cutting. A failure is ignored: peers and members also keep

@@ -43,7 +43,7 @@ struct WalletPassage: Sendable {
         after result: WalletResult, _ received: Received, _ call: WalletRequest.Call, isRepeat: Bool
     ) async -> Step {
         let (request, lacksGrant) = (result.refusal?.wanted?.request, result.decision?.lacksGrant == true)
-        let isInInbox = inbox.own.entries.contains { $0.key == request?.key }
+        let isInInbox = !inbox.own.entries { $0.key == request?.key }.isEmpty
         if lacksGrant, !isInInbox, let step = await stepToGrant(received, call, isRepeat: isRepeat) { return step }
         guard let refusal = result.refusal, let request else { return .outcome(Result { try Answer(result) }) }
         let waiting = await WaitingCall(

@@ -41,6 +41,11 @@ final class Inbox: Sendable {
     /// The entries whose time is not over, the oldest first.
     var entries: [InboxEntry] { withCurrent { $0.map(\.entry) } }
 
+    /// Some of them. It copies no others, because each signature asks.
+    func entries(where isWanted: (InboxEntry) -> Bool) -> [InboxEntry] {
+        withCurrent { $0.compactMap { isWanted($0.entry) ? $0.entry : nil } }
+    }
+
     /// Takes note of the runs that answer. The entries of others make room, if none is left.
     func note(runs: Set<[UInt8]>) { self.runs.withLock { $0 = runs } }
 

@@ -22,10 +22,9 @@ struct InboxFile: Sendable {
     init?(beside auditFile: String) {
         let descriptor = unsafe open("\(auditFile).inbox", O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else { return nil }
-        var bytes = [UInt8](repeating: 0, count: Self.size(of: descriptor))
-        let count = unsafe pread(descriptor, &bytes, bytes.count, 0)
+        let bytes = [UInt8](0..<Self.size(of: descriptor), ofFile: descriptor)
         self.descriptor = descriptor
-        entries = bytes.prefix(max(0, count)).split(separator: Self.lineFeed).compactMap {
+        entries = bytes.split(separator: Self.lineFeed).compactMap {
             try? InboxEntry(JSONBody(answer: Array($0), InboxEntry.fields))
         }
     }

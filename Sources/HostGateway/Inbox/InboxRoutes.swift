@@ -45,7 +45,7 @@ struct InboxRoutes: Sendable {
 
     private func approve(_ received: Received, _ body: JSONBody) async throws -> Answer {
         let signature = try ApproverSignature(body)
-        let (before, after) = try await decide(received, body, reason: nil) { entry, now in
+        let (before, after) = try await decide(received, body, by: signature, reason: nil) { entry, now in
             let earlier = entry.approvals.first { $0.signature.name == signature.name }
             // An approval by a key always counts, so one by a passkey must not replace it.
             if let earlier, !earlier.isVoid, earlier.signature.assertion == nil { return }
@@ -56,9 +56,9 @@ struct InboxRoutes: Sendable {
     }
 
     private func reject(_ received: Received, _ body: JSONBody) async throws -> Answer {
-        let (name, reason) = (try ApproverSignature(body).name, try body[InboxCalls.reason])
-        let (_, after) = try await decide(received, body, reason: reason) { entry, now in
-            entry.rejection = InboxEntry.Rejection(name: name, reason: reason, at: now)
+        let (signature, reason) = (try ApproverSignature(body), try body[InboxCalls.reason])
+        let (_, after) = try await decide(received, body, by: signature, reason: reason) { entry, now in
+            entry.rejection = InboxEntry.Rejection(name: signature.name, reason: reason, at: now)
         }
         webhook?.send(.rejected(after))
         return Answer(body: after.json)
@@ -68,9 +68,10 @@ struct InboxRoutes: Sendable {
     ///
     /// - Parameter reason: nil for an approval.
     private func decide(
-        _ received: Received, _ body: JSONBody, reason: String?, _ change: (inout InboxEntry, Int64) -> Void
+        _ received: Received, _ body: JSONBody, by signature: ApproverSignature, reason: String?,
+        _ change: (inout InboxEntry, Int64) -> Void
     ) async throws -> (before: InboxEntry, after: InboxEntry) {
-        let (identifier, signature) = (try body[InboxCalls.request], try ApproverSignature(body))
+        let identifier = try body[InboxCalls.request]
         let view = await inbox.view(requestIdentifier: received.requestIdentifier)
         guard let entry = view.entries.first(where: { $0.identifier == identifier }) else {
             throw RequestError(

@@ -26,7 +26,7 @@ final class SharedInbox: ServiceLifecycle.Service {
     private static let identifier = "inbox"
 
     let own: Inbox
-    let peers: Peers?
+    private let peers: Peers?
     private let enclave: any JoiningEnclave
     private let file: InboxFile?
     private let logger: Logger
@@ -60,7 +60,7 @@ final class SharedInbox: ServiceLifecycle.Service {
         if asksPeers { own.note(runs: view.runs) }
         let news = (copies ?? []).flatMap(\.entries).count { own.merge($0) }
         if news > 0 { await save() }
-        view.entries = own.entries.filter { key == nil || $0.key == key }.markingStale(runs: view.runs)
+        view.entries = own.entries { key == nil || $0.key == key }.markingStale(runs: view.runs)
         return view
     }
 

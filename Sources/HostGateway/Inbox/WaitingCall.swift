@@ -66,7 +66,7 @@ struct WaitingCall: Sendable {
         }
         // Clocks of gateways differ, and an entry that seems older than its signed twin would be stale.
         let time = max(
-            inbox.own.time, inbox.own.entries.filter { $0.key == request.key }.compactMap(\.signedAt).max() ?? 0)
+            inbox.own.time, inbox.own.entries { $0.key == request.key }.compactMap(\.signedAt).max() ?? 0)
         guard let new = try? InboxEntry(request, at: time), new.text.validUntil - time >= Self.shortestLife,
             let (entry, isNew) = inbox.own.enter(
                 new, runs: view.runs.union([new.text.flexible?.run].compactMap(\.self)))
@@ -93,7 +93,7 @@ extension SharedInbox {
         let payment = Payment(
             caller: decision.caller, hash: decision.fixedHash ?? decision.operation, identifier: decision.flexibleID)
         var first: InboxEntry?
-        for entry in own.entries where entry.identifier == used || entry.isOpen && entry.payment == payment {
+        for entry in own.entries(where: { $0.identifier == used || $0.payment == payment && $0.isOpen }) {
             let body = try? JSONBody(answer: answer, WalletRequest.Call.sign.declaration)
             let changed = own.change(entry.identifier) { entry in
                 entry.signedAt = entry.signedAt ?? own.time
