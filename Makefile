@@ -156,9 +156,9 @@ deb: build ## Build the Debian packages renclave-server and renclave in .build/d
 test-deb: deb ## Test the Debian packages in a booted container (needs root, podman, debootstrap)
 	@scripts/test/deb.sh
 
-bench: build ## Compare the speed with other servers, and of ceremonies with their curve operations
+bench: build ## Measure the speed (ARGS=--signing-only: only signatures under rules)
 	@scripts/setup.sh --check --bench || scripts/setup.sh --bench
-	@RENCLAVE_BENCH=1 scripts/build.sh bare-hummingbird empty-gateway curve-floor
+	@scripts/build.sh curve-floor
 	@.build/python/bin/python scripts/bench/bench.py $(ARGS)
 
 clean: ## Remove all build output

@@ -278,13 +278,7 @@ let package = Package(
         // MARK: Benchmarks
 
         .executableTarget(
-            name: "curve-floor",
-            dependencies: [
-                "Attestation", "CReference", "EmulatedAttestation", "Primitives",
-                .product(name: "Crypto", package: "swift-crypto"),
-            ],
-            path: "Benchmarks/curve-floor"
-        ),
+            name: "curve-floor", dependencies: ["CReference", "Primitives"], path: "Benchmarks/curve-floor"),
 
         // MARK: Tests
 
@@ -475,29 +469,6 @@ if Context.environment["RENCLAVE_FUZZ"] != nil {
     for target in package.targets where target.name.hasPrefix("Fuzz") {
         target.path = "Fuzz/\(target.name)"
     }
-}
-
-// MARK: The servers that the benchmark compares with
-
-/// One needs Hummingbird, which nothing else here does, so it is fetched and built only for the benchmark.
-if Context.environment["RENCLAVE_BENCH"] != nil {
-    package.dependencies.append(
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []))
-    package.targets += [
-        .executableTarget(
-            name: "bare-hummingbird",
-            dependencies: [.product(name: "Hummingbird", package: "hummingbird")],
-            path: "Benchmarks/bare-hummingbird"
-        ),
-        .executableTarget(
-            name: "empty-gateway",
-            dependencies: [
-                "Protocol", .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ],
-            path: "Benchmarks/empty-gateway"
-        ),
-    ]
 }
 
 // MARK: Some targets alone

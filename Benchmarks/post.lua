@@ -1,43 +1,73 @@
 -- SPDX-License-Identifier: MIT
 -- Copyright (c) the renclave authors
 
-wrk.method = "POST"
-wrk.headers["Content-Type"] = "application/json"
-wrk.headers["Authorization"] = os.getenv("BENCH_AUTHORIZATION")
-wrk.body = os.getenv("BENCH_BODY") or '{"strength":256}'
+-- Makes wrk send each call of a file once, check each answer, and end with the last one.
+--
+-- Arguments: the file, with an Authorization header (or nothing), a tab and a body on each line; a text that each
+-- answer must have; and how often.
 
--- COUNT in the body stands for a number that differs in each request.
-if wrk.body:find("COUNT") then
-  local count = 0
-  function request()
-    count = count + 1
-    return wrk.format(nil, nil, nil, (wrk.body:gsub("COUNT", count)))
+local ffi = require("ffi")
+ffi.cdef([[
+  typedef struct { long seconds, nanoseconds; } moment;
+  int clock_gettime(int clock, moment *now);
+  int getpid(void);
+  int kill(int process, int signal);
+]])
+local MONOTONIC, INTERRUPT = 1, 2
+
+local function now()
+  local moment = ffi.new("moment")
+  ffi.C.clock_gettime(MONOTONIC, moment)
+  return tonumber(moment.seconds) + tonumber(moment.nanoseconds) / 1e9
+end
+
+local calls, sent, answered, mark, marks, began, worker = {}, -1, 0
+
+function setup(thread) worker = thread end
+
+function init(arguments)
+  mark, marks, good = arguments[2], tonumber(arguments[3]), 0
+  wrk.method = "POST"
+  wrk.headers["Content-Type"] = "application/json"
+  for line in io.lines(arguments[1]) do
+    local tab = line:find("\t", 1, true)
+    wrk.headers["Authorization"] = tab > 1 and line:sub(1, tab - 1) or nil
+    calls[#calls + 1] = wrk.format(nil, nil, nil, line:sub(tab + 1))
   end
 end
 
--- BENCH_CALLS names a file with a caller's header and a body on each line, which are sent in turn.
-function init()
-  local calls, place = {}, 0
-  if not os.getenv("BENCH_CALLS") then return end
-  for line in io.lines(os.getenv("BENCH_CALLS")) do
-    local header, body = line:match("(.-)\t(.*)")
-    wrk.headers["Authorization"] = header
-    calls[#calls + 1] = wrk.format(nil, nil, nil, body)
-  end
-  next_call = function()
-    place = place % #calls + 1
-    return calls[place]
-  end
-end
-if os.getenv("BENCH_CALLS") then
-  function request() return next_call() end
+-- wrk only examines the first result, and does not send it. An empty one leaves the connection idle.
+function request()
+  sent = sent + 1
+  if sent == 1 then began = now() end
+  return calls[math.max(sent, 1)] or ""
 end
 
--- Prints one machine-readable line. Times are in microseconds, as in wrk.
-function done(summary, latency, requests)
-  local e = summary.errors
-  io.write(string.format(
-    'figures {"requests":%d,"errors":%d,"p50_us":%d,"p99_us":%d,"max_us":%d}\n',
-    summary.requests, e.connect + e.read + e.write + e.timeout + e.status,
-    latency:percentile(50), latency:percentile(99), latency.max))
+local function count(body)
+  local found, _, last = 0, body:find(mark, 1, true)
+  while last do
+    found = found + 1
+    _, last = body:find(mark, last + 1, true)
+  end
+  return found
+end
+
+function response(status, _, body)
+  answered = answered + 1
+  if status == 200 and count(body) == marks then
+    good = good + 1
+  elseif answered == good + 1 then
+    io.write("first bad answer: ", status, " ", body:sub(1, 500), "\n")
+  end
+  if answered == #calls then
+    seconds = now() - began
+    wrk.thread:stop()
+    ffi.C.kill(ffi.C.getpid(), INTERRUPT)
+  end
+end
+
+-- Prints one machine-readable line.
+function done(summary, latency)
+  io.write(string.format('figures {"good":%d,"late":%d,"seconds":%f,"p50_us":%d,"p99_us":%d}\n', worker:get("good"),
+    summary.errors.timeout, worker:get("seconds") or 0, latency:percentile(50), latency:percentile(99)))
 end

@@ -56,7 +56,7 @@ python3-venv|-|creates the environment for tools from PyPI
 '
 for_bench='
 wrk|wrk|puts load on the servers
-nodejs|node|runs two servers to compare with
+nodejs|node|runs a server to compare with
 python3|python3|runs the benchmark
 python3-venv|-|creates the environment for tools from PyPI
 openssl|openssl|makes a certificate

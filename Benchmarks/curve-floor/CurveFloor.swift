@@ -1,30 +1,23 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// Measures the lower limit for the steps of a ceremony and of key forwarding: each curve operation, and the
-/// verification of an attestation document, alone on one thread.
+/// Measures the lower limit for a signature under rules: each of its three curve operations, alone on one thread.
 ///
 /// Prints one JSON object with the microseconds of each operation in a loop.
 @main
 struct CurveFloor {
     static func main() throws {
         let inputs = try Inputs()
-        let documents = try DocumentInputs()
-        let wallets = WalletInputs()
         let operations: [String: (Int) throws -> Bool] = [
-            "k256_signature": wallets.sign,
-            "pbkdf2": wallets.stretchByLibrary, "own_pbkdf2": wallets.stretch, "derivation": wallets.derive,
-            "key_generation": inputs.generateKey, "point_check": inputs.checkPoint, "agreement": inputs.agree,
-            "signature": inputs.sign, "verification": inputs.verify, "p384_signature": documents.sign,
-            "p384_verification": documents.verifySignature, "document_verification": documents.verifyDocument,
+            "k256_signature": inputs.signForWallet, "signature": inputs.sign, "verification": inputs.verify,
         ]
         let figures = try operations.mapValues(repeatedly)
         print("{\(figures.map { #""\#($0)":\#($1)"# }.sorted().joined(separator: ","))}")
     }
 
-    /// The median of three batches of about a millisecond. A first batch warms up and sets their size.
+    /// The median of three batches of about 10 ms. A first batch warms up and sets their size.
     private static func repeatedly(_ operation: (Int) throws -> Bool) throws -> Double {
-        let count = max(1, Int(1000 / max(try microseconds(4, operation) / 4, 0.1)))
+        let count = max(1, Int(10_000 / max(try microseconds(4, operation) / 4, 0.1)))
         return try (0..<3).map { _ in try microseconds(count, operation) }.sorted()[1] / Double(count)
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CReference
 import Primitives
 
 /// Keys and messages for the operations. They rotate, so that no operation gets the same ones twice in a row.
@@ -33,20 +34,10 @@ struct Inputs {
 
     private func pair(_ number: Int) -> Pair { pairs[number % pairs.count] }
 
-    /// Computes the public point of a scalar, without generating the scalar.
-    func generateKey(_ number: Int) throws -> Bool {
-        try P256.publicPoint(of: pair(number).scalar.span) == pair(number).point
-    }
-
-    /// Whether 65 bytes are a point on the curve.
-    func checkPoint(_ number: Int) -> Bool { P256.isPoint(pair(number).point) }
-
-    /// Computes the x-coordinate of the shared point of two keys.
-    func agree(_ number: Int) throws -> Bool {
-        var shared = [UInt8](repeating: 0, count: P256.scalarBytes)
-        var output = shared.mutableSpan
-        try P256.agree(scalar: pair(number).scalar.span, point: pair(number + 1).point, into: &output)
-        return shared.contains { $0 != 0 }
+    /// One signature by libsecp256k1 alone.
+    func signForWallet(_ number: Int) -> Bool {
+        var signature = [UInt8](repeating: 0, count: 65)
+        return unsafe reference_k256_sign(pair(number).digest, pair(0).scalar, &signature) == 1
     }
 
     /// Signs a digest, with the nonce of RFC 6979.

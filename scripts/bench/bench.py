@@ -20,15 +20,14 @@ import time
 
 sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / name) for name in ("lib", "machine")]
+import bench_calls
 import bench_ceremony
 import bench_fleet
 import bench_forwarding
 import bench_machine
 import bench_network
 import bench_ratios
-import bench_rules
-import bench_seeds
-import bench_wallets
+import bench_signing
 from bench_load import watch_host
 from instances import ROOT, Failure
 
@@ -43,74 +42,34 @@ def measure_network(chosen, _folder):
 
 # The parts of the benchmark: what they measure, and the function that does.
 PARTS = {
-    "requests": ("seeds of renclave and the other servers", bench_seeds.measure),
-    "pair": ("seeds of renclave alone", bench_seeds.measure),
-    "wallets": ("signatures and addresses", bench_wallets.measure),
-    "rules": ("rules, the audit log, tokens and TLS", bench_rules.measure),
-    "ceremony": ("ceremonies and derived seeds", bench_ceremony.measure),
-    "forwarding": ("key forwarding", bench_forwarding.measure),
-    "fleet": ("instances behind HAProxy", bench_fleet.measure),
+    "signing": ("signatures under rules", bench_signing.measure),
+    "calls": ("other calls, TLS and the signer", bench_calls.measure),
+    "ceremony": ("ceremonies", bench_ceremony.measure),
+    "forwarding": ("the start, and key forwarding", bench_forwarding.measure),
+    "fleet": ("a rolling restart behind HAProxy", bench_fleet.measure),
     "network": ("the latency over the TAP interface", measure_network),
     "machine": ("the start of an enclave in a virtual machine", bench_machine.measure),
 }
 
 # What is wanted of which figure.
 GOALS = (
-    ("throughput over bare Hummingbird, 1 connection", "≥ 1", "ratio_bare_c1"),
-    ("throughput over bare Hummingbird, 32 connections", "≥ 1.2", "ratio_bare_c32"),
-    ("throughput over bare Hummingbird, 256 connections", "≥ 1.3", "ratio_bare_c256"),
-    ("CPU per request over bare Hummingbird, 32 connections", "≤ 0.85", "cpu_ratio_bare_c32"),
-    ("CPU per request over HAProxy, 32 connections", "≤ 2.5", "cpu_ratio_haproxy_c32"),
-    ("throughput over node, 1 connection", "≥ 0.9", "ratio_node_c1"),
-    ("the same for the enclave behind a gateway that does no work", "reported", "empty_over_node_c1"),
-    ("throughput over that empty gateway, 1 connection", "≥ 0.8", "ratio_empty_c1"),
-    ("throughput over node, 32 connections", "> 1", "ratio_node_c32"),
-    ("throughput over node, 256 connections", "> 1", "ratio_node_c256"),
-    ("p99 over p50, 32 connections", "≤ 2", "p99_over_p50_c32"),
-    ("resident memory of both processes after the runs, MB", "< 50", "rss_mb_total"),
-    ("of that, not shared with the page cache, MB", "≤ 12", "private_mb_total"),
-    ("ready after start, ms", "≤ 60", "startup_ms"),
-    ("errors of renclave: sockets, time-outs, no 2xx", "= 0", "errors"),
-    ("CPU of a signature over a random seed and libsecp256k1's signature", "≤ 1.3", "sign_warm_ratio"),
-    ("CPU of a signature with a cold wallet over libcrypto's PBKDF2", "≤ 1.2", "sign_cold_ratio"),
-    ("the same, over the enclave's faster PBKDF2", "reported", "sign_cold_own_ratio"),
-    ("signatures a second over node with libsecp256k1", "> 1.5", "sign_ratio_node"),
-    ("CPU of 100 addresses over 100 derivations", "≤ 1.5", "addresses_ratio"),
-    ("errors of signatures and addresses", "= 0", "wallet_errors"),
-    # The caller's and the entry's signature alone cost more than a whole call without them.
-    ("CPU of a signature with caller, 50 rules and account, over without", "reported", "rules_ratio"),
-    ("the same, over without plus its two operations on P-256", "≤ 1.6", "rules_floor_ratio"),
-    ("CPU of a signature with a budget, over the same rule without", "≤ 1.05", "budget_ratio"),
+    ("CPU of a signature, over a plain request plus three curve operations", "≤ 1.25", "single_cpu_ratio"),
+    ("signatures a second in batches of 100, over Node.js", "≥ 1.5", "batch_node_ratio"),
+    ("CPU for each signature of a batch, over one by libsecp256k1", "≤ 2", "batch_cpu_ratio"),
+    ("signatures a second over 5,000 wallets, over one wallet", "≥ 0.9", "wallets_ratio"),
+    ("p99 while 1000-input PSBTs are signed, over p99 alone", "≤ 3", "latency_ratio"),
+    ("CPU of a signature with ten times the rules", "≤ 1.2", "tenfold_rules_ratio"),
+    ("CPU of a signature with ten times the addresses in a list", "≤ 1.2", "tenfold_addresses_ratio"),
+    ("CPU of a signature with ten times the entries in the log", "≤ 1.2", "tenfold_log_ratio"),
+    ("resident memory of both processes with a full cache, MB", "< 50", "memory_mb"),
+    ("the same after batches on all connections, MB", "reported", "memory_after_batches_mb"),
+    ("signatures a second with TLS, over without", "≥ 0.75", "tls_ratio"),
     ("latency of a signature through the signer, over a direct call", "≤ 1.5", "signer_ratio"),
-    # The libraries for TLS have a fixed cost on both sides, so this ratio falls when the gateway gets faster.
-    ("throughput with TLS over without", "≥ 0.75", "tls_ratio"),
-    ("throughput with a token over without", "≥ 0.95", "token_ratio"),
-    ("errors with rules, tokens and TLS", "= 0", "rules_errors"),
-    ("genesis 2 of 3 over its curve operations", "≤ 2", "genesis_2of3_ratio"),
-    # Shares need so few operations that the call over two sockets takes longer. What is left to gain is the rest.
-    ("sealed shares 2 of 3 over their curve operations", "reported", "inject_sealed_2of3_ratio"),
-    ("sealed shares 2 of 3 without their curve operations, ms", "≤ 2", "inject_sealed_2of3_rest_ms"),
-    ("plain shares 2 of 3 over their curve operations", "reported", "inject_2of3_ratio"),
-    ("plain shares 2 of 3 without their curve operations, ms", "≤ 1.5", "inject_2of3_rest_ms"),
-    ("genesis 7 of 7, p50, ms", "< 10", "genesis_7of7_ms"),
-    # Each derived seed has a line in the log, and two more fields each way.
-    ("derived over random seeds, 32 connections", "≥ 0.8", "derived_over_random_c32"),
-    ("errors of derived and random seeds", "= 0", "derived_errors"),
-    ("export and injection over their curve operations", "≤ 1.5", "forwarding_both_ratio"),
-    ("a document verified, over its six verifications", "≤ 1.12", "document_ratio"),
-    ("export, p50, ms", "reported", "forwarding_export_p50_ms"),
-    ("injection, p50, ms", "reported", "forwarding_injection_p50_ms"),
-    ("attestation documents verified per second, one thread", "reported", "documents_per_second"),
+    ("genesis 7 of 7, ms", "< 10", "genesis_7of7_ms"),
+    ("ready after start, ms", "≤ 60", "startup_ms"),
     ("from an empty start to ready with the key, ms", "< 1000", "join_ms"),
-    ("derived seeds through HAProxy, 1 instance, requests/s", "reported", "fleet_per_second_1"),
-    ("throughput of 2 instances over 1, on this machine's cores", "reported", "fleet_ratio_2"),
-    ("throughput of 3 instances over 1, on this machine's cores", "reported", "fleet_ratio_3"),
-    ("CPU per request of 3 instances over 1, with HAProxy", "≤ 1.1", "fleet_cpu_ratio_3"),
-    ("the same for servers with a constant answer", "reported", "fleet_constant_ratio_3"),
-    ("the first of these over the second", "≤ 1.1", "fleet_over_constant"),
     ("without a ready instance in a rolling restart, ms", "= 0", "fleet_without_ready_ms"),
     ("requests that failed in a rolling restart", "= 0", "fleet_restart_failed"),
-    ("errors through HAProxy", "= 0", "fleet_errors"),
     ("round trip over the TAP interface, p50, µs", "< 1000", "network_tap_p50_us"),
     ("round trip over the TAP interface, p99, µs", "< 1000", "network_tap_p99_us"),
     ("round trip over loopback, p50, µs", "reported", "network_loopback_p50_us"),
@@ -118,12 +77,8 @@ GOALS = (
     ("first answer of a virtual machine with Debian's kernel, s", "reported", "machine_first_answer_s_debian"),
     ("from a listening enclave to the gateway's first answer, ms", "≤ 1000", "machine_found_ms"),
 )
-# Some machines miss these goals even with servers that do no work. For each: the figure of those servers, and the goal
-# that then applies instead.
-SUBSTITUTES = {"ratio_node_c1": ("empty_over_node_c1", "ratio_empty_c1"),
-               "fleet_cpu_ratio_3": ("fleet_constant_ratio_3", "fleet_over_constant")}
-# A busy host doubles p99, and no second server cancels that.
-NOT_RECORDED = {"p99_over_p50_c32"}
+# A busy host can double p99 in one load and spare the other.
+NOT_RECORDED = {"latency_ratio"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
 
 
@@ -133,32 +88,34 @@ def options():
     for part, (words, _) in PARTS.items():
         alone.add_argument(f"--{part}-only", dest="only", action="store_const", const=part,
                            help=f"measure only {words}, and write no report file")
-    parser.add_argument("--seconds", type=int, default=2, help="seconds of each load in a round")
-    parser.add_argument("--rounds", type=int, default=5)
+    alone.add_argument("--figure", action="append", choices=bench_signing.FIGURES,
+                       help="measure only this figure of signatures; can be repeated")
+    parser.add_argument("--seconds", type=float, default=0.5, help="seconds of each load in a round, at most 10")
+    parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--record", action="store_true", help="record the ratios, for later runs to compare with")
-    parser.add_argument("--bin-dir", type=pathlib.Path, default=ROOT / ".build/release")
-    return parser.parse_args()
+    parser.add_argument("--bin-dir", type=pathlib.Path, default=ROOT / ".build/release",
+                        help="the folder of the executables")
+    chosen = parser.parse_args()
+    # Calls are signed before their turn, and a caller's signature is valid for a minute.
+    if not 0 < chosen.seconds <= 10 or chosen.rounds < 1:
+        parser.error("--seconds must be above 0 and at most 10, and --rounds at least 1")
+    chosen.only = "signing" if chosen.figure else chosen.only
+    chosen.bin_dir = chosen.bin_dir.resolve()
+    return chosen
 
 
 def is_met(wanted: str, value: float) -> bool:
+    """Whether a figure meets its goal.
+
+    >>> [is_met("≤ 1.25", 1.25), is_met("≤ 1.25", 1.26), is_met("≥ 1.5", 1.49), is_met("< 50", 50)]
+    [True, False, False, False]
+    """
     relation, _, limit = wanted.partition(" ")
     return RELATIONS[relation](value, float(limit))
 
 
 def goals_for(figures: dict) -> list[tuple[str, str, str]]:
-    """The goals of these figures. Of a goal and its substitute, one is only reported.
-
-    >>> fleet = {"fleet_cpu_ratio_3": 1.3, "fleet_over_constant": 1}
-    >>> [[wanted for _, wanted, _ in goals_for(fleet | {"fleet_constant_ratio_3": idle})] for idle in (1.1, 1.2)]
-    [['≤ 1.1', 'reported', 'reported'], ['reported', 'reported', '≤ 1.1']]
-    """
-    unused = set()
-    for _, wanted, field in GOALS:
-        if field in SUBSTITUTES:
-            idle, substitute = SUBSTITUTES[field]
-            unused.add(field if idle in figures and not is_met(wanted, figures[idle]) else substitute)
-    return [(name, "reported" if field in unused else wanted, field) for name, wanted, field in GOALS
-            if field in figures]
+    return [goal for goal in GOALS if goal[2] in figures]
 
 
 def fallen(figures: dict) -> set[str]:
@@ -169,8 +126,8 @@ def fallen(figures: dict) -> set[str]:
 
 
 def has_errors(figures: dict) -> bool:
-    errors = ("errors", "wallet_errors", "rules_errors", "derived_errors", "fleet_errors", "fleet_restart_failed")
-    return any(figures.get(name) for name in errors)
+    """In all other parts, a request that fails ends the benchmark."""
+    return bool(figures.get("fleet_restart_failed"))
 
 
 def measure_part(part: str, chosen: argparse.Namespace) -> tuple[dict, set[str]]:
@@ -190,7 +147,7 @@ def measure_part(part: str, chosen: argparse.Namespace) -> tuple[dict, set[str]]
 
 def print_goals(figures: dict, worse: set[str]) -> None:
     recorded = bench_ratios.recorded()
-    print(f"\n{'goal':66} {'wanted':>8} {'measured':>9} {'middle half':>12} {'recorded':>8}")
+    print(f"\n{'goal':68} {'wanted':>8} {'measured':>9} {'middle half':>12} {'recorded':>8}")
     for name, wanted, field in goals_for(figures):
         value, limit = figures[field], wanted.partition(" ")[2]
         verdict = "" if not limit else "met" if is_met(wanted, value) else "NOT MET"
@@ -199,7 +156,7 @@ def print_goals(figures: dict, worse: set[str]) -> None:
             verdict = "missed within the noise"
         if field in worse:
             verdict += ", WORSE THAN RECORDED"
-        print(f"{name:66} {wanted:>8} {round(value, 2):9} {spread:>12} {recorded.get(field, ''):8}  {verdict}".rstrip())
+        print(f"{name:68} {wanted:>8} {round(value, 2):9} {spread:>12} {recorded.get(field, ''):8}  {verdict}".rstrip())
     if not recorded:
         print(f"Nothing is recorded for {bench_ratios.machine()}. To record: make bench ARGS=--record")
 
@@ -207,11 +164,12 @@ def print_goals(figures: dict, worse: set[str]) -> None:
 def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers are stopped
     chosen = options()
+    os.environ["RENCLAVE_BIN_DIR"] = str(chosen.bin_dir)
     figures = {"seconds": chosen.seconds, "rounds": chosen.rounds, "machine": {
         "cores": os.cpu_count(), "kernel": platform.release(), "architecture": platform.machine()}}
     worse, stolen_share = set(), watch_host()
     for part in PARTS:
-        if chosen.only == part or (chosen.only is None and part != "pair"):
+        if chosen.only in (part, None):
             more, more_worse = measure_part(part, chosen)
             figures |= more
             worse |= more_worse

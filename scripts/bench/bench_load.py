@@ -3,7 +3,8 @@
 """Load servers with wrk, and compare them.
 
 The speed of a shared machine can change by half from one second to the next. So the loads of a comparison take short
-turns, in which each meets the same conditions. Between its turns, a load's wrk is paused.
+turns, and a ratio compares turns of the same round. A turn's calls are made and signed before it. Each is sent once,
+and each answer is checked.
 """
 
 import collections
@@ -14,100 +15,72 @@ import os
 import pathlib
 import random
 import re
-import signal
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable
-from statistics import mean, median
+from statistics import median
 
-from bench_ratios import Ratio, rounds_that_count
-from instances import ENVIRONMENT, ROOT, Failure, Server, wait_until
+from bench_ratios import Ratio
+from instances import ENVIRONMENT, PATIENCE, ROOT, Failure, Server
 
-RANDOM_SEED = '{"strength":256}'
-DERIVED_SEED = '{"strength":256,"seed_type":"bench","seed_data":"wallet-1"}'
-TURN = 0.1  # seconds
-DISTURBED = 0.004  # share of stolen time; in one second on two cores, less than one clock tick
+CONNECTIONS = 32
+LEAST_CALLS = 3 * CONNECTIONS
+SIGNED = '"signed_transaction":"0x02'
 
 
 @dataclasses.dataclass
 class Load:
-    """Requests to the first of some servers. The CPU time of all of them counts."""
+    """Calls to a server. Each answer must have `mark` once for each of the call's `results`."""
 
-    servers: list[Server]
-    route: str = "/generate-seed"
-    body: str = RANDOM_SEED
-    connections: int = 32
-    authorization: Callable[[], str] | None = None
-    before_turn: Callable[[], None] = lambda: None
-    calls: Callable[[], pathlib.Path] | None = None  # writes different signed calls, as Benchmarks/post.lua reads them
+    server: Server
+    route: str
+    body: Callable[[], str]
+    header: Callable[[str, str], str] = lambda _route, _body: ""
+    mark: str = SIGNED
+    results: int = 1
+    beside: Callable[[], contextlib.AbstractContextManager] = contextlib.nullcontext  # runs during each turn
 
     def cpu_seconds(self) -> collections.Counter:
         """User and system time so far, by the name of the process."""
-        total = collections.Counter()
-        for server in self.servers:
-            for name, process in server.processes.items():
-                total[name] += time.clock_gettime(~process.pid << 3 | 2)  # as clock_getcpuclockid(3) names the clock
-        return total
+        # As clock_getcpuclockid(3) names the clock.
+        return collections.Counter({name: time.clock_gettime(~process.pid << 3 | 2)
+                                    for name, process in self.server.processes.items()})
 
-    def is_idle(self) -> bool:
-        """Whether all threads sleep."""
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            return all(b") S " in file.read_bytes() for server in self.servers for process in server.processes.values()
-                       for file in pathlib.Path(f"/proc/{process.pid}/task").glob("*/stat"))
-        return False
-
-
-class Run(contextlib.AbstractContextManager):
-    """One wrk, and what its turns have taken."""
-
-    def __init__(self, load: Load) -> None:
-        self.load, self.seconds, self.cpu = load, 0.0, collections.Counter()
-        self.wrk: subprocess.Popen | None = None
-
-    def __exit__(self, *_: object) -> None:
-        if self.wrk:
-            with self.wrk:
-                self.wrk.kill()
-
-    def start(self) -> subprocess.Popen:
-        load = self.load
-        given = {"BENCH_BODY": load.body}
-        if load.authorization:
-            given["BENCH_AUTHORIZATION"] = load.authorization()
-        if load.calls:
-            given["BENCH_CALLS"] = str(load.calls())
-        return subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL",
-             "wrk", "-t1", f"-c{load.connections}", "-d1h", "--timeout", "5s", "-s", ROOT / "Benchmarks/post.lua",
-             load.servers[0].url + load.route], stdout=subprocess.PIPE, text=True, env=ENVIRONMENT | given)
-
-    def turn(self, seconds: float, is_last: bool) -> None:
-        """Send requests for a while, and wait for their answers."""
-        self.load.before_turn()
-        before, began = self.load.cpu_seconds(), time.perf_counter()
-        self.wrk = self.wrk or self.start()
-        self.wrk.send_signal(signal.SIGCONT)
-        time.sleep(seconds)
-        self.wrk.send_signal(signal.SIGINT if is_last else signal.SIGSTOP)
-        if is_last:
-            # wrk takes up to 0.1 s to notice. Its statistics come after that, and must not count.
-            threads = pathlib.Path(f"/proc/{self.wrk.pid}/task")
-            wait_until("wrk ends", lambda: len([*threads.glob("*")]) <= 1)
-        wait_until("the servers are idle", self.load.is_idle, interval=0.0005)
-        self.seconds += time.perf_counter() - began
-        self.cpu.update(self.load.cpu_seconds() - before)
-        if is_last:
-            self.wrk.wait()
-
-    def figures(self) -> dict:
-        said = self.wrk.stdout.read()
+    def turn(self, calls: int) -> dict:
+        """Make this many calls. Rate and CPU are those of one result, the latencies those of one call."""
+        with tempfile.NamedTemporaryFile("w") as file:
+            bodies = (self.body() for _ in range(calls))
+            file.writelines(f"{self.header(self.route, body)}\t{body}\n" for body in bodies)
+            file.flush()
+            with self.beside():
+                before = self.cpu_seconds()
+                said = subprocess.run(
+                    ["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{PATIENCE}s", "--timeout", "10s", "-s",
+                     ROOT / "Benchmarks/post.lua", self.server.url + self.route, "--", file.name, self.mark,
+                     str(self.results)], stdout=subprocess.PIPE, text=True, env=ENVIRONMENT, check=False).stdout
+                cpu = self.cpu_seconds() - before
         found = re.search(r"^figures (.+)", said, re.MULTILINE)
         run = json.loads(found[1]) if found else {}
-        if not run.get("requests"):
-            raise Failure(f"wrk got no answer of {self.load.servers[0].name}: {said}")
-        cpu_us = {name: seconds * 1e6 / run["requests"] for name, seconds in self.cpu.items()}
-        return run | {"per_second": run["requests"] / self.seconds, "cpu_us": cpu_us,
+        if run.get("good") != calls or run["late"]:
+            raise Failure(f"{self.server.name} did not answer all {calls} calls of {self.route} well:\n{said}")
+        cpu_us = {name: seconds * 1e6 / calls / self.results for name, seconds in cpu.items()}
+        return run | {"per_second": calls * self.results / run["seconds"], "cpu_us": cpu_us,
                       "cpu_us_total": sum(cpu_us.values())}
+
+    def fill(self, results: int) -> None:
+        """Get at least this many results, in turns that end while their callers' signatures are valid."""
+        calls = -(-results // self.results)
+        most = 2500 if self.results == 1 else 250
+        for done in range(0, calls, most):
+            self.turn(max(min(most, calls - done), LEAST_CALLS))
+
+    def calls_in(self, seconds: float) -> int:
+        """Warm up, and return how many calls take about this long."""
+        calls = LEAST_CALLS
+        for share in 0.25, 1:
+            calls = max(LEAST_CALLS, round(share * seconds * calls / self.turn(calls)["seconds"]))
+        return calls
 
 
 def watch_host() -> Callable[[], float]:
@@ -119,59 +92,25 @@ def watch_host() -> Callable[[], float]:
     return lambda: (stolen_seconds() - before) / (time.perf_counter() - began)
 
 
-def least_disturbed(count: int, tries: int, measure: Callable[[], dict[str, dict]]) -> list[dict[str, dict]]:
-    """Measure until enough rounds are undisturbed, or the tries are used up. Return the least disturbed rounds.
+def compare(loads: dict[str, Load], rounds: int, seconds: float, floor: Callable[[], dict] = dict,
+            calls: int | None = None) -> dict[str, list[dict]]:
+    """Print and return each load's figures for each round. `floor` measures other work after each turn.
 
-    Stolen time slows a chain of processes more than a single one, so taking turns does not cancel it."""
-    rounds = []
-    while len(rounds) < tries and sum(stolen < DISTURBED for stolen, _ in rounds) < count:
-        stolen_share = watch_host()
-        runs = measure()
-        rounds.append((stolen_share(), runs))
-    kept = rounds_that_count(rounds, count)
-    print(f"kept {len(kept)} of {len(rounds)}, with {median(stolen for stolen, _ in kept):.1%} of stolen time",
-          flush=True)
-    return [runs for _, runs in kept]
-
-
-def alone(load: Load) -> dict:
-    """The figures of one second without a pause, which the times of single requests need."""
-    with Run(load) as run:
-        run.turn(1, is_last=True)
-        return run.figures()
-
-
-def one_round(loads: dict[str, Load], seconds: int, floor: Callable[[], dict]) -> dict[str, dict]:
-    unpaused = {name: alone(load) for name, load in loads.items()}
-    with contextlib.ExitStack() as stack:
-        runs, floors = {name: stack.enter_context(Run(load)) for name, load in loads.items()}, []
-        for left in reversed(range(round(seconds / TURN))):
-            for run in random.sample([*runs.values()], len(runs)):
-                run.turn(TURN, is_last=not left)
-            floors.append(floor())
-        figures = {name: run.figures() for name, run in runs.items()}
-    floor_us = {name: 1000 * mean(each[name] for each in floors) for name in floors[0]}
-    return {name: run | {key: unpaused[name][key] for key in ("p50_us", "p99_us", "max_us")}
-            | {"errors": run["errors"] + unpaused[name]["errors"], "floor_us": floor_us}
-            for name, run in figures.items()}
-
-
-def compare(loads: dict[str, Load], rounds: int, seconds: int, floor: Callable[[], dict] = dict) -> dict[str, list]:
-    """Return each load's figures for each round. `floor` measures milliseconds of other work between the turns."""
-    print(f"{rounds} rounds of: {'; '.join(loads)}", flush=True)
-    each = least_disturbed(rounds, 2 * rounds, lambda: one_round(loads, seconds, floor))
-    return {name: [figures[name] for figures in each] for name in loads}
-
-
-def ratio(runs, others, key="per_second"):
-    """The median of the ratios of each round."""
-    return Ratio(run[key] / other[key] for run, other in zip(runs, others))
-
-
-def print_runs(runs):
-    print(f"\n{'server':20} {'requests/s':>10} {'p50 ms':>8} {'p99 ms':>8} {'max ms':>8} {'errors':>6}  CPU µs/request")
+    A turn has as many calls as take `seconds`, or else `calls`."""
+    counts = {name: calls or load.calls_in(seconds) for name, load in loads.items()}
+    runs = {name: [] for name in loads}
+    for _ in range(rounds):
+        for name in random.sample([*loads], len(loads)):
+            runs[name].append(loads[name].turn(counts[name]) | {"floor_us": floor()})
+    print(f"\n{'load':24} {'a second':>9} {'p50 ms':>8} {'p99 ms':>8}  CPU µs for each")
     for name, each in runs.items():
-        p50, p99, longest = (median(run[key] for run in each) / 1000 for key in ("p50_us", "p99_us", "max_us"))
+        p50, p99 = (median(run[key] for run in each) / 1000 for key in ("p50_us", "p99_us"))
         cpu = ", ".join(f"{part} {median(run['cpu_us'][part] for run in each):.1f}" for part in each[0]["cpu_us"])
-        print(f"{name:20} {median(run['per_second'] for run in each):10.0f} {p50:8.2f} {p99:8.2f} {longest:8.2f}"
-              f" {sum(run['errors'] for run in each):6}  {median(run['cpu_us_total'] for run in each):.1f} ({cpu})")
+        print(f"{name:24} {median(run['per_second'] for run in each):9.0f} {p50:8.2f} {p99:8.2f}"
+              f"  {median(run['cpu_us_total'] for run in each):.1f} ({cpu})", flush=True)
+    return runs
+
+
+def ratio(runs: list[dict], others: list[dict], key: str = "per_second") -> Ratio:
+    """The median of the ratios of each round."""
+    return Ratio(run[key] / other[key] for run, other in zip(runs, others, strict=True))

@@ -28,17 +28,6 @@ class Ratio(float):
         return ratio
 
 
-def rounds_that_count(rounds: list[tuple[float, dict]], count: int) -> list[tuple[float, dict]]:
-    """Those with the least stolen time, and all that had errors.
-
-    >>> good, bad = {"a": {"errors": 0}, "b": {"errors": 0}}, {"a": {"errors": 0}, "b": {"errors": 1}}
-    >>> [stolen for stolen, _ in rounds_that_count([(0.4, bad), (0.3, good), (0.1, good), (0.2, good)], 2)]
-    [0.1, 0.2, 0.4]
-    """
-    ordered = sorted(rounds, key=lambda each: each[0])
-    return ordered[:count] + [each for each in ordered[count:] if any(run["errors"] for run in each[1].values())]
-
-
 def machine() -> str:
     """The kind of this machine. Ratios differ between kinds by more than the tolerance."""
     facts = dict(re.findall(r"^([\w ]+?)\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text(), re.MULTILINE))

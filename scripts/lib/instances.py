@@ -161,7 +161,7 @@ class Server:
 class Instance(Server):
     """An enclave and its gateway."""
 
-    _trust: ssl.SSLContext | None = None
+    trust: ssl.SSLContext | None = None
 
     def __init__(self, name, folder, bin_dir, settings=None):
         commands = {"enclave": [bin_dir / "renclave-enclave-dev"], "gateway": [bin_dir / "renclave-host"]}
@@ -172,10 +172,10 @@ class Instance(Server):
         name = self._log.with_suffix("")
         make_certificate(name)
         self.settings |= {"TLS_CERT_FILE": f"{name}.crt", "TLS_KEY_FILE": f"{name}.key"}
-        self.url, self._trust = f"https://127.0.0.1:{self.port}", ssl.create_default_context(cafile=f"{name}.crt")
+        self.url, self.trust = f"https://127.0.0.1:{self.port}", ssl.create_default_context(cafile=f"{name}.crt")
 
     def is_ready(self):
-        return ask(self.port, "GET", "/readyz", tls=self._trust)[0] == 200
+        return ask(self.port, "GET", "/readyz", tls=self.trust)[0] == 200
 
 
 class Quorum:
