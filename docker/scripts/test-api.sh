@@ -94,6 +94,13 @@ for call in generate-seed validate-seed enclave/{genesis-boot,inject-shares,boot
     post "/$call" '{"no_such_field":1}'
     refuse "$call: an unknown field" 400 unknown_field '.field == "no_such_field"'
 done
+# An instance with rules asks for the caller first, and one without a key may ask for that.
+post /sign/batch '{"requests":[]}'
+case $status in
+    401) refuse "a batch without a caller" 401 caller_required ;;
+    409) refuse "a batch needs the quorum key" 409 wrong_state ;;
+    *) refuse "an empty batch" 400 out_of_range '.field == "requests"' ;;
+esac
 while IFS='|' read -r code reason method path header; do
     ask "$method" "$path" -H "$header"
     refuse "$method $path${header:+ with $header}" "$code" "$reason"

@@ -23,6 +23,7 @@ ANSWERS = (
     ("GET", "/generate-seed", None, 405, "method_not_allowed"),
     ("POST", "/generate-seed", '{"strenght":128}', 400, "unknown_field"),
     ("POST", "/sign", "{}", 400, "missing_field"),
+    ("POST", "/sign/batch", "{}", 400, "missing_field"),
     ("GET", "/metrics", None, 403, "not_balanced"),
     ("POST", "/enclave/genesis-boot", "{}", 403, "not_balanced"),
     ("POST", "/enclave/boot-standard", "{}", 403, "not_balanced"),

@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 
 import pytest
+from audit_chain import verified_entries
 from instances import wait_until
 from needs import needs_root
 from rules_trial import SMALL, entries, payment
@@ -82,6 +83,70 @@ def test_each_answer_has_its_own_entry_if_a_process_is_killed(trial, instance, c
     trial.run(instance.url, f"{VERIFY} --head " + " ".join(f"--receipt '{json.dumps(each)}'" for each in receipts))
     for each in receipts, entries(instance):
         assert len({(one["run"], one["number"]) for one in each}) == len(each)
+
+
+@needs_root("only root can trace the processes")
+@pytest.mark.parametrize(("name", "calls"), [
+    ("enclave", "write,writev,sendto,sendmsg"), ("gateway", "read,recvfrom,recvmsg"), ("gateway", "fdatasync")])
+def test_each_signature_of_a_batch_has_its_entry_if_a_process_is_killed(trial, instance, caller, name, calls):
+    answers, log = [], trial.folder / "first.jsonl"
+
+    def pay():
+        requests = [payment(nonce=10 * len(answers) + number) for number in range(10)]
+        status, answer = caller.ask("/sign/batch", {"requests": requests})
+        answers.extend([answer] * (status == 200))
+        return status == 200
+
+    assert pay()
+    with concurrent.futures.ThreadPoolExecutor() as pool, stopped_at(instance.processes[name], calls, 3) as has_stopped:
+        paying = pool.submit(lambda: all(iter(pay, False)))
+        try:
+            wait_until(f"the {name} stops at {calls}", has_stopped)
+        finally:
+            instance.kill(name)
+    paying.result()
+    if calls == "fdatasync":  # as after a loss of power: only a part of the last batch has reached the disk
+        log.write_bytes(b"".join(log.read_bytes().splitlines(keepends=True)[:-3])[:-20])
+    instance.start(name)
+    instance.wait()
+    if name == "enclave":
+        trial.unlock(instance)
+        trial.run(instance.url, "renclave rules load rules.json")
+    assert pay()
+    logged = {(entry["run"], entry["number"]): entry.get("transaction_id") for entry in verified_entries(log)}
+    for answer in answers:
+        run, last = answer["receipt"]["run"], answer["receipt"]["number"]
+        assert [logged[run, number] for number in range(last - 9, last + 1)] == [
+            result["transaction_id"] for result in answer["results"]]
+    trial.run(instance.url, f"{VERIFY} --head")
+
+
+def test_no_signature_of_a_batch_leaves_while_only_some_of_its_entries_fit_on_the_disk(trial, instance, caller):
+    gateway, log = instance.processes["gateway"].pid, trial.folder / "first.jsonl"
+    caller.call("/sign", **payment())
+    before = resource.prlimit(gateway, resource.RLIMIT_FSIZE, (log.stat().st_size + 3000, resource.RLIM_INFINITY))
+    refusal = caller.refuses("audit_unavailable", "/sign/batch", requests=[payment(nonce=n) for n in range(20)])
+    assert "results" not in refusal
+    resource.prlimit(gateway, resource.RLIMIT_FSIZE, before)
+    wait_until("it signs again", lambda: caller.ask("/sign", payment())[0] == 200, 0.05)
+    verified_entries(log)
+    trial.run(instance.url, f"{VERIFY} --head")
+
+
+def test_a_gateway_cuts_a_batch_without_its_signature_off_the_end_of_its_log(trial, instance, caller):
+    log = trial.folder / "first.jsonl"
+    caller.call("/sign/batch", requests=[payment(nonce=nonce) for nonce in range(4)])
+    instance.stop("gateway")
+    whole = log.read_text()
+    unsigned = [line for line in whole.splitlines(keepends=True) if "signature" not in json.loads(line)]
+    log.write_text(whole + "".join(unsigned)[:-20])
+    trial.run("", VERIFY, 1)
+    instance.start("gateway")
+    instance.wait()
+    caller.call("/sign", **payment())
+    assert log.read_text().startswith(whole)
+    assert [entry["kind"] for entry in verified_entries(log)].count("signature") == 5
+    trial.run(instance.url, f"{VERIFY} --head")
 
 
 def test_a_removed_file_stops_signatures_and_a_new_file_continues_it(trial, instance, caller):

@@ -39,7 +39,8 @@ def test_a_replayed_call_gets_the_same_signature_and_another_receipt(instance, m
     assert first["signed_transaction"] == replayed["signed_transaction"] and first["receipt"] != replayed["receipt"]
 
 
-@pytest.mark.parametrize("route", ["/sign", "/wallets", "/wallets/export", "/derive-address", "/derive-account"])
+@pytest.mark.parametrize("route", ["/sign", "/sign/batch", "/wallets", "/wallets/export", "/derive-address",
+                                   "/derive-account"])
 @pytest.mark.parametrize("has_context", [False, True])
 def test_every_wallet_call_needs_a_caller(instance, route, has_context):
     assert on_socket(instance, route, BODY, None, has_context=has_context) == "caller_required"

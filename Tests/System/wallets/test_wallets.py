@@ -25,6 +25,7 @@ from wallet_trial import Wallet
 
 PHRASE = bip39.mnemonic_from_bytes(hashlib.sha256(b"test-wallets").digest())
 FIRST = "m/44'/60'/0'/0/0"
+CACHE = 16
 
 
 def sealed(instance, phrase=PHRASE, **more):
@@ -38,8 +39,8 @@ def trial(folder, development_ceremony):
 
 @pytest.fixture
 def instance(trial):
-    """It has neither rules nor an audit log."""
-    with trial.unlocked("first") as instance:
+    """It has neither rules nor an audit log, and a small cache."""
+    with trial.unlocked("first", WALLET_CACHE=str(CACHE)) as instance:
         yield instance
 
 
@@ -241,6 +242,8 @@ def canary(trial, instance):
             wallet.call("/derive-account", chain="bitcoin"), wallet.call("/sign", chain="solana", message="a"),
             wallet.call("/sign", chain="bitcoin", transaction=str(wallet_chains.psbt_of(wallet, source, [84, 86]))),
             *(wallet.call("/sign", chain="ethereum", message="a") for _ in range(2)),
+            wallet.call("/sign/batch", requests=[{"chain": "ethereum", "message": "a"} | source for source in (
+                {}, wallet.source, {"seed_phrase": phrase}, {"seed_phrase": phrase + " zoo"})]),
             *(Wallet(instance).ask("/sign", {"chain": "ethereum", "message": "a", "seed_phrase": each})
               for each in (phrase, phrase + " zoo", [phrase]))]
     secrets = [entropy, wallet.seed[:32], wallet.seed[32:], phrase[20:60].encode(), passphrase.encode()]
@@ -267,7 +270,7 @@ def test_no_phrase_entropy_or_seed_stays_in_memory_and_no_key_after_its_eviction
     except PermissionError:
         pytest.skip("only root may read the enclave's memory")
     assert not found(secrets), found(secrets)
-    for number in range(128):
+    for number in range(CACHE):
         Wallet(instance).call("/derive-address", chain="ethereum", seed_type="other", seed_data=str(number))
     assert not found(private), found(private)
 
