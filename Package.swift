@@ -143,7 +143,7 @@ let package = Package(
             name: "EnclaveCommand",
             dependencies: [
                 "Attestation", "EnclaveCore", "CLinux", "CMachine", "Primitives", "ProcessStart", "Protocol", "Quorum",
-                "SecretMemory", "SeedWords", "Settings", "StructuredLog", "TextFormats",
+                "SecretMemory", "SeedWords", "Settings", "StructuredLog", "TextFormats", "Wallets",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
             ]

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Primitives
 package import Protocol
 package import Quorum
 package import TextFormats
@@ -64,18 +63,6 @@ package struct AuditEvent: Equatable, Sendable {
         self.facts = facts
         self.document = document
     }
-
-    /// The JSON whose SHA-256 is the entry's hash.
-    fileprivate func json(run: [UInt8], number: UInt64, previous: [UInt8]) -> [UInt8] {
-        JSONValue.fields([
-            "run": .hex(run), "number": .number(number), "time_ms": .number(time), "kind": .string(kind.rawValue),
-            "caller": decision.caller.map(JSONValue.string), "rule": decision.rule.map(JSONValue.string),
-            "operation": decision.operation.map(JSONValue.hex), "text": .string(text),
-            "wallet_id": facts.wallet.map(JSONValue.hex), "transaction_id": facts.transaction.map(JSONValue.string),
-            "intent": facts.intent, "charged": facts.charged, "note": facts.note.map(JSONValue.string),
-            "document": document.map { .string(Base64.encode($0)) }, "previous": .hex(previous),
-        ]).compact()
-    }
 }
 
 /// One line of the audit log.
@@ -87,22 +74,12 @@ package struct AuditEntry: Sendable {
     /// Without its line feed.
     package let line: [UInt8]
 
-    /// Makes and signs an entry.
-    package init(_ event: AuditEvent, number: UInt64, previous: [UInt8], key: QuorumKeyPair) throws {
-        let json = event.json(run: key.publicKey.run, number: number, previous: previous)
-        self.init(event, previous, json, try Receipt(number: number, hash: SHA256.digest(json), key: key))
-    }
-
-    private init(_ event: AuditEvent, _ previous: [UInt8], _ json: [UInt8], _ receipt: Receipt) {
-        (self.event, self.previous, self.receipt) = (event, previous, receipt)
-        line =
-            Array(json[..<(json.count - 1)])
-            + Array(#","hash":"\#(Hex.encode(receipt.hash))","signature":"\#(Hex.encode(receipt.signature))"}"#.utf8)
-    }
+    /// False for an entry of a batch that only a later entry's signature covers. Its receipt has an empty signature.
+    package var hasSignature: Bool { !receipt.signature.isEmpty }
 
     /// Reads a line; nil unless it has exactly the bytes that an enclave writes. The signature is not verified.
     package init?(line: [UInt8]) {
-        guard let value = try? JSONValue(parsing: line), let receipt = Receipt(value) else { return nil }
+        guard let value = try? JSONValue(parsing: line), let receipt = Receipt(ofEntry: value) else { return nil }
         func text(_ name: String) -> String? {
             if case .string(let text) = value.member(name) { text } else { nil }
         }
@@ -122,9 +99,12 @@ package struct AuditEntry: Sendable {
         let event = AuditEvent(
             kind, at: Int64(clamping: time.magnitude), text("text") ?? "", decision, facts: facts,
             document: digits.isEmpty ? nil : Base64.decode(digits.span))
-        let json = event.json(run: receipt.run, number: receipt.number, previous: previous)
-        self.init(event, previous, json, receipt)
-        guard self.line == line, SHA256.digest(json) == receipt.hash else { return nil }
+        let written = EntryLines(event.fields, run: receipt.run, number: receipt.number, previous: previous)
+        guard written.text(signature: receipt.signature).dropLast() == line[...] else { return nil }
+        self.event = event
+        self.previous = previous
+        self.receipt = receipt
+        self.line = line
     }
 
     /// The entry in one line for people.
@@ -135,16 +115,16 @@ package struct AuditEntry: Sendable {
 }
 
 extension Receipt {
-    /// Signs a receipt, or with a nonce a head.
-    package init(number: UInt64, hash: [UInt8], nonce: [UInt8]? = nil, key: QuorumKeyPair) throws {
-        let unsigned = Receipt(run: key.publicKey.run, number: number, hash: hash, signature: [], nonce: nonce)
-        self.init(
-            run: unsigned.run, number: number, hash: hash, signature: try key.sign(unsigned.message), nonce: nonce)
+    /// The same receipt with the signature of its run's live key; with a nonce, a head.
+    package func signed(by key: QuorumKeyPair, nonce: [UInt8]? = nil) throws -> Receipt {
+        let unsigned = Receipt(run: run, number: number, hash: hash, signature: [], nonce: nonce)
+        return Receipt(run: run, number: number, hash: hash, signature: try key.sign(unsigned.message), nonce: nonce)
     }
 
     private var message: [UInt8] {
-        let purpose = Array((nonce == nil ? "renclave/audit/v1\0" : "renclave/audit-head/v1\0").utf8)
-        return [purpose, run, number.littleEndianBytes, hash, nonce ?? []].flatMap(\.self)
+        var message = Array((nonce == nil ? "renclave/audit/v1\0" : "renclave/audit-head/v1\0").utf8)
+        for part in [run, number.littleEndianBytes, hash, nonce ?? []] { message += part }
+        return message
     }
 
     /// Whether the enclave with this live key has signed it.

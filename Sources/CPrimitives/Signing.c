@@ -132,8 +132,7 @@ static EC_KEY *private_key(const uint8_t scalar[32]) {
     return key;
 }
 
-enum renclave_outcome renclave_p256_sign(
-    const uint8_t digest[32], const uint8_t scalar[32], uint8_t signature[64]) {
+enum renclave_outcome renclave_p256_prepare_scalar(const uint8_t scalar[32], struct renclave_p256_key **key) {
     enum renclave_outcome outcome = renclave_start_libcrypto();
     if (outcome != RENCLAVE_OUTCOME_DONE) {
         return outcome;
@@ -141,23 +140,39 @@ enum renclave_outcome renclave_p256_sign(
     if (!renclave_p256_is_scalar(scalar)) {
         return RENCLAVE_OUTCOME_BAD_SCALAR;
     }
+    *key = (struct renclave_p256_key *)private_key(scalar);
+    renclave_wipe_stack();
+    return renclave_ended(*key == NULL ? RENCLAVE_OUTCOME_FAILED : RENCLAVE_OUTCOME_DONE);
+}
+
+void renclave_p256_free_key(struct renclave_p256_key *key) { EC_KEY_free((EC_KEY *)key); }
+
+enum renclave_outcome renclave_p256_sign_prepared(
+    const uint8_t digest[32], const uint8_t scalar[32], struct renclave_p256_key *key, uint8_t signature[64]) {
     struct nonces nonces;
     uint8_t reduced[number_bytes];
     ECDSA_SIG *made = NULL;
     BN_CTX *context = BN_CTX_secure_new();
-    EC_KEY *key = private_key(scalar);
-    if (context != NULL && key != NULL && reduce(digest, reduced, context)) {
+    if (context != NULL && reduce(digest, reduced, context)) {
         begin(&nonces, scalar, reduced);
-        made = sign(digest, &nonces, key, context);
+        made = sign(digest, &nonces, (EC_KEY *)key, context);
         OPENSSL_cleanse(&nonces, sizeof nonces);
     }
-    if (made == NULL || BN_bn2binpad(ECDSA_SIG_get0_r(made), signature, number_bytes) != number_bytes ||
-        BN_bn2binpad(ECDSA_SIG_get0_s(made), signature + number_bytes, number_bytes) != number_bytes) {
-        outcome = RENCLAVE_OUTCOME_FAILED;
-    }
+    int done = made != NULL && BN_bn2binpad(ECDSA_SIG_get0_r(made), signature, number_bytes) == number_bytes &&
+               BN_bn2binpad(ECDSA_SIG_get0_s(made), signature + number_bytes, number_bytes) == number_bytes;
     ECDSA_SIG_free(made);
-    EC_KEY_free(key);
     BN_CTX_free(context);
     renclave_wipe_stack();
-    return renclave_ended(outcome);
+    return renclave_ended(done ? RENCLAVE_OUTCOME_DONE : RENCLAVE_OUTCOME_FAILED);
+}
+
+enum renclave_outcome renclave_p256_sign(
+    const uint8_t digest[32], const uint8_t scalar[32], uint8_t signature[64]) {
+    struct renclave_p256_key *key = NULL;
+    enum renclave_outcome outcome = renclave_p256_prepare_scalar(scalar, &key);
+    if (outcome == RENCLAVE_OUTCOME_DONE) {
+        outcome = renclave_p256_sign_prepared(digest, scalar, key, signature);
+    }
+    renclave_p256_free_key(key);
+    return outcome;
 }

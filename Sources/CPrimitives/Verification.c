@@ -50,22 +50,46 @@ static enum renclave_outcome judge(const ECDSA_SIG *signature, const uint8_t dig
     }
 }
 
-enum renclave_outcome renclave_p256_verify(
-    const uint8_t signature[64], const uint8_t digest[32], const uint8_t point[65]) {
+static int is_signature(const uint8_t signature[64]) {
+    return renclave_p256_is_scalar(signature) && renclave_p256_is_scalar(signature + number_bytes);
+}
+
+enum renclave_outcome renclave_p256_prepare_point(const uint8_t point[65], struct renclave_p256_key **key) {
     enum renclave_outcome outcome = renclave_start_libcrypto();
     if (outcome != RENCLAVE_OUTCOME_DONE) {
         return outcome;
     }
-    if (!renclave_p256_is_scalar(signature) || !renclave_p256_is_scalar(signature + number_bytes)) {
+    EC_KEY *made = EC_KEY_new();
+    outcome = made == NULL ? RENCLAVE_OUTCOME_FAILED : set_point(made, point);
+    if (outcome == RENCLAVE_OUTCOME_DONE) {
+        *key = (struct renclave_p256_key *)made;
+    } else {
+        EC_KEY_free(made);
+    }
+    return renclave_ended(outcome);
+}
+
+enum renclave_outcome renclave_p256_verify_prepared(
+    const uint8_t signature[64], const uint8_t digest[32], struct renclave_p256_key *key) {
+    if (!is_signature(signature)) {
         return RENCLAVE_OUTCOME_MALFORMED;
     }
-    EC_KEY *key = EC_KEY_new();
     ECDSA_SIG *read = read_signature(signature);
-    outcome = key == NULL || read == NULL ? RENCLAVE_OUTCOME_FAILED : set_point(key, point);
-    if (outcome == RENCLAVE_OUTCOME_DONE) {
-        outcome = judge(read, digest, key);
-    }
+    enum renclave_outcome outcome = read == NULL ? RENCLAVE_OUTCOME_FAILED : judge(read, digest, (EC_KEY *)key);
     ECDSA_SIG_free(read);
-    EC_KEY_free(key);
     return renclave_ended(outcome);
+}
+
+enum renclave_outcome renclave_p256_verify(
+    const uint8_t signature[64], const uint8_t digest[32], const uint8_t point[65]) {
+    if (!is_signature(signature)) {
+        return RENCLAVE_OUTCOME_MALFORMED;
+    }
+    struct renclave_p256_key *key = NULL;
+    enum renclave_outcome outcome = renclave_p256_prepare_point(point, &key);
+    if (outcome == RENCLAVE_OUTCOME_DONE) {
+        outcome = renclave_p256_verify_prepared(signature, digest, key);
+    }
+    renclave_p256_free_key(key);
+    return outcome;
 }

@@ -28,6 +28,7 @@ package enum Contract {
         EnclaveInformation.call, Service.metrics, Service.openAPI,
         GenerateSeed.call, ValidateSeed.call,
         WalletCalls.create, WalletCalls.export, WalletCalls.address, WalletCalls.account, WalletCalls.sign,
+        SignBatch.call,
         RulesCalls.load, RulesCalls.held, RulesCalls.offer, RulesCalls.offered, RulesCalls.head,
         BudgetCalls.show, BudgetCalls.grant, BudgetCalls.offer, BudgetCalls.offered, BudgetCalls.challenge,
         BudgetCalls.handover, BudgetCalls.freeze,

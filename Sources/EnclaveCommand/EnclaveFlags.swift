@@ -41,6 +41,9 @@ struct EnclaveFlags: ParsableCommand {
     @Option(help: ArgumentHelp(SharedSettings.maximumBodyBytes.help, valueName: "bytes"))
     var maxBodyBytes: String?
 
+    @Option(help: ArgumentHelp(EnclaveSettings.walletCache.help, valueName: "count"))
+    var walletCache: String?
+
     @Option(help: ArgumentHelp(LogLevelSetting.logLevel.help, valueName: "level"))
     var logLevel: String?
 
@@ -79,6 +82,7 @@ struct EnclaveFlags: ParsableCommand {
             EnclaveSettings.rehearseProduction.name: enclaveRehearseProduction,
             EnclaveSettings.attestationRootFile.name: devAttestationRootFile,
             SharedSettings.maximumBodyBytes.name: maxBodyBytes,
+            EnclaveSettings.walletCache.name: walletCache,
             LogLevelSetting.logLevel.name: logLevel,
             LogLevelSetting.rustLog.name: rustLog,
             LogFormat.setting.name: logFormat,

@@ -7,6 +7,7 @@ import ProcessStart
 import Protocol
 import SecretMemory
 import SeedWords
+import Wallets
 
 extension EnclaveProcess {
     /// What an enclave consists of, tested before the socket opens.
@@ -14,10 +15,11 @@ extension EnclaveProcess {
         private let vouched: VouchedEnclave
         private let entropy: EntropySource
         private let arena: SecretArena
+        private let shelf: WalletShelf
         private let library = WordlistLibrary()
 
         /// Locks memory and runs the self-test. Most of it runs while the executable is being hashed.
-        init(_ policy: EnclavePolicy, rootFile: String?, _ vouching: Vouching) throws(StartFailure) {
+        init(_ policy: EnclavePolicy, _ settings: EnclaveSettings, _ vouching: Vouching) throws(StartFailure) {
             let executable = RunningExecutable()
             do {
                 arena = try SecretArena()
@@ -25,12 +27,19 @@ extension EnclaveProcess {
                 throw StartFailure(error)
             }
             do {
+                shelf = try WalletShelf(capacity: settings.openWallets)
+            } catch {
+                let failure = StartFailure(error)
+                throw StartFailure("\(failure.message), or lower WALLET_CACHE", failure.status)
+            }
+            do {
                 try SelfTest.run(arena: arena, entropy: EntropySource(), library: library)
             } catch {
                 throw StartFailure(error)
             }
             EnclaveServer.prepare()
-            vouched = try VouchedEnclave(policy, rootFile: rootFile, executable: executable, vouching)
+            vouched = try VouchedEnclave(
+                policy, rootFile: settings.attestationRootFile, executable: executable, vouching)
             entropy = try vouched.entropySource()
             do {
                 try SelfTest.run(vouched.module, measured: vouched.measurements, entropy: entropy)
@@ -60,6 +69,7 @@ extension EnclaveProcess {
                 identity: identity,
                 module: vouched.module,
                 arena: arena,
+                shelf: shelf,
                 entropy: entropy,
                 library: library,
                 now: try vouched.clock(policy)

@@ -142,7 +142,7 @@ package enum EnclaveProcess {
             format: LineFormat(rawValue: settings.logFormat.rawValue) ?? .text
         )
         if let warning = settings.logLevelWarning { logger.warning("\(warning)") }
-        let parts = try Parts(policy, rootFile: settings.attestationRootFile, vouching)
+        let parts = try Parts(policy, settings, vouching)
         let entrance = try openEntrance(settings, group: group, host: host)
         do throws(StartFailure) {
             // Before the threads that serve start, because Landlock binds only those that start later.

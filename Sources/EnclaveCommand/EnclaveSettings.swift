@@ -13,6 +13,7 @@ struct EnclaveSettings: Sendable {
     let rehearsesProduction: Bool
     let attestationRootFile: String?
     let bodyBytes: Int
+    let openWallets: Int
     let logLevel: LogLevel
     let logLevelWarning: String?
     let logFormat: LogFormat
@@ -53,6 +54,14 @@ struct EnclaveSettings: Sendable {
         parse: { $0.hasPrefix("/") && !$0.utf8.contains(0) ? $0 : nil }
     )
 
+    static let walletCache = Setting<Int>(
+        name: "WALLET_CACHE",
+        summary: "How many wallets the enclave keeps open; each takes 192 bytes of locked memory",
+        allowed: "a number from 1 to 100000",
+        defaultText: "\(Limits.defaultOpenWallets)",
+        parse: { SettingText.unsigned($0, in: 1...100_000) }
+    )
+
     /// Reads all settings.
     ///
     /// - Throws: ``SettingsError`` for the first invalid setting.
@@ -64,6 +73,7 @@ struct EnclaveSettings: Sendable {
         rehearsesProduction = try reader.value(Self.rehearseProduction, default: false)
         attestationRootFile = try reader.optionalValue(Self.attestationRootFile)
         bodyBytes = try reader.value(SharedSettings.maximumBodyBytes, default: Limits.defaultBodyBytes)
+        openWallets = try reader.value(Self.walletCache, default: Limits.defaultOpenWallets)
         (logLevel, logLevelWarning) = try LogLevelSetting.read(from: reader)
         logFormat = try reader.value(LogFormat.setting, default: .text)
     }

@@ -23,6 +23,7 @@ extension Enclave {
         do throws(QuorumError) {
             let setup = try QuorumKeyPair.generate(from: entropy, memory: .arena(arena))
             let live = try QuorumKeyPair.generate(from: entropy, memory: .arena(arena))
+            try live.prepareToSign()
             return (BootKeys(setup: setup, live: live), setup)
         } catch {
             throw EnclaveError(lower: error)

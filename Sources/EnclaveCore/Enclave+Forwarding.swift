@@ -91,7 +91,7 @@ extension Enclave {
             let received = try receivedRules(request.rules, from: pair.publicKey, to: setupKey.publicKey)
             let key: ProvisionedKey
             do throws(QuorumError) {
-                key = try ProvisionedKey(pair, namespaceName: manifest.checked.manifest.namespace.name)
+                key = try ProvisionedKey(pair, namespaceName: manifest.checked.manifest.namespace.name, shelf: shelf)
             } catch {
                 throw EnclaveError(lower: error)
             }

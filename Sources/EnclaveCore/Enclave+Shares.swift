@@ -44,7 +44,8 @@ extension Enclave {
                 return Self.dropping(state.holdings, manifest, judgements)
             }
             do throws(QuorumError) {
-                let key = try ProvisionedKey(pair, namespaceName: manifest.checked.manifest.namespace.name)
+                let key = try ProvisionedKey(
+                    pair, namespaceName: manifest.checked.manifest.namespace.name, shelf: shelf)
                 let names = manifest.checked.shareSet.aliases(at: held.keys)
                 note(
                     "rebuilt the key from the shares of \(names.joined(separator: ", ")); lowest version of the "

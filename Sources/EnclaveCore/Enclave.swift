@@ -10,6 +10,7 @@ import Protocol
 package import SecretMemory
 package import SeedWords
 import Synchronization
+package import Wallets
 
 /// The enclave: its state, what it holds, and the operations on both. It does no input or output.
 package final class Enclave: Sendable {
@@ -50,6 +51,7 @@ package final class Enclave: Sendable {
     let identity: EnclaveIdentity
     let module: any SecurityModule
     let arena: SecretArena
+    let shelf: WalletShelf?
     let entropy: EntropySource
     let library: WordlistLibrary
     let audit = AuditTrail()
@@ -68,12 +70,14 @@ package final class Enclave: Sendable {
     /// - Parameters:
     ///   - module: attests the enclave and provides the measurements in `identity`.
     ///   - arena: locked memory for the secrets of requests.
+    ///   - shelf: locked memory for open wallets; without it, only a few stay open.
     ///   - now: returns milliseconds since 1970, UTC.
     ///   - uptime: returns milliseconds of a clock that cannot be set.
     package init(
         identity: EnclaveIdentity,
         module: any SecurityModule,
         arena: SecretArena,
+        shelf: WalletShelf? = nil,
         entropy: EntropySource,
         library: WordlistLibrary = WordlistLibrary(),
         now: @escaping @Sendable () -> Int64 = { WallClock.milliseconds() },
@@ -82,6 +86,7 @@ package final class Enclave: Sendable {
         self.identity = identity
         self.module = module
         self.arena = arena
+        self.shelf = shelf
         self.entropy = entropy
         self.library = library
         self.now = now

@@ -20,7 +20,10 @@ package struct Address: Hashable, Sendable, CustomStringConvertible {
     package static func == (one: Address, other: Address) -> Bool { one.bytes == other.bytes }
 
     /// Hashes the bytes.
-    package func hash(into hasher: inout Hasher) { hasher.combine(bytes) }
+    package func hash(into hasher: inout Hasher) {
+        // All bytes at once, which are valid during the call.
+        unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+    }
 }
 
 /// Who gets money, or may take it.

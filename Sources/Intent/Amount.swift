@@ -31,6 +31,11 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
             self.init(bytes: bytes)
         } else {
             guard digits.allSatisfy({ $0 &- 0x30 < 10 }) else { return nil }
+            // Up to 19 digits fit into 64 bits.
+            guard digits.count > 19 else {
+                self.init(digits.reduce(0) { 10 * $0 + UInt64($1 - 0x30) })
+                return
+            }
             self.init(bytes: Self.converted(digits.map { $0 - 0x30 }, from: 10, to: 256))
         }
     }
@@ -63,8 +68,8 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
 
     /// Decimal digits.
     package var description: String {
-        bytes.isEmpty
-            ? "0" : String(decoding: Self.converted(bytes, from: 256, to: 10).map { $0 + 0x30 }, as: UTF8.self)
+        guard bytes.count > 8 else { return String(digitsOf: low) }
+        return String(decoding: Self.converted(bytes, from: 256, to: 10).map { $0 + 0x30 }, as: UTF8.self)
     }
 
     /// In a larger unit, exactly: `1.5` for 1500 with 3 decimals.
@@ -104,6 +109,7 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
 
     /// The sum.
     package static func + (one: Amount, other: Amount) -> Amount {
+        guard !one.bytes.isEmpty else { return other }
         var sum = [UInt8](repeating: 0, count: max(one.bytes.count, other.bytes.count) + 1)
         var carry = 0
         for offset in 1...sum.count {
@@ -117,6 +123,7 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
     /// What remains after another number is taken away; zero if that is larger.
     package func reduced(by other: Amount) -> Amount {
         guard other < self else { return .zero }
+        guard !other.bytes.isEmpty else { return self }
         var rest = bytes
         var borrowed = 0
         for offset in 1...rest.count {

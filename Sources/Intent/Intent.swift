@@ -7,7 +7,7 @@ package import Networks
 /// log read only this, and know no chain.
 ///
 /// Nothing in it has a default, so a reader that forgets a fact does not compile.
-package struct Intent: Sendable {
+package final class Intent: Sendable {
     /// What is signed.
     package enum Subject: Sendable {
         case transaction(Fee, Lifetime, Claim)
@@ -41,14 +41,18 @@ package struct Intent: Sendable {
     /// The path of the key that signs; nil if each input has its own.
     package let path: String?
     /// The account that pays; nil if that is the key's own, which only the wallet knows.
-    package private(set) var payer: Address?
+    package let payer: Address?
     package let subject: Subject
-    package private(set) var actions: [Action]
+    package let actions: [Action]
     package let features: Set<Feature>
     /// What only places it: nonce, sequence, blockhash, lock time.
     package let order: [Detail]
     /// Everything else that is signed, and that moves nothing.
     package let details: [Detail]
+    /// Payments and allowances. An allowance counts in full.
+    package let transfers: [Transfer]
+    /// All that can leave, apart from the fee.
+    package let spending: [Money]
 
     package init(
         network: Network, chainID: ChainID?, path: String?, payer: Address?, subject: Subject, actions: [Action],
@@ -63,20 +67,20 @@ package struct Intent: Sendable {
         self.features = features
         self.order = order
         self.details = details
+        transfers = Self.transfers(in: actions)
+        spending = Self.spending(in: actions)
     }
 
     /// The same intent with the address of its key, unless another account pays.
-    package func signed(by address: Address) -> Intent {
-        var intent = self
-        intent.payer = payer ?? address
-        return intent
-    }
+    package func signed(by address: Address) -> Intent { with(payer: payer ?? address, actions: actions) }
 
     /// The same intent, as a rule reads it that knows more of a contract than the chain's reader.
-    package func read(as actions: [Action]) -> Intent {
-        var intent = self
-        intent.actions = actions
-        return intent
+    package func read(as actions: [Action]) -> Intent { with(payer: payer, actions: actions) }
+
+    private func with(payer: Address?, actions: [Action]) -> Intent {
+        Intent(
+            network: network, chainID: chainID, path: path, payer: payer, subject: subject, actions: actions,
+            features: features, order: order, details: details)
     }
 }
 
@@ -165,8 +169,7 @@ extension Intent {
         if case .typedData(let message) = subject { message } else { nil }
     }
 
-    /// Payments and allowances. An allowance counts in full.
-    package var transfers: [Transfer] {
+    private static func transfers(in actions: [Action]) -> [Transfer] {
         actions.compactMap { action in
             switch action {
             case .pay(let transfer), .allow(let transfer): transfer
@@ -175,8 +178,7 @@ extension Intent {
         }
     }
 
-    /// All that can leave, apart from the fee.
-    package var spending: [Money] {
+    private static func spending(in actions: [Action]) -> [Money] {
         actions.compactMap { action in
             switch action {
             case .pay(let transfer), .allow(let transfer): transfer.money
@@ -188,10 +190,10 @@ extension Intent {
     }
 
     /// The sum of coins, without the fee.
-    package var coins: Amount { spending.filter { $0.asset == .coin }.map(\.amount).reduce(.zero, +) }
+    package var coins: Amount { spending.reduce(.zero) { $1.asset == .coin ? $0 + $1.amount : $0 } }
 
     /// The sum of tokens in their smallest units, whichever tokens they are.
-    package var tokens: Amount { spending.filter { $0.asset != .coin }.map(\.amount).reduce(.zero, +) }
+    package var tokens: Amount { spending.reduce(.zero) { $1.asset == .coin ? $0 : $0 + $1.amount } }
 
     /// The calls of contracts.
     package var calls: [ContractCall] {

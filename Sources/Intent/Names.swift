@@ -4,7 +4,7 @@
 package import Networks
 
 /// The symbols and names that members vouch for in their rules.
-package struct Names: Sendable {
+package final class Names: Sendable {
     /// A coin or a token on one chain.
     package struct KnownAsset: Hashable, Sendable {
         package let symbol: String
@@ -57,14 +57,25 @@ package struct Names: Sendable {
 
     package let assets: [KnownAsset]
     package let addresses: [KnownAddress]
+    private let assetsByNetwork: [Network: [KnownAsset]]
+    private let entriesByAddress: [Address: [KnownAddress]]
 
     package init(assets: [KnownAsset], addresses: [KnownAddress]) {
         self.assets = assets
         self.addresses = addresses
+        assetsByNetwork = Dictionary(uniqueKeysWithValues: Network.all.map { ($0, Self.assets(on: $0, among: assets)) })
+        entriesByAddress = Dictionary(grouping: addresses, by: \.address)
     }
 
     /// The assets of a network. A coin needs no entry, unless the network has many chains.
-    package func assets(on network: Network) -> [KnownAsset] {
+    package func assets(on network: Network) -> [KnownAsset] { assetsByNetwork[network] ?? [] }
+
+    /// The entries of an address, in the order of the rules.
+    func entries(of address: Address, on network: Network) -> [KnownAddress] {
+        entriesByAddress[address]?.filter { $0.network == network.name } ?? []
+    }
+
+    private static func assets(on network: Network, among assets: [KnownAsset]) -> [KnownAsset] {
         let listed = assets.filter { $0.network == network.name }
         guard !network.family.hasManyCoins, !listed.contains(where: { $0.contract == nil }) else { return listed }
         return listed + [

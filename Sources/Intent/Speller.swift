@@ -26,15 +26,16 @@ package struct Speller {
     /// The symbol and the decimals of an asset, if members vouch for them or the network has only one coin.
     package func unit(of asset: Asset) -> Coin? {
         if asset == .coin, !network.family.hasManyCoins { return network.coin }
-        let entries = assets.filter { $0.matches(asset, chainID: chainID) }
-        let units = Set(entries.map { Coin($0.symbol, decimals: $0.decimals) })
-        if units.count == 1 { return units.first }
+        let units = assets.compactMap {
+            $0.matches(asset, chainID: chainID) ? Coin($0.symbol, decimals: $0.decimals) : nil
+        }
+        if let unit = units.first, units.allSatisfy({ $0 == unit }) { return unit }
         return asset == .coin && chainID == .number(Amount(1)) ? network.coin : nil
     }
 
     /// The name of an address. One with a memo has its name only beside that memo.
     package func name(of address: Address) -> String? {
-        let entries = names.addresses.filter { $0.address == address && $0.network == network.name }
+        let entries = names.entries(of: address, on: network)
         return (entries.first { [$0.memo] == memos } ?? entries.first { $0.memo == nil })?.name
     }
 

@@ -2,9 +2,12 @@
 // Copyright (c) the renclave authors
 
 extension Network {
-    /// Every network. Where several have one coin type, a path alone names the first.
-    package static let all: [Network] = [
-        Network(
+    /// Every network.
+    package static let all = rows.indices.map(Network.init(place:))
+
+    /// Where several have one coin type, a path alone names the first.
+    static let rows: [Row] = [
+        Row(
             name: "bitcoin",
             family: .bitcoin(
                 BitcoinFormat(
@@ -12,17 +15,17 @@ extension Network {
                     accountVersions: [49: 0x049D_7CB2, 84: 0x04B2_4746], mostMillions: 21)),
             coinType: 0, firstPath: .addresses(purpose: 84), coin: Coin("BTC", decimals: 8),
             signs: [.transaction, .message]),
-        Network(
+        Row(
             name: "bitcoin_testnet",
             family: .bitcoin(testFormat(scriptPrefix: 0xC4, witnessPrefix: "tb", mostMillions: 21)),
             coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test BTC", decimals: 8),
             signs: [.transaction, .message], relatives: testNetworks),
-        Network(
+        Row(
             name: "bitcoin_regtest",
             family: .bitcoin(testFormat(scriptPrefix: 0xC4, witnessPrefix: "bcrt", mostMillions: 21)),
             coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test BTC", decimals: 8),
             signs: [.transaction, .message], relatives: testNetworks),
-        Network(
+        Row(
             name: "litecoin",
             family: .bitcoin(
                 BitcoinFormat(
@@ -30,17 +33,17 @@ extension Network {
                     accountVersions: [44: 0x019D_A462, 49: 0x01B2_6EF6, 84: 0x04B2_4746], mostMillions: 84)),
             coinType: 2, firstPath: .addresses(purpose: 84), coin: Coin("LTC", decimals: 8),
             signs: [.transaction, .digest]),
-        Network(
+        Row(
             name: "litecoin_testnet",
             family: .bitcoin(testFormat(scriptPrefix: 0x3A, witnessPrefix: "tltc", mostMillions: 84)),
             coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test LTC", decimals: 8), signs: [.transaction],
             relatives: testNetworks),
-        Network(
+        Row(
             name: "litecoin_regtest",
             family: .bitcoin(testFormat(scriptPrefix: 0x3A, witnessPrefix: "rltc", mostMillions: 84)),
             coinType: 1, firstPath: .addresses(purpose: 84), coin: Coin("test LTC", decimals: 8), signs: [.transaction],
             relatives: testNetworks),
-        Network(
+        Row(
             name: "dogecoin",
             family: .bitcoin(
                 BitcoinFormat(
@@ -48,44 +51,46 @@ extension Network {
                     accountVersions: [:], mostMillions: 10_000)),
             coinType: 3, firstPath: .addresses(purpose: 44), coin: Coin("DOGE", decimals: 8),
             signs: [.transaction, .digest]),
-        ethereum,
-        Network(
+        ethereumRow,
+        Row(
             name: "tron", family: .tron, coinType: 195, firstPath: .addresses(purpose: 44),
             coin: Coin("TRX", decimals: 6), signs: [.transaction, .message, .digest]),
-        Network(
+        Row(
             name: "cosmos", family: .cosmos(prefix: "cosmos", denom: "uatom"), coinType: 118,
             firstPath: .addresses(purpose: 44),
             coin: Coin("ATOM", decimals: 6), signs: [.transaction, .digest],
             relatives: "osmosis and every other chain with coin type 118"),
-        Network(
+        Row(
             name: "osmosis", family: .cosmos(prefix: "osmo", denom: "uosmo"), coinType: 118,
             firstPath: .addresses(purpose: 44),
             coin: Coin("OSMO", decimals: 6), signs: [.transaction, .digest],
             relatives: "cosmos and every other chain with coin type 118"),
-        Network(
+        Row(
             name: "xrp", family: .xrp, coinType: 144, firstPath: .addresses(purpose: 44),
             coin: Coin("XRP", decimals: 6), signs: [.transaction, .digest]),
-        Network(
+        Row(
             name: "solana", family: .solana, coinType: 501, firstPath: .hardened(zeros: 2),
             coin: Coin("SOL", decimals: 9), signs: [.transaction, .message]),
-        Network(
+        Row(
             name: "stellar", family: .stellar(passphrase: "Public Global Stellar Network ; September 2015"),
             coinType: 148, firstPath: .hardened(zeros: 1), coin: Coin("XLM", decimals: Family.stellarDecimals),
             signs: [.transaction, .digest]),
-        Network(
+        Row(
             name: "stellar_testnet", family: .stellar(passphrase: "Test SDF Network ; September 2015"),
             coinType: 148, firstPath: .hardened(zeros: 1), coin: Coin("test XLM", decimals: Family.stellarDecimals),
             signs: [.transaction]),
-        Network(
+        Row(
             name: "aptos", family: .aptos, coinType: 637, firstPath: .hardened(zeros: 3),
             coin: Coin("APT", decimals: 8), signs: [.transaction]),
-        Network(
+        Row(
             name: "sui", family: .sui, coinType: 784, firstPath: .hardened(zeros: 3),
             coin: Coin("SUI", decimals: 9), signs: [.transaction, .digest]),
     ]
 
     /// Every EVM chain.
-    package static let ethereum = Network(
+    package static let ethereum = Network(place: rows.prefix { $0 !== ethereumRow }.count)
+
+    private static let ethereumRow = Row(
         name: "ethereum", family: .evm, coinType: 60, firstPath: .addresses(purpose: 44),
         coin: Coin("ETH", decimals: 18), signs: [.transaction, .message, .typedData, .authorization])
 
@@ -102,7 +107,9 @@ extension Network {
 
     /// The network with this name.
     package init?(named name: String) {
-        guard let network = Self.all.first(where: { $0.name.utf8.elementsEqual(name.utf8) }) else { return nil }
-        self = network
+        guard let place = Self.rows.firstIndex(where: { $0.name == name }),
+            name.utf8.count == Self.rows[place].name.utf8.count
+        else { return nil }
+        self.init(place: place)
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// A chain on which a wallet has addresses: a row of ``Network/all``.
-package struct Network: Sendable {
+/// A chain on which a wallet has addresses: a row of ``Network/rows``.
+package struct Network: Hashable, Sendable {
     /// The path of the first address in the usual wallet apps.
     package enum FirstPath: Sendable {
         /// `m/purpose'/coin type'/0'/0/0`.
@@ -11,28 +11,51 @@ package struct Network: Sendable {
         case hardened(zeros: Int)
     }
 
+    /// The facts of one network.
+    final class Row: Sendable {
+        let name: String
+        let family: Family
+        let coinType: UInt32
+        let firstPath: FirstPath
+        let coin: Coin
+        let signs: [SigningKind]
+        let relatives: String?
+
+        init(
+            name: String, family: Family, coinType: UInt32, firstPath: FirstPath, coin: Coin, signs: [SigningKind],
+            relatives: String? = nil
+        ) {
+            self.name = name
+            self.family = family
+            self.coinType = coinType
+            self.firstPath = firstPath
+            self.coin = coin
+            self.signs = signs
+            self.relatives = relatives
+        }
+    }
+
+    /// The index of its row. Every step of a signature copies the network, so it is only this number.
+    let place: Int
+    private var row: Row { Self.rows[place] }
+
     /// The value of `chain` in requests and rules. Approvals cover it, so it never changes.
-    package let name: String
-    package let family: Family
+    package var name: String { row.name }
+    package var family: Family { row.family }
     /// The number of SLIP-44. Only keys with it sign for this network.
-    package let coinType: UInt32
-    package let firstPath: FirstPath
-    package let coin: Coin
+    package var coinType: UInt32 { row.coinType }
+    package var firstPath: FirstPath { row.firstPath }
+    package var coin: Coin { row.coin }
     /// A digest could hide anything. Only the networks that were released with it have it.
-    package let signs: [SigningKind]
+    package var signs: [SigningKind] { row.signs }
     /// The other chains that have the same keys. A signature does not say for which of them it is.
-    package var relatives: String?
+    package var relatives: String? { row.relatives }
 
     /// The name for a person who decides about signatures.
     package var shown: String {
         guard let relatives else { return name }
         return "\(name); the same key signs for \(relatives)"
     }
-}
-
-extension Network: Equatable {
-    /// Compares the names.
-    package static func == (one: Network, other: Network) -> Bool { one.name == other.name }
 }
 
 /// A network's own money.

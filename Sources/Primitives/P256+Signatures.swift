@@ -44,7 +44,10 @@ extension P256 {
         guard point.count == pointBytes else { throw .badPoint }
         guard digest.count == digestBytes else { throw .failed }
         guard signature.count == signatureBytes else { return .malformed }
-        let outcome = unsafe renclave_p256_verify(signature, digest, point)
+        return try verdict(of: unsafe renclave_p256_verify(signature, digest, point))
+    }
+
+    static func verdict(of outcome: renclave_outcome) throws(PrimitiveError) -> Verdict {
         switch outcome {
         case .done: return .valid
         case .refused: return .invalid

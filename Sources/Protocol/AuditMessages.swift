@@ -26,13 +26,20 @@ package struct Receipt: Codable, Equatable, Sendable {
         self.nonce = nonce
     }
 
-    /// Reads a receipt, a head, or the same fields of an entry.
+    /// Reads a receipt, a head, or the same fields of an entry that has a signature.
     package init?(_ json: JSONValue) {
+        guard json.member("signature") != nil else { return nil }
+        self.init(ofEntry: json)
+    }
+
+    /// Reads these fields of any entry. The signature is empty if a later entry has it.
+    package init?(ofEntry json: JSONValue) {
         func bytes(_ name: String) -> [UInt8]? {
             if case .string(let text) = json.member(name) { Hex.decode(text) } else { nil }
         }
         guard case .integer(let integer) = json.member("number"), let number = integer.uint64, let run = bytes("run"),
-            let hash = bytes("hash"), let signature = bytes("signature"), run.count == 16, hash.count == 32
+            let hash = bytes("hash"), let signature = json.member("signature") == nil ? [] : bytes("signature"),
+            run.count == 16, hash.count == 32
         else { return nil }
         self.init(run: run, number: number, hash: hash, signature: signature, nonce: bytes("nonce"))
     }

@@ -54,6 +54,32 @@ extension WalletResult: FlatMessage {
     }
 }
 
+extension BatchResult: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        var outcomes: [Outcome] = []
+        for _ in 0..<(try fields.readCount()) { outcomes.append(try fields.readFlat()) }
+        try self.init(outcomes: outcomes, refusal: fields.readOptional(), decision: fields.readOptionalFlat())
+    }
+
+    package func write(fields: BinaryEncoder) throws {
+        fields.append(UInt32(outcomes.count))
+        for outcome in outcomes { try fields.write(flat: outcome) }
+        try fields.append(optional: refusal, fields.write)
+        try fields.append(optional: decision, fields.write(flat:))
+    }
+}
+
+extension BatchResult.Outcome: FlatMessage {
+    package init(fields: BinaryDecoder) throws(FrameError) {
+        try self.init(result: fields.readOptionalFlat(), failure: fields.readOptional())
+    }
+
+    package func write(fields: BinaryEncoder) throws {
+        try fields.append(optional: result, fields.write(flat:))
+        try fields.append(optional: failure, fields.write)
+    }
+}
+
 extension Decision: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         (caller, rule, chain) = try (fields.readOptionalText(), fields.readOptionalText(), fields.readOptionalText())

@@ -74,6 +74,18 @@ package enum Limits {
     /// Bytes of the nonce in a head of the audit log.
     package static let headNonceBytes = 16...64
 
+    /// Requests in one batch.
+    package static let batchRequests = 1...256
+
+    /// Bytes of the results of one batch. Further requests of it are refused.
+    package static let batchResultBytes = 1_048_576
+
+    /// Bytes of entries without a signature that may precede an entry of the audit log.
+    package static let unsignedEntryBytes = 524_288
+
+    /// Wallets that an enclave keeps open, unless `WALLET_CACHE` is set.
+    package static let defaultOpenWallets = 10_000
+
     /// Addresses in one answer.
     package static let addresses = 1...100
 

@@ -184,6 +184,9 @@ extension EnclaveOperation {
     package static var run: EnclaveOperation<RunRequest, WalletResult> {
         .init("run", 24, resultTag: 17, in: [.applicationReady], on: .general)
     }
+
+    /// Sign many requests under one caller's signature. Each needs the state that ``wallet`` would need.
+    package static var batch: EnclaveOperation<BatchRequest, BatchResult> { .init("batch", 25, in: Phase.working) }
 }
 
 /// The list of all operations.
@@ -196,5 +199,6 @@ package enum Operations {
         Named.injectShares, Named.bootStandard, Named.manifest, Named.shareManifest, Named.generateAttestation,
         Named.exportChallenge, Named.exportKey, Named.injectKey, Named.sealSeed, Named.changeMembers, Named.wallet,
         Named.loadRules, Named.rules, Named.entries, Named.head, Named.members, Named.learnMembers, Named.run,
+        Named.batch,
     ]
 }

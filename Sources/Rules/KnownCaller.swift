@@ -11,8 +11,9 @@ import TextFormats
 package struct KnownCaller: Equatable, Sendable {
     package let name: String
     /// On P-256, uncompressed.
-    package let point: [UInt8]
+    package var point: [UInt8] { key.point }
     package let callsPerMinute: Int?
+    fileprivate let key: P256.VerifyingKey
 
     init(_ node: JSONNode) throws {
         let object = try node.object(["name", "public_key", "calls_per_minute"])
@@ -22,7 +23,7 @@ package struct KnownCaller: Equatable, Sendable {
         guard let point = P256.uncompressed(try key.hex()) else {
             throw key.refusal(.badRules, "is not a public key on P-256", hint: "renclave caller create NAME prints one")
         }
-        self.point = point
+        self.key = try P256.VerifyingKey(point: point)
         callsPerMinute = try object["calls_per_minute"]?.number(in: 1...100_000_000)
     }
 
@@ -69,7 +70,7 @@ package struct CallSignature: Sendable, CustomStringConvertible {
             Array(target.utf8),
             time.littleEndianBytes, bodyDigest,
         ]
-        return SHA256.digest(parts.flatMap(\.self))
+        return SHA256.digest(parts.reduce(into: []) { $0 += $1 })
     }
 }
 
@@ -101,7 +102,7 @@ extension SigningRules {
         // The gateway states the target, so it must be the call that the enclave makes.
         guard context.target.utf8.prefix(while: { $0 != UInt8(ascii: "?") }).elementsEqual("POST \(path)".utf8),
             let caller = callers.first(where: { $0.name == claim.caller }),
-            try P256.verify(claim.signature, digest: digest, point: caller.point) == .valid
+            try caller.key.verify(claim.signature, digest: digest) == .valid
         else {
             throw RequestError(
                 .badCaller, message: "No caller in the rules has signed this call.",

@@ -7,7 +7,7 @@ import Networks
 import Protocol
 
 /// One permission: an operation matches if every condition holds.
-package struct Rule: Sendable {
+package final class Rule: Sendable {
     /// What the rule is for, after caller, wallet, kind and chain. These are judged before any call data is decoded.
     private static let placeConditions: [any ContentCondition.Type] = [
         Recipients.self, ChainIDs.self, PrimaryType.self, Domain.self, TargetContract.self, Descriptor.self,
@@ -27,6 +27,26 @@ package struct Rule: Sendable {
     private let effects: [any Condition]
     private let arguments: Arguments?
     private let descriptor: Descriptor?
+
+    private init(_ object: JSONBody, _ known: Set<String>, _ approvers: [Approver], _ vocabulary: Vocabulary) throws {
+        name = try object.required("name").visibleName()
+        let callers = try Callers(object.required(Callers.name), among: known)
+        let wallets = try NamedWallets(seedTypes: object["seed_types"], identifiers: object["wallets"])
+        let scope = try RuleScope(
+            object, kinds: Allowed.kinds(object[Allowed.name]),
+            approvals: object["approvals"]?.number(in: 1...Limits.members) ?? 0, vocabulary: vocabulary)
+        try Self.requireSoundKinds(object, scope)
+        try Budgets.requireCountable(object, scope)
+        try Self.requireFittingFields(object, scope)
+        self.scope = scope
+        approvalTerms = try ApprovalTerms(object, scope, approvers: approvers)
+        func read(_ type: any ContentCondition.Type) throws -> any Condition { try scope.condition(type) }
+        let subjects: [any Condition] = [callers, wallets, Allowed(in: scope), OnNetwork(network: scope.network)]
+        places = try subjects + Self.placeConditions.map(read)
+        effects = try Self.effectConditions.map(read)
+        arguments = scope.has(Arguments.self) ? effects.lazy.compactMap { $0 as? Arguments }.first : nil
+        descriptor = scope.has(Descriptor.self) ? places.lazy.compactMap { $0 as? Descriptor }.first : nil
+    }
 
     package var conditions: [any Condition] { places + effects }
 
@@ -60,9 +80,9 @@ package struct Rule: Sendable {
     private static func firstFailure(
         of conditions: [any Condition], after count: Int, _ use: WalletUse, _ caller: String
     ) -> Failure? {
-        for (place, condition) in conditions.enumerated() {
-            guard let objection = condition.objection(to: use, by: caller) else { continue }
-            return Failure(place: count + place, condition: type(of: condition).name, objection: objection)
+        for place in conditions.indices {
+            guard let objection = conditions[place].objection(to: use, by: caller) else { continue }
+            return Failure(place: count + place, condition: type(of: conditions[place]).name, objection: objection)
         }
         return nil
     }
@@ -110,35 +130,17 @@ extension Rule {
     package static let fields = general + [OnNetwork.name] + contentConditions.compactMap { $0.field }
 
     /// - Parameter known: the names of all callers.
-    init(_ node: JSONNode, callers known: Set<String>, approvers: [Approver], _ vocabulary: Vocabulary) throws {
+    static func read(
+        _ node: JSONNode, callers known: Set<String>, approvers: [Approver], _ vocabulary: Vocabulary
+    ) throws -> Rule {
         do {
-            try self.init(node.object(Self.fields), known, approvers, vocabulary)
+            return try Rule(node.object(Self.fields), known, approvers, vocabulary)
         } catch let refusal as RequestError {
             guard let name = try? node.object().required("name").visibleName() else { throw refusal }
             throw RequestError(
                 refusal.reason, field: refusal.field, message: "\(refusal.message) This is in the rule \"\(name)\".",
                 hint: refusal.hint)
         }
-    }
-
-    private init(_ object: JSONBody, _ known: Set<String>, _ approvers: [Approver], _ vocabulary: Vocabulary) throws {
-        name = try object.required("name").visibleName()
-        let callers = try Callers(object.required(Callers.name), among: known)
-        let wallets = try NamedWallets(seedTypes: object["seed_types"], identifiers: object["wallets"])
-        let scope = try RuleScope(
-            object, kinds: Allowed.kinds(object[Allowed.name]),
-            approvals: object["approvals"]?.number(in: 1...Limits.members) ?? 0, vocabulary: vocabulary)
-        try Self.requireSoundKinds(object, scope)
-        try Budgets.requireCountable(object, scope)
-        try Self.requireFittingFields(object, scope)
-        self.scope = scope
-        approvalTerms = try ApprovalTerms(object, scope, approvers: approvers)
-        func read(_ type: any ContentCondition.Type) throws -> any Condition { try scope.condition(type) }
-        let subjects: [any Condition] = [callers, wallets, Allowed(in: scope), OnNetwork(network: scope.network)]
-        places = try subjects + Self.placeConditions.map(read)
-        effects = try Self.effectConditions.map(read)
-        arguments = scope.has(Arguments.self) ? effects.lazy.compactMap { $0 as? Arguments }.first : nil
-        descriptor = scope.has(Descriptor.self) ? places.lazy.compactMap { $0 as? Descriptor }.first : nil
     }
 
     private static func requireSoundKinds(_ object: JSONBody, _ scope: RuleScope) throws {

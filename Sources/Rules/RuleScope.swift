@@ -71,7 +71,7 @@ package enum NamedMethod: Equatable, Sendable {
 }
 
 /// What a rule is about. The meaning of its other fields depends on this.
-package struct RuleScope: Sendable {
+package final class RuleScope: Sendable {
     /// With `unread`, it always has transactions too.
     package let kinds: Set<OperationKind>
     /// nil for a rule that allows only exports.

@@ -10,7 +10,7 @@ import Quorum
 import TextFormats
 
 /// The document in which members decide who may sign what. `docs/rules.md` describes it.
-package struct SigningRules: Sendable {
+package final class SigningRules: Sendable {
     private static let format = "renclave/rules/v1"
 
     /// The document as it was written, and its SHA-256.
@@ -27,6 +27,9 @@ package struct SigningRules: Sendable {
     package let approvers: [Approver]
     package let rules: [Rule]
     private let vocabulary: Vocabulary
+    private let index: RuleIndex
+    /// Those that any rule permits.
+    private let features: Set<Feature>
 
     /// The symbols and names that members vouch for.
     package var names: Names { vocabulary.names }
@@ -37,7 +40,7 @@ package struct SigningRules: Sendable {
     package var vocabularyStatements: [Statement] { vocabulary.statements }
 
     /// - Throws: ``RequestError`` with the reason `badRules`.
-    package init(_ bytes: [UInt8], addresses: any AddressFormats) throws {
+    package convenience init(_ bytes: [UInt8], addresses: any AddressFormats) throws {
         do {
             guard bytes.count <= Limits.rulesBytes else {
                 throw RequestError(.badRules, message: "The rules have more than \(Limits.rulesBytes) bytes.")
@@ -74,9 +77,11 @@ package struct SigningRules: Sendable {
         let names = Set(callers.map(\.name))
         let vocabulary = try Vocabulary(object, formats: addresses)
         let approvers = try Approver.all(in: object["approvers"])
-        rules = try object.required("rules").elements(atMost: 256).map {
-            try Rule($0, callers: names, approvers: approvers, vocabulary)
+        rules = try object.required("rules").elements(atMost: RuleIndex.mostRules).map {
+            try Rule.read($0, callers: names, approvers: approvers, vocabulary)
         }
+        index = RuleIndex(rules)
+        features = Set(rules.flatMap(\.conditions).flatMap { ($0 as? Features)?.permitted ?? [] })
         self.approvers = approvers
         self.vocabulary = vocabulary
         // A call's signature does not cover the caller's name.
@@ -130,7 +135,7 @@ package struct SigningRules: Sendable {
     /// - Parameter short: a match whose budgets have too little left. Only a later rule with approvals or with budgets
     ///   can take its place.
     package func match(_ use: WalletUse, by caller: String, after short: Match? = nil) -> Match? {
-        for place in (short.map { $0.place + 1 } ?? 0)..<rules.count {
+        for place in index.candidates(for: use, by: caller) where place > short?.place ?? -1 {
             guard short == nil || rules[place].approvals > 0 || !rules[place].budgets.isEmpty else { continue }
             if let read = rules[place].match(use, by: caller) {
                 return Match(rule: rules[place], use: read, place: place)
@@ -141,7 +146,7 @@ package struct SigningRules: Sendable {
 
     /// A match, and all that can decide in its place. Only the last one can be without budgets.
     package func fallbacks(from first: Match, _ use: WalletUse, by caller: String) -> some Sequence<Match> {
-        sequence(first: first) { $0.rule.budgets.isEmpty ? nil : match(use, by: caller, after: $0) }
+        sequence(first: first) { $0.rule.budgets.isEmpty ? nil : self.match(use, by: caller, after: $0) }
     }
 
     /// Of the caller's rules for this chain, the one that gets furthest; nil if it has no such rule.
@@ -177,12 +182,7 @@ package struct SigningRules: Sendable {
     }
 
     /// Whether any rule permits transactions with a feature.
-    package func permits(_ feature: Feature) -> Bool {
-        rules.contains {
-            ($0.scope.has(Features.self) || $0.scope.permitsUnread)
-                && $0.conditions.contains { ($0 as? Features)?.permitted.contains(feature) == true }
-        }
-    }
+    package func permits(_ feature: Feature) -> Bool { features.contains(feature) }
 
     /// The most accounts that deciding on an intent would derive.
     package func cost(of intent: Intent) -> Int {

@@ -46,6 +46,7 @@ package enum SettingNames {
         "TLS_CERT_FILE",
         "TLS_CLIENT_CA_FILE",
         "TLS_KEY_FILE",
+        "WALLET_CACHE",
         "WEBHOOK_SECRET_FILE",
         "WEBHOOK_URL",
     ]

@@ -20,9 +20,14 @@ package enum Hex {
 
     /// Appends the text of `bytes`, which must fit.
     package static func append(_ bytes: borrowing Span<UInt8>, to text: inout OutputRawSpan) {
-        for index in bytes.indices {
-            text.append(digit(bytes[index] >> 4))
-            text.append(digit(bytes[index] & 15))
+        precondition(2 * bytes.count <= text.freeCapacity, "a text that does not fit")
+        // Only the free part is written.
+        unsafe text.withUnsafeMutableBytes { target, count in
+            for index in bytes.indices {
+                unsafe target[count + 2 * index] = digit(bytes[index] >> 4)
+                unsafe target[count + 2 * index + 1] = digit(bytes[index] & 15)
+            }
+            count += 2 * bytes.count
         }
     }
 

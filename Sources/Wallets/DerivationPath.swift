@@ -4,6 +4,7 @@
 package import Contract
 package import Networks
 import Protocol
+import TextFormats
 
 /// The steps from a wallet's master key to one of its keys (BIP32).
 package struct DerivationPath: Hashable, Sendable, CustomStringConvertible {
@@ -45,7 +46,16 @@ package struct DerivationPath: Hashable, Sendable, CustomStringConvertible {
     }
 
     package var description: String {
-        steps.reduce(into: "m") { $0 += $1 < Self.hardened ? "/\($1)" : "/\($1 - Self.hardened)'" }
+        var text: [UInt8] = []
+        text.append(atMost: 1 + 12 * steps.count) { output in
+            output.append(literal: "m")
+            for step in steps {
+                output.append(literal: "/")
+                output.append(digitsOf: UInt64(step % Self.hardened))
+                if step >= Self.hardened { output.append(literal: "'") }
+            }
+        }
+        return String(decoding: text, as: UTF8.self)
     }
 
     /// The first step, if it is hardened (BIP43).

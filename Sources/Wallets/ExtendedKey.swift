@@ -13,14 +13,32 @@ package final class ExtendedKey: Sendable {
     let curve: Curve
     package let path: DerivationPath
     /// The key, then the chain code, 32 bytes each.
-    private let material: SecretBytes
+    let material: SecretBytes
     /// The public key is computed at most once, and only if needed.
     private let knownPoint = Mutex<[UInt8]?>(nil)
+
+    /// The bytes of ``material``.
+    static let materialBytes = 64
+
+    /// A key that was derived before.
+    init(
+        material: borrowing Span<UInt8>, at path: DerivationPath, on curve: Curve, point: [UInt8]?, memory: SecretSupply
+    ) throws {
+        var copy = try memory.take(Self.materialBytes)
+        copy.withMutableBytes { $0.copy(material, at: 0) }
+        self.material = copy
+        self.path = path
+        self.curve = curve
+        knownPoint.withLock { $0 = point }
+    }
+
+    /// The public key, if it has been computed.
+    var pointIfKnown: [UInt8]? { knownPoint.withLock { $0 } }
 
     /// The master key of a seed.
     init(seed: borrowing Span<UInt8>, curve: Curve, memory: SecretSupply) throws {
         let name = Array((curve == .secp256k1 ? "Bitcoin seed" : "ed25519 seed").utf8)
-        var material = try memory.take(64)
+        var material = try memory.take(Self.materialBytes)
         material.withMutableBytes { HMACSHA512.authenticate(seed, key: name.span, into: &$0) }
         self.material = material
         self.curve = curve
@@ -38,7 +56,7 @@ package final class ExtendedKey: Sendable {
         }
         let (point, number) = (isHardened ? [] : try parent.publicKey(), step.byteSwapped.littleEndianBytes)
         var message = try memory.take(37)
-        var material = try memory.take(64)
+        var material = try memory.take(Self.materialBytes)
         try parent.material.withBytes { above in
             message.withMutableBytes { message in
                 if isHardened { message.copy(above.extracting(0..<32), at: 1) } else { message.copy(point.span, at: 0) }
@@ -64,7 +82,7 @@ package final class ExtendedKey: Sendable {
 
     /// The public key: 04 ‖ X ‖ Y on secp256k1.
     package func point() throws -> [UInt8] {
-        if let point = knownPoint.withLock({ $0 }) { return point }
+        if let point = pointIfKnown { return point }
         let point = try withSecret { try curve == .ed25519 ? Ed25519.publicKey(of: $0) : Secp256k1.publicPoint(of: $0) }
         knownPoint.withLock { $0 = point }
         return point

@@ -9,11 +9,17 @@ public import Synchronization
         @usableFromInline let hash: Int
         @usableFromInline let key: Key
         @usableFromInline let value: Value
+
+        @inlinable init(hash: Int, key: Key, value: Value) {
+            self.hash = hash
+            self.key = key
+            self.value = value
+        }
     }
 
     /// The last one is the newest. A search from there is short, because there are few.
     @usableFromInline let entries = Mutex<[Entry]>([])
-    private let limit: Int
+    @usableFromInline let limit: Int
 
     package init(limit: Int) {
         self.limit = limit
@@ -30,11 +36,18 @@ public import Synchronization
         }
     }
 
-    /// Adds a value, and releases the oldest one if there are too many.
-    package func keep(_ value: Value, for key: Key) {
-        entries.withLock { entries in
-            if entries.count >= limit { entries.removeFirst() }
-            entries.append(Entry(hash: key.hashValue, key: key, value: value))
+    /// The value that was used last.
+    @inlinable package var newest: Value? { entries.withLock { $0.last?.value } }
+
+    /// Adds a value.
+    ///
+    /// - Returns: the oldest one, which has left, if there were too many.
+    @discardableResult @inlinable package func keep(_ value: Value, for key: Key) -> (key: Key, value: Value)? {
+        let entry = Entry(hash: key.hashValue, key: key, value: value)
+        let oldest = entries.withLock { entries in
+            defer { entries.append(entry) }
+            return entries.count >= limit ? entries.removeFirst() : nil
         }
+        return oldest.map { ($0.key, $0.value) }
     }
 }

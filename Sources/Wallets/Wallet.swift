@@ -14,7 +14,7 @@ package final class Wallet: Sendable {
     }
 
     package let names: WalletNames
-    private let masters: (secp256k1: ExtendedKey, ed25519: ExtendedKey)
+    let masters: (secp256k1: ExtendedKey, ed25519: ExtendedKey)
     private let recent = RecentlyUsed<Place, ExtendedKey>(limit: 6)
     private let memory: SecretSupply
 
@@ -24,6 +24,20 @@ package final class Wallet: Sendable {
         names = WalletNames(masterKey: try master.publicKey())
         self.memory = memory
     }
+
+    /// A wallet that was open before.
+    init(
+        names: WalletNames, masters: (secp256k1: ExtendedKey, ed25519: ExtendedKey), lastUsed: ExtendedKey?,
+        memory: SecretSupply
+    ) {
+        self.names = names
+        self.masters = masters
+        self.memory = memory
+        if let lastUsed { recent.keep(lastUsed, for: Place(path: lastUsed.path, curve: lastUsed.curve)) }
+    }
+
+    /// nil if only master keys have been used.
+    var lastUsed: ExtendedKey? { recent.newest }
 
     /// The key at a path.
     package func key(at path: DerivationPath, on curve: Curve) throws -> ExtendedKey {
@@ -63,6 +77,11 @@ package struct WalletNames: Equatable, Sendable {
     package let identifier: [UInt8]
     /// BIP32's four bytes, for people and wallet apps. They can be forged.
     package let fingerprint: [UInt8]
+
+    init(identifier: [UInt8], fingerprint: [UInt8]) {
+        self.identifier = identifier
+        self.fingerprint = fingerprint
+    }
 
     /// - Parameter masterKey: the public key on secp256k1, 33 bytes.
     package init(masterKey: [UInt8]) {

@@ -25,7 +25,8 @@ extension Asset {
 
 extension Intent {
     /// A transaction on Solana whose fee is 5000.
-    init(_ actions: [Action], details: [Detail] = [], on network: String = "solana", chainID: UInt64? = nil) {
+    convenience init(_ actions: [Action], details: [Detail] = [], on network: String = "solana", chainID: UInt64? = nil)
+    {
         self.init(
             network: Network.all.filter { $0.name == network }[0], chainID: chainID.map { .number(Amount($0)) },
             path: nil,

@@ -66,6 +66,26 @@ enum renclave_outcome renclave_p256_sign(const uint8_t digest[32], const uint8_t
 enum renclave_outcome renclave_p256_verify(
     const uint8_t signature[64], const uint8_t digest[32], const uint8_t point[65]);
 
+/// A key in libcrypto's form, for many operations. Any number of threads may use it at once.
+struct renclave_p256_key;
+
+/// Prepares a scalar, which stays in the locked heap until the key is freed.
+enum renclave_outcome renclave_p256_prepare_scalar(const uint8_t scalar[32], struct renclave_p256_key **key);
+
+/// Prepares a point.
+enum renclave_outcome renclave_p256_prepare_point(const uint8_t point[65], struct renclave_p256_key **key);
+
+/// Zeroes and frees a key.
+void renclave_p256_free_key(struct renclave_p256_key *key);
+
+/// The same as renclave_p256_sign, with the key that was prepared from this scalar.
+enum renclave_outcome renclave_p256_sign_prepared(
+    const uint8_t digest[32], const uint8_t scalar[32], struct renclave_p256_key *key, uint8_t signature[64]);
+
+/// The same as renclave_p256_verify.
+enum renclave_outcome renclave_p256_verify_prepared(
+    const uint8_t signature[64], const uint8_t digest[32], struct renclave_p256_key *key);
+
 /// AES-256-GCM with a nonce of 12 bytes; `sealed` has room for `count` + 16 bytes, the tag behind.
 enum renclave_outcome renclave_aes256gcm_seal(
     const uint8_t key[32], const uint8_t nonce[12], const uint8_t *data, size_t data_count, const uint8_t *plain,

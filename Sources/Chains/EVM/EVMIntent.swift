@@ -11,6 +11,7 @@ import Wallets
 /// What an Ethereum transaction does.
 struct SignableEthereumTransaction: Signable {
     let intent: Intent
+    let payload: [UInt8]
     private let transaction: EthereumTransaction
     private let path: DerivationPath
 
@@ -22,11 +23,11 @@ struct SignableEthereumTransaction: Signable {
             subject: .transaction(transaction.fee, .untilUsed, .nonce(transaction.nonce)),
             actions: transaction.actions, features: transaction.features,
             order: [Detail("Nonce", "\(transaction.nonce)")], details: transaction.details)
+        payload = transaction.encoded()
         self.transaction = transaction
         path = request.path
     }
 
-    var payload: [UInt8] { transaction.encoded() }
     var fixedBytes: [UInt8]? { transaction.fixedBytes }
 
     func key(in keys: Keychain) throws -> ExtendedKey {

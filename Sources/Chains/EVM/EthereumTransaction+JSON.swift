@@ -19,6 +19,7 @@ extension EthereumTransaction {
     private static let sidecar = ["blobs", "commitments", "proofs"]
     /// The OP Stack's name for `maxFeePerBlobGas`.
     private static let otherBlobPrice = "blobFeeCap"
+    private static let knownFields = fields + signatureFields + sidecar + [otherBlobPrice]
     /// The types as viem names them.
     private static let typeNames = ["legacy", "eip2930", "eip1559", "eip4844", "eip7702"]
 
@@ -31,8 +32,7 @@ extension EthereumTransaction {
             return
         }
         var strangers: [JSONNode.Stranger] = []
-        let object = try node.object(Self.fields + Self.signatureFields + Self.sidecar + [Self.otherBlobPrice]) {
-            stranger in
+        let object = try node.object(Self.knownFields) { stranger in
             if !stranger.isNull, strangers.isEmpty { strangers.append(stranger) }
         }
         try Self.requireNoSignature(in: object)
@@ -110,7 +110,7 @@ extension EthereumTransaction {
     private static func requireNoSignature(in object: JSONBody) throws {
         func isZero(_ name: String) -> Bool { object[name].map { (try? $0.quantity()) == .zero } ?? true }
         // EIP-155 puts the chain id in the place of v until there is a signature.
-        let holdsChainID = (try? object["v"]?.quantity()) == (try? object["chainId"]?.quantity())
+        var holdsChainID: Bool { (try? object["v"]?.quantity()) == (try? object["chainId"]?.quantity()) }
         guard ["r", "s", "yParity", "sig", "signature"].allSatisfy(isZero), isZero("v") || holdsChainID else {
             throw RequestError.alreadySigned()
         }

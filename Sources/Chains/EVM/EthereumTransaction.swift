@@ -73,6 +73,7 @@ package struct EthereumTransaction: Equatable, Sendable {
     /// The bytes that are hashed, or with a signature r ‖ s ‖ v those that are sent to the network.
     package func encoded(signature: [UInt8]? = nil) -> [UInt8] {
         var fields: [UInt8] = []
+        fields.reserveCapacity(192 + data.count)
         if type > 0 { fields.append(rlp: chainID.bytes) }
         fields.append(rlp: nonce.bytes)
         if type >= 2 { fields.append(rlp: priorityFee.bytes) }

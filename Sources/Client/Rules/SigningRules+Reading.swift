@@ -8,7 +8,7 @@ package import Rules
 
 extension SigningRules {
     /// Reads a document as the enclave does.
-    package init(_ bytes: [UInt8]) throws {
+    package convenience init(_ bytes: [UInt8]) throws {
         try self.init(bytes, addresses: ChainAddresses())
     }
 }

@@ -133,6 +133,8 @@ package enum WalletCalls {
 
     /// The fields that name a wallet.
     package static let source = Source()
+    /// The same as a list.
+    package static let sourceFields = Fields(source)
     /// The other fields of the requests.
     package static let request = Request()
     /// The fields of the answers.
@@ -143,7 +145,7 @@ package enum WalletCalls {
     private static let pathReasons = sourceReasons + [.unknownChain, .badPath, .pathTooDeep, .pathNotHardened]
 
     private static func body(_ fields: [any DeclaredField]) -> Call.Body {
-        .required(Fields(Fields(source).all + fields))
+        .required(Fields(sourceFields.all + fields))
     }
 
     static let create = Call(

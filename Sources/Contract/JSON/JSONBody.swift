@@ -36,13 +36,23 @@ package struct JSONBody: Sendable {
     /// Reads a text in locked memory. Only the values of its declared fields that are not ``Secret`` are copied;
     /// ``place(ofSecret:)`` finds the others.
     package init(locked text: Span<UInt8>, _ fields: Fields, _ side: Side = .request) throws(RequestError) {
+        try self.init(locked: text, fields, side, withholding: fields.secrets)
+    }
+
+    /// The same for a request with a list of bodies, which may have secrets. ``places(of:in:)`` finds them.
+    package init(locked text: Span<UInt8>, _ fields: Fields, bodies: Field<List<Object>>) throws(RequestError) {
+        try self.init(locked: text, fields, .request, withholding: fields.secrets + [bodies.name])
+    }
+
+    private init(locked text: Span<UInt8>, _ fields: Fields, _ side: Side, withholding: [String]) throws(RequestError) {
         let members = try Self.scan(text, fields, side)
         var copy = [UInt8](repeating: UInt8(ascii: " "), count: text.count)
-        for member in members where !fields.secrets.contains(member.name) {
-            for offset in member.value { copy[offset] = text[offset] }
+        var target = copy.mutableSpan
+        for member in members where !withholding.contains(where: member.isNamed) {
+            for offset in member.value { target[offset] = text[offset] }
         }
         self.init(copy, members: members, side)
-        withheld = fields.secrets
+        withheld = withholding
     }
 
     private init(_ text: [UInt8], members: [JSONScanner.Member], _ side: Side) {
@@ -70,9 +80,7 @@ package struct JSONBody: Sendable {
 
     /// A member, even if it is `null`.
     private func member(_ name: String) -> JSONNode? {
-        guard let member = members.first(where: { $0.name.utf8.count == name.utf8.count && $0.name == name }) else {
-            return nil
-        }
+        guard let member = members.first(where: { $0.isNamed(name) }) else { return nil }
         return node.inner(member.kind, member.value, at: .member(node.place, name))
     }
 
@@ -87,16 +95,28 @@ extension JSONBody {
     ///
     /// Throws `missing_field`, `wrong_type`, `out_of_range` or `bad_encoding`, with the path of the field.
     package subscript<Content: Form>(_ field: Field<Content>) -> Content.Value {
-        get throws(RequestError) { try value(of: field, field.form) }
+        get throws(RequestError) { try value(named: field.name, field.form) }
     }
 
-    private func value<Content: Form>(
-        of field: any DeclaredField, _ form: Content
-    ) throws(RequestError) -> Content.Value {
-        precondition(!withheld.contains(field.name), "a secret is read outside locked memory")
-        if let member = member(field.name) { return try form.read(member) }
-        guard let absent = form.valueIfAbsent else { throw .missingField(path(field)) }
+    private func value<Content: Form>(named name: String, _ form: Content) throws(RequestError) -> Content.Value {
+        if let member = member(name) {
+            precondition(!withheld.contains(name), "a secret is read outside locked memory")
+            return try form.read(member)
+        }
+        guard let absent = form.valueIfAbsent else { throw .missingField(JSONNode.Place.member(node.place, name).text) }
         return absent
+    }
+
+    /// Where the bodies of a list are in the locked text.
+    package func places(of field: Field<List<Object>>, in text: Span<UInt8>) throws(RequestError) -> [Range<Int>] {
+        let list = try required(field.name)
+        try list.require(.array, "a list")
+        let counts = field.form.range ?? 0...Int.max
+        var walker = JSONWalker(in: list.range)
+        var places: [Range<Int>] = []
+        while places.count <= counts.upperBound, let value = walker.nextElement(text) { places.append(value.range) }
+        guard counts.contains(places.count) else { throw .outOfRange(list.path, expected: field.form.rule) }
+        return places
     }
 
     /// Where the value of a secret is in the locked text.
@@ -115,13 +135,16 @@ extension JSONBody {
     /// Reads these fields, and those inside them, only for the errors.
     func check(_ fields: Fields) throws(RequestError) {
         for field in fields.all {
-            let value: Any = try value(of: field, field.anyForm)
+            let value: Any = try value(named: field.name, field.anyForm)
             for inner in value as? [JSONBody] ?? [] { try inner.check(field.anyForm.nested ?? .none) }
         }
     }
 
     /// Whether a field is present and not `null`.
-    package func has(_ field: any DeclaredField) -> Bool { self[field.name] != nil }
+    package func has(_ field: any DeclaredField) -> Bool { has(named: field.name) }
+
+    /// The same by its name.
+    package func has(named name: String) -> Bool { members.contains { $0.isNamed(name) && $0.kind != .null } }
 
     /// Refuses the first field that is not one of these, as an unknown field.
     func allowOnly(_ fields: Fields) throws(RequestError) {

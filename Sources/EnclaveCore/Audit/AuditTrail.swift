@@ -19,18 +19,31 @@ final class AuditTrail: Sendable {
     /// Gives the live key and its attestation document; nil without the quorum key.
     typealias Beginning = () throws -> (key: QuorumKeyPair, document: [UInt8])?
 
-    /// Unwritten entries, and waiting events.
+    /// Which of the entries that are made together have a signature.
+    enum Signing {
+        case each
+        /// Also an earlier one, if more than ``Limits/unsignedEntryBytes`` would lack one.
+        case last
+    }
+
+    /// Unwritten groups of entries, and waiting events.
     static let backlog = 4096
-    /// Entries in one answer.
-    private static let batch = 512
+    /// Bytes of unwritten entries.
+    private static let backlogBytes = 16 << 20
+    /// Groups in one answer.
+    private static let groupsPerAnswer = 512
 
     private struct State {
-        var key: QuorumKeyPair?
+        var live: (key: QuorumKeyPair, run: [UInt8])?
+        /// Without its signature.
         var last: Receipt?
-        var unwritten: [AuditEntry] = []
+        var unwritten: [EntryGroup] = []
+        var unwrittenBytes = 0
         var waiting: [AuditEvent] = []
         var (refusals, dropped) = (0, 0)
         var countedAt: Int64 = 0
+
+        var hasRoom: Bool { unwritten.count < AuditTrail.backlog && unwrittenBytes < AuditTrail.backlogBytes }
 
         /// Whether the next entries can follow this one in a file. Any entry can begin a file, and the first entry of
         /// a run follows any.
@@ -39,35 +52,57 @@ final class AuditTrail: Sendable {
             return written.hash == last.hash || unwritten.contains { $0.previous == written.hash }
         }
 
-        /// Adds all or, if it throws, none.
-        mutating func append(_ events: [AuditEvent], after first: [UInt8], _ key: QuorumKeyPair) throws {
-            var (newest, entries) = (last, [AuditEntry]())
-            for event in events {
-                entries.append(
-                    try AuditEntry(
-                        event, number: newest.map { $0.number + 1 } ?? 0, previous: newest?.hash ?? first, key: key))
-                newest = entries.last?.receipt
+        /// Gives entries their numbers and hashes.
+        ///
+        /// - Parameter first: the hash that the first entry of a run follows.
+        mutating func append(_ entries: [EntryFields], signing: Signing, after first: [UInt8]) {
+            guard let (key, run) = live else { return }
+            var rest = entries[...]
+            while let head = rest.popFirst() {
+                let previous = last?.hash ?? first
+                let capacity = rest.prefix(signing == .last ? .max : 0).reduce(head.lineBytes) { $0 + $1.lineBytes }
+                var lines = EntryLines(
+                    head, run: run, number: last.map { $0.number + 1 } ?? 0, previous: previous,
+                    capacity: min(capacity, Limits.unsignedEntryBytes))
+                // Two more bytes end the last line.
+                while signing == .last, lines.byteCount + 2 <= Limits.unsignedEntryBytes, let next = rest.popFirst() {
+                    lines.append(next)
+                }
+                last = lines.last
+                unwrittenBytes += lines.byteCount
+                unwritten.append(EntryGroup(lines, after: previous, key: key))
             }
-            (self.key, last) = (key, newest)
-            unwritten += entries
         }
 
-        /// Enters all that waits. Returns nil if nothing can be entered now.
-        mutating func catchUp(after hash: [UInt8], at now: Int64, _ begin: Beginning) throws -> QuorumKeyPair? {
-            if key == nil, hash.count == Receipt.noEntry.count, let (live, document) = try begin() {
-                try append(
-                    [AuditEvent(.start, at: now, "an enclave began its audit log", document: document)], after: hash,
-                    live)
+        mutating func forget(upTo written: Receipt) {
+            guard let place = unwritten.firstIndex(where: { $0.lines.last.hash == written.hash }) else { return }
+            unwrittenBytes -= unwritten[...place].reduce(0) { $0 + $1.lines.byteCount }
+            unwritten.removeFirst(place + 1)
+        }
+
+        /// Enters all that waits. Returns false if nothing can be entered now.
+        mutating func catchUp(after hash: [UInt8], at now: Int64, _ begin: Beginning) throws -> Bool {
+            if live == nil, hash.count == Receipt.noEntry.count, let (key, document) = try begin() {
+                live = (key, key.publicKey.run)
+                let start = AuditEvent(.start, at: now, "an enclave began its audit log", document: document)
+                append([start.fields], signing: .each, after: hash)
             }
-            guard let key, unwritten.count < AuditTrail.backlog else { return nil }
+            guard live != nil, hasRoom else { return false }
             if refusals + dropped > 0, now - countedAt >= 60_000 {
                 let lost = dropped > 0 ? "; \(dropped) events were lost, because no gateway fetched them" : ""
                 waiting.append(AuditEvent(.count, at: now, "calls refused without an entry: \(refusals)\(lost)"))
                 (refusals, dropped, countedAt) = (0, 0, now)
             }
-            try append(waiting, after: hash, key)
-            waiting = []
-            return key
+            if !waiting.isEmpty { append(exchange(&waiting, with: []).map(\.fields), signing: .each, after: hash) }
+            return true
+        }
+
+        mutating func requireRoom(after hash: [UInt8], at now: Int64, _ begin: Beginning) throws {
+            guard try !catchUp(after: hash, at: now, begin) else { return }
+            throw RequestError(
+                .auditUnavailable, message: "The audit log cannot take an entry.",
+                hint: live == nil
+                    ? "it begins when the quorum key is loaded" : "see whether the gateway can write AUDIT_FILE")
         }
     }
 
@@ -80,54 +115,55 @@ final class AuditTrail: Sendable {
 
     func countRefusal() { state.withLock { $0.refusals += 1 } }
 
-    /// Makes entries.
+    /// Makes entries, which follow each other in the log.
     ///
     /// - Parameter hash: of the last entry in the gateway's file, which a new run follows.
-    /// - Returns: the receipt of the last entry, or with a nonce the head.
+    /// - Returns: the receipt of the last entry.
     func enter(
-        _ events: [AuditEvent], after hash: [UInt8], nonce: [UInt8]? = nil, at now: Int64, _ begin: Beginning
+        _ entries: [EntryFields], signing: Signing, after hash: [UInt8], at now: Int64, _ begin: Beginning
     ) throws -> Receipt? {
         try state.withLock { state in
-            guard let key = try state.catchUp(after: hash, at: now, begin) else {
-                throw RequestError(
-                    .auditUnavailable, message: "The audit log cannot take an entry.",
-                    hint: state.key == nil
-                        ? "it begins when the quorum key is loaded" : "see whether the gateway can write AUDIT_FILE")
-            }
-            try state.append(events, after: hash, key)
-            return try state.last.map {
-                nonce == nil ? $0 : try Receipt(number: $0.number, hash: $0.hash, nonce: nonce, key: key)
-            }
-        }
+            try state.requireRoom(after: hash, at: now, begin)
+            state.append(entries, signing: signing, after: hash)
+            return state.unwritten.last
+        }?.receipt()
     }
 
-    /// Forgets the entries that are written, and returns the next ones.
+    /// The signed word that an entry is the last one, now that the nonce has arrived.
+    func head(nonce: [UInt8], after hash: [UInt8], at now: Int64, _ begin: Beginning) throws -> Receipt? {
+        let (last, key) = try state.withLock { state in
+            try state.requireRoom(after: hash, at: now, begin)
+            return (state.last, state.live?.key)
+        }
+        return try key.flatMap { try last?.signed(by: $0, nonce: nonce) }
+    }
+
+    /// Forgets the entries that are written, and returns the next ones. The last of them has a signature.
     ///
     /// - Throws: ``EnclaveError/Code/outOfRange`` if the file would get a gap.
     func entries(after written: Receipt?, at now: Int64, _ begin: Beginning) throws -> EntriesResult {
-        try state.withLock { state in
+        let (groups, unwritten) = try state.withLock { state in
             guard state.continues(written) else { throw EnclaveError(.outOfRange, field: "written") }
-            if let written, let place = state.unwritten.firstIndex(where: { $0.receipt.hash == written.hash }) {
-                state.unwritten.removeFirst(place + 1)
-            }
+            if let written { state.forget(upTo: written) }
             _ = try state.catchUp(after: written?.hash ?? Receipt.noEntry, at: now, begin)
-            var (lines, count) = ([UInt8](), 0)
-            for entry in state.unwritten.prefix(Self.batch) where lines.count < Limits.replyBytes / 2 {
-                lines += entry.line
-                lines.append(UInt8(ascii: "\n"))
-                count += 1
-            }
-            return EntriesResult(
-                lines: lines, remaining: UInt32(state.unwritten.count - count),
-                last: state.unwritten.prefix(count).last?.receipt)
+            return (Array(state.unwritten.prefix(Self.groupsPerAnswer)), state.unwritten.count)
         }
+        var (lines, count) = ([UInt8](), 0)
+        var last: Receipt?
+        for group in groups where lines.count < Limits.replyBytes / 8 {
+            let receipt = try group.receipt()
+            group.lines.append(to: &lines, signature: receipt.signature)
+            last = receipt
+            count += 1
+        }
+        return EntriesResult(lines: lines, remaining: UInt32(unwritten - count), last: last)
     }
 }
 
 extension Enclave {
     /// Makes entries, and returns the receipt of the last one.
-    func enter(_ events: [AuditEvent], after hash: [UInt8]) throws -> Receipt? {
-        try audit.enter(events, after: hash, at: wallMilliseconds, beginning)
+    func enter(_ entries: [EntryFields], signing: AuditTrail.Signing, after hash: [UInt8]) throws -> Receipt? {
+        try audit.enter(entries, signing: signing, after: hash, at: wallMilliseconds, beginning)
     }
 
     /// Notes a change of the enclave for the audit log.
@@ -153,7 +189,7 @@ extension Enclave {
                 hint: "set AUDIT_FILE, and restart the gateway")
         }
         var decision = Decision()
-        decision.receipt = try audit.enter([], after: last, nonce: request.nonce, at: wallMilliseconds, beginning)
+        decision.receipt = try audit.head(nonce: request.nonce, after: last, at: wallMilliseconds, beginning)
         return WalletResult(answer: decision.receipt?.json.compact() ?? [], usesKey: false, decision)
     }
 

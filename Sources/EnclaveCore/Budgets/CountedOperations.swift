@@ -2,8 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Intent
-import Primitives
 import Rules
+import Wallets
 
 /// What some operations have taken of their budgets.
 ///
@@ -11,18 +11,7 @@ import Rules
 /// every allocation of a signature.
 struct CountedOperations: Sendable {
     /// An operation in 32 bytes.
-    struct Name: Hashable, Sendable {
-        private var words = SIMD4<UInt64>.zero
-
-        /// Any other length is hashed, so the name of ``bytes`` is this name again.
-        init(_ operation: [UInt8]) {
-            for (place, byte) in (operation.count == 32 ? operation : SHA256.digest(operation)).enumerated() {
-                words[place / 8] |= UInt64(byte) << (place % 8 * 8)
-            }
-        }
-
-        var bytes: [UInt8] { (0..<32).map { UInt8(truncatingIfNeeded: words[$0 / 8] >> ($0 % 8 * 8)) } }
-    }
+    typealias Name = InlineDigest
 
     /// A ``Ledger/Counted`` whose amount is in ``digits``.
     private struct Entry: Sendable {

@@ -5,6 +5,7 @@ import Contract
 import Intent
 import Protocol
 import Rules
+import Wallets
 
 /// A budget has too little left.
 struct OverBudget: Error {

@@ -72,11 +72,11 @@ final class ProvisionedKey: Sendable {
     /// 8 bytes.
     let check: [UInt8]
 
-    init(_ pair: QuorumKeyPair, namespaceName: String) throws(QuorumError) {
+    init(_ pair: QuorumKeyPair, namespaceName: String, shelf: WalletShelf? = nil) throws(QuorumError) {
         self.pair = pair
         seeds = try SeedDerivation(from: pair, namespaceName: namespaceName)
         check = pair.keyCheck(namespaceName: namespaceName)
-        wallets = try WalletCache()
+        wallets = try WalletCache(shelf: shelf)
         seal = WalletSeal(pair, namespaceName: namespaceName)
     }
 }

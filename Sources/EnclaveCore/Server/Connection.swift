@@ -8,6 +8,7 @@ import SecretMemory
 import Synchronization
 
 /// One peer. Its own thread reads frames into locked memory, and answers all complete frames of a read in one write.
+/// Other threads help it with the wallet calls among them.
 /// Only a message that exceeds this memory and has no secrets is collected outside of it.
 final class Connection: Sendable {
     /// How often the time limits of a silent peer are checked.
@@ -105,10 +106,12 @@ final class Connection: Sendable {
     }
 
     private func takeFrames(_ reader: inout FrameReader, _ session: inout Session) {
+        defer { answerWalletCalls(&session) }
         while !session.isOver {
             let step = receive.buffer.withBytes { reader.next(in: $0) }
             switch step {
             case .needMore:
+                answerWalletCalls(&session)
                 reader.compact(&receive.buffer)
                 return
             case .tooLong:
@@ -116,11 +119,7 @@ final class Connection: Sendable {
             case .notAFrame:
                 session.end("an invalid frame")
             case .frame(let plain, let secrets):
-                receive.buffer.withBytes { bytes in
-                    take(Self.copy(bytes.extracting(plain)), secrets: bytes.extracting(secrets), &session)
-                }
-                // The message itself is not secret; the bytes after it are.
-                receive.buffer.wipe(secrets)
+                take(receive.buffer.withBytes { Self.copy($0.extracting(plain)) }, secrets: secrets, &session)
             case .large(let plainCount):
                 guard session.isGreeted else { return session.end("a large frame before the greeting") }
                 session.largeMessage.begin(count: plainCount)
@@ -136,7 +135,7 @@ final class Connection: Sendable {
     private func takePart(_ part: Range<Int>, isLast: Bool, _ session: inout Session) {
         receive.buffer.withBytes { session.largeMessage.append($0.extracting(part)) }
         guard isLast else { return }
-        take(session.largeMessage.finish(), secrets: Span(), &session)
+        take(session.largeMessage.finish(), secrets: 0..<0, &session)
     }
 
     private static func copy(_ bytes: borrowing Span<UInt8>) -> [UInt8] {
@@ -145,13 +144,21 @@ final class Connection: Sendable {
 
     // MARK: Messages
 
-    private func take(_ plain: [UInt8], secrets: borrowing Span<UInt8>, _ session: inout Session) {
+    /// - Parameter secrets: their place in the receive buffer. They are zeroed as soon as the message is handled.
+    private func take(_ plain: [UInt8], secrets: Range<Int>, _ session: inout Session) {
         do throws(FrameError) {
-            switch try Message(plain: plain, secretCount: secrets.count, version: session.version) {
+            let message = try Message(plain: plain, secretCount: secrets.count, version: session.version)
+            if case .request(let head, let payload) = message, session.isGreeted, WalletFrame.tags.contains(payload.tag)
+            {
+                return session.walletCalls.append(
+                    WalletFrame(plain: plain, head: head, payload: payload, secrets: secrets))
+            }
+            answerWalletCalls(&session)
+            switch message {
             case .hello(let hello) where !session.isGreeted:
                 greet(hello, &session)
             case .request(let head, let payload) where session.isGreeted:
-                try handler.handle(head, payload, secrets: secrets, outbox: outbox, pending: pending)
+                try handle(head, payload, secrets: secrets)
             case .cancel(let identifier) where session.isGreeted:
                 pending.cancel(identifier)
             default:
@@ -159,6 +166,31 @@ final class Connection: Sendable {
             }
         } catch {
             refuse(plain, error, &session)
+        }
+        receive.buffer.wipe(secrets)
+    }
+
+    private func handle(_ head: RequestHead, _ payload: Payload, secrets: Range<Int>) throws(FrameError) {
+        try receive.buffer.withBytes { bytes throws(FrameError) in
+            try handler.handle(head, payload, secrets: bytes.extracting(secrets), outbox: outbox, pending: pending)
+        }
+    }
+
+    /// Answers the wallet calls that have collected, on all cores. Meanwhile nothing writes to the receive buffer.
+    private func answerWalletCalls(_ session: inout Session) {
+        guard !session.walletCalls.isEmpty else { return }
+        let frames = exchange(&session.walletCalls, with: [])
+        handler.signers.share(parts: frames.count) { [self] place in
+            let frame = frames[place]
+            do throws(FrameError) {
+                try handle(frame.head, frame.payload, secrets: frame.secrets)
+            } catch {
+                frame.fault.withLock { $0 = error }
+            }
+        }
+        for frame in frames {
+            receive.buffer.wipe(frame.secrets)
+            if let fault = frame.fault.withLock({ $0 }) { refuse(frame.plain, fault, &session) }
         }
     }
 
@@ -208,6 +240,27 @@ final class Connection: Sendable {
         outbox.send(.reply(identifier: head.identifier, Payload(refusal: EnclaveError(.tooLarge))))
     }
 
+    /// A wallet call or a batch, whose secrets are still in the receive buffer.
+    private final class WalletFrame: Sendable {
+        static let tags = [
+            EnclaveOperation<NoFields, NoFields>.wallet.tag, EnclaveOperation<NoFields, NoFields>.batch.tag,
+        ]
+
+        let plain: [UInt8]
+        let head: RequestHead
+        let payload: Payload
+        let secrets: Range<Int>
+        /// Set if the payload cannot be read.
+        let fault = Mutex<FrameError?>(nil)
+
+        init(plain: [UInt8], head: RequestHead, payload: Payload, secrets: Range<Int>) {
+            self.plain = plain
+            self.head = head
+            self.payload = payload
+            self.secrets = secrets
+        }
+    }
+
     /// What is known about the peer so far.
     private struct Session {
         var isGreeted = false
@@ -215,6 +268,7 @@ final class Connection: Sendable {
         var version = Version.spoken.upperBound
         var malformed = 0
         var largeMessage = LargeMessage()
+        var walletCalls: [WalletFrame] = []
         private(set) var isOver = false
         private(set) var cause: String?
         private let greetBy = ContinuousClock.now + .milliseconds(Limits.handshakeMilliseconds)

@@ -73,7 +73,7 @@ package final class EnclaveServer: Sendable {
         } catch {
             throw .noThread
         }
-        handler = RequestHandler(enclave: enclave, workers: workers, logger: logger)
+        handler = RequestHandler(enclave: enclave, workers: workers, cores: cores, logger: logger)
     }
 
     /// Accepts connections until the process is told to stop, then lets requests in flight finish.

@@ -59,6 +59,11 @@ struct HandlerTable: Sendable {
             answering: { handler, payload, secrets, caller throws(FrameError) in
                 handler.useWallet(try payload.request(of: .wallet), secrets, for: caller)
             })
+        add(
+            .batch,
+            answering: { handler, payload, secrets, caller throws(FrameError) in
+                handler.signBatch(try payload.request(of: .batch), secrets, for: caller)
+            })
         add(.rules, Enclave.heldRules)
         add(
             .entries,

@@ -10,11 +10,17 @@ import SecretMemory
 final class RequestHandler: Sendable {
     let enclave: Enclave
     let auditWriter = AuditWriterLease()
+    /// Help a connection's thread with the wallet calls that arrive together.
+    let signers: ThreadTeam
+    /// Each signs one batch at a time.
+    let batches: ThreadTeam
     private let workers: WorkerPool
     private let logger: Logger
     private let handlers = HandlerTable.all
 
-    init(enclave: Enclave, workers: WorkerPool, logger: Logger) {
+    init(enclave: Enclave, workers: WorkerPool, cores: Int = 1, logger: Logger) {
+        signers = ThreadTeam("signer", size: cores - 1, bound: cores)
+        batches = ThreadTeam("batch", size: cores, bound: Limits.queuedCostlyRequests)
         self.enclave = enclave
         self.workers = workers
         self.logger = logger

@@ -142,9 +142,9 @@ final class WorkerPool: Sendable {
     }
 }
 
-/// A locked buffer that one thread at a time uses.
+/// A locked buffer that one thread at a time writes to.
 final class LockedBuffer: @unchecked Sendable {
-    // Sendable: passed from thread to thread as a whole, never used by two at once.
+    // Sendable: passed from thread to thread as a whole. Others read it only while its owner waits for them.
     var buffer: SecretBuffer
 
     init(_ buffer: consuming SecretBuffer) {

@@ -44,6 +44,23 @@ struct HeldReservation: Sendable {
     }
 }
 
+/// What a decision needs of the enclave's holdings, at one moment.
+private struct Authority {
+    let isFrozen: Bool
+    let hasHadRules: Bool
+    let signsEverything: Bool
+    let rules: SigningRules?
+    let custody: LockedCustody?
+
+    init(of enclave: Enclave, _ holdings: Holdings) {
+        isFrozen = holdings.isFrozen
+        hasHadRules = holdings.hasHadRules
+        signsEverything = enclave.signsEverything(holdings)
+        rules = holdings.rules?.rules
+        custody = holdings.bootKeys?.custody
+    }
+}
+
 extension RequestError {
     static let frozen = RequestError(
         .frozen, message: "A member has frozen the enclave, so it signs and exports nothing.",
@@ -57,25 +74,25 @@ extension SigningPipeline {
     func decide(
         _ operation: WalletOperation, approvals: BroughtApprovals, withoutRules: WithoutRules, spends: Bool
     ) throws -> Permission {
-        let holdings = try enclave.read { $0.holdings }
-        guard !holdings.isFrozen else { throw RequestError.frozen }
-        if withoutRules == .manifestSet, !holdings.hasHadRules {
-            guard let members = holdings.members?.checked else { throw EnclaveError(.internalFailure) }
+        let authority = try enclave.read { Authority(of: enclave, $0.holdings) }
+        guard !authority.isFrozen else { throw RequestError.frozen }
+        if withoutRules == .manifestSet, !authority.hasHadRules {
+            let members = try members()
             let needed = enclave.identity.policy.rules.requiresExportApprovals ? members.manifestSet.threshold : 0
             let open = try ApprovalCase(
                 operation, approvals, members: members, adding: [], at: enclave.trustedMilliseconds())
             return try permission(byManifestSet: open, needed: needed)
         }
-        guard !enclave.signsEverything(holdings) else { return Permission(approvers: []) }
-        guard let rules = holdings.rules?.rules, let members = holdings.members?.checked else {
-            throw Self.rulesRequired(problem: holdings.rulesProblem)
+        guard !authority.signsEverything else { return Permission(approvers: []) }
+        guard let rules = authority.rules else {
+            throw Self.rulesRequired(problem: try enclave.read { $0.holdings.rulesProblem })
         }
         let (first, caller) = try firstMatch(for: operation, among: rules)
         let candidates = rules.fallbacks(from: first, operation.use, by: caller)
 
         func approvalCase() throws -> ApprovalCase {
             try ApprovalCase(
-                operation, approvals, members: members, adding: rules.approvers, at: enclave.trustedMilliseconds())
+                operation, approvals, members: members(), adding: rules.approvers, at: enclave.trustedMilliseconds())
         }
         // Approved operations count against no budget, also if the budget has enough again.
         var given: [String] = []
@@ -102,13 +119,21 @@ extension SigningPipeline {
                 return try permission(byApprovalsOf: approvalCase(), under: rule, spends: spends)
             }
             do {
-                return Permission(approvers: given, reservation: try reserve(match, rules, holdings, spends: spends))
+                return Permission(approvers: given, reservation: try reserve(match, rules, authority, spends: spends))
             } catch let short where short is OverBudget || short is NoGrant {
                 shortage = shortage ?? short
             }
         }
         note(first, operation, rules)
         throw shortage ?? EnclaveError(.internalFailure)
+    }
+
+    /// Those whose approvals count.
+    private func members() throws -> CheckedManifest {
+        guard let members = try enclave.read({ $0.holdings.members?.checked }) else {
+            throw EnclaveError(.internalFailure)
+        }
+        return members
     }
 
     private func firstMatch(
@@ -150,9 +175,9 @@ extension SigningPipeline {
 
     /// Checks the rule's budgets and counts the operation, in one step under one lock.
     private func reserve(
-        _ match: SigningRules.Match, _ rules: SigningRules, _ holdings: Holdings, spends: Bool
+        _ match: SigningRules.Match, _ rules: SigningRules, _ authority: Authority, spends: Bool
     ) throws -> HeldReservation? {
-        guard let intent = match.use.intent, let custody = holdings.bootKeys?.custody,
+        guard let intent = match.use.intent, let custody = authority.custody,
             let key = intent.replacementKey ?? progress.withLock({ $0.decision.operation })
         else { throw EnclaveError(.internalFailure) }
         let costs = match.rule.budgets.map { (budget: $0, amount: $0.cost(of: intent)) }

@@ -41,8 +41,16 @@ extension SigningPipeline {
             AuditEvent(.actions, at: now, "a part of the next signature", decision, facts: $0)
         }
         let deed = AuditEvent(kind, at: now, text, decision, facts: facts[facts.count - 1])
-        decision.receipt = try enclave.enter(approvals + earlier + [deed], after: last)
+        decision.receipt = try enter(approvals + earlier + [deed], after: last)
         progress.withLock { $0.decision = decision }
+    }
+
+    /// - Returns: the receipt of the last entry; nil in a batch, which has one for all.
+    private func enter(_ events: [AuditEvent], after last: [UInt8]) throws -> Receipt? {
+        let entries = events.map(\.fields)
+        guard isInBatch else { return try enclave.enter(entries, signing: .each, after: last) }
+        progress.withLock { $0.entries += entries }
+        return nil
     }
 
     /// The hash of the last entry in the gateway's audit log; nil if it keeps no log, and needs none.
@@ -74,16 +82,19 @@ extension SigningPipeline {
         let facts = facts(walletID: progress.withLock { $0.use?.walletID })[0]
         let event = AuditEvent(
             .refusal, at: enclave.wallMilliseconds, "was refused: \(reason.rawValue)", decision, facts: facts)
-        guard decision.caller != nil, reason != .rateLimited, decision.lacksGrant == nil,
-            let receipt = try? enclave.enter([event], after: last)
-        else {
+        guard decision.caller != nil, reason != .rateLimited, decision.lacksGrant == nil else {
             return enclave.audit.countRefusal()
         }
-        progress.withLock { $0.decision.receipt = receipt }
+        do {
+            let receipt = try enter([event], after: last)
+            progress.withLock { $0.decision.receipt = receipt }
+        } catch {
+            enclave.audit.countRefusal()
+        }
     }
 
     private static func deed(_ use: WalletUse, walletID: [UInt8], transaction: String?) -> String {
-        let wallet = "the wallet \(Hex.encode(walletID).prefix(16))"
+        let wallet = "the wallet \(Hex.encode(Array(walletID.prefix(8))))"
         switch use.act {
         case .export(_, let fingerprint): return "exported \(wallet) to the key \(Hex.encode(fingerprint))"
         case .sign(let intent):

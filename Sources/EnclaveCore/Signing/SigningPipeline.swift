@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import AuditLog
 import Chains
 import Contract
 import Intent
@@ -24,16 +25,34 @@ final class SigningPipeline: Sendable {
         var use: WalletUse?
         /// Those of the rules that have decided.
         var names = Names.none
+        /// In a batch: the entries that wait for its end, and what budgets have counted for them.
+        var entries: [EntryFields] = []
+        var reservation: HeldReservation?
     }
 
     let enclave: Enclave
     /// From the gateway, and not trusted.
     let context: CallContext?
+    /// Whether a ``SigningBatch`` makes the entries, together with those of its other requests.
+    let isInBatch: Bool
     let progress = Mutex(Progress())
 
     init(_ enclave: Enclave, _ context: CallContext?) {
         self.enclave = enclave
         self.context = context
+        isInBatch = false
+    }
+
+    /// For one request of a batch, whose caller has been found.
+    ///
+    /// - Parameter approvals: from the inbox, if the gateway repeats the request.
+    init(inBatchOf whole: SigningPipeline, approvals: InboxApprovals?) {
+        var context = whole.context
+        context?.approvals = approvals
+        self.context = context
+        enclave = whole.enclave
+        isInBatch = true
+        if let caller = whole.progress.withLock({ $0.caller }) { note(caller) }
     }
 
     /// For the gateway's metrics and the receipt; nil if nothing was decided.
@@ -44,11 +63,13 @@ final class SigningPipeline: Sendable {
     var isRepeat: Bool { context?.approvals != nil }
 
     /// The symbols and names in the rules.
-    func names() throws -> Names { try enclave.read { $0.holdings.rules }?.rules.names ?? .none }
+    func names() throws -> Names { try enclave.read { $0.holdings.rules?.rules }?.names ?? .none }
 
     /// Finds the caller. With rules, every call needs one.
-    func authenticate(_ call: Call, bodyDigest: [UInt8]) throws {
-        guard let rules = try enclave.read({ $0.holdings.rules })?.rules else {
+    ///
+    /// - Parameter counts: false for the repeat of a batch, whose requests have counted against the rate.
+    func authenticate(_ call: Call, bodyDigest: [UInt8], counts: Bool = true) throws {
+        guard let rules = try enclave.read({ $0.holdings.rules?.rules }) else {
             guard context?.needsCaller == true else { return }
             guard try !enclave.read({ $0.holdings.isFrozen }) else { throw RequestError.frozen }
             throw RequestError(
@@ -57,16 +78,23 @@ final class SigningPipeline: Sendable {
         }
         let now = enclave.wallMilliseconds
         let caller = try rules.caller(of: context, path: call.path, bodyDigest: bodyDigest, at: now)
+        note(caller)
+        if counts { try requireWithinRate() }
+        try rules.requireValid(at: now)
+    }
+
+    private func note(_ caller: KnownCaller) {
         progress.withLock { progress in
             progress.caller = caller
             progress.decision.caller = caller.name
         }
-        if !isRepeat { try requireWithinRate(caller) }
-        try rules.requireValid(at: now)
     }
 
-    private func requireWithinRate(_ caller: KnownCaller) throws {
-        guard let limit = caller.callsPerMinute else { return }
+    /// Counts the call against its caller's `calls_per_minute`.
+    func requireWithinRate() throws {
+        guard !isRepeat, let caller = progress.withLock({ $0.caller }), let limit = caller.callsPerMinute else {
+            return
+        }
         let time = WallClock.uptimeMilliseconds() * 1_000_000
         let isWithin = enclave.callRates.withLock {
             $0[caller.name, default: RateLimit()].admits(perMinute: limit, at: time)
@@ -78,13 +106,13 @@ final class SigningPipeline: Sendable {
 
     /// How many accounts the rules would have to derive to decide.
     func cost(of intent: Intent) throws -> Int {
-        try enclave.read { $0.holdings.rules }?.rules.cost(of: intent) ?? 0
+        try enclave.read { $0.holdings.rules?.rules }?.cost(of: intent) ?? 0
     }
 
     /// Whether a PSBT may have inputs of other wallets. Without a rule for them, they are a mistake of the client.
     func permitsForeignInputs(on network: Network) throws -> Bool {
         guard network.family.features.contains(.foreignInputs) else { return false }
-        return try enclave.read { $0.holdings.rules }?.rules.permits(.foreignInputs) ?? false
+        return try enclave.read { $0.holdings.rules?.rules }?.permits(.foreignInputs) ?? false
     }
 
     /// Decides, acts and records. If any step throws, the product does not leave.
@@ -99,6 +127,7 @@ final class SigningPipeline: Sendable {
         do {
             let done = try act()
             try record(operation, walletID: walletID, permission, transaction: done.transaction)
+            if isInBatch { progress.withLock { $0.reservation = permission.reservation } }
             return done.product
         } catch {
             permission.reservation?.release(enclave.clocks)

@@ -10,26 +10,28 @@ import Wallets
 
 /// The wallets of one quorum key that were used last, because opening one takes far longer than a signature.
 ///
-/// It holds keys in slots of the arena, which are zeroed on eviction, but no phrase, entropy or passphrase.
+/// The last few are ready for use, with their keys in slots of the arena. The others are on the shelf. Both zero the keys
+/// of a wallet that leaves, and hold no phrase, entropy or passphrase.
 final class WalletCache: Sendable {
-    /// Everything that decides which wallet a source names.
-    struct Name: Hashable, Sendable {
-        fileprivate let bytes: [UInt8]
+    /// The hash of everything that decides which wallet a source names.
+    typealias Name = InlineDigest
 
-        func hash(into hasher: inout Hasher) {
-            // All bytes at once, which are valid during the call.
-            unsafe bytes.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
-        }
-    }
+    /// The wallets that are ready for use; the arena has slots for their keys.
+    private static let mostReady = 128
 
     /// The guarded memory that a cache takes.
     static let guardedBytes = 32
 
-    private let wallets = RecentlyUsed<Name, Wallet>(limit: 128)
+    private let ready: RecentlyUsed<Name, Wallet>
+    private let shelf: WalletShelf?
+    /// Random, so that no name is that of another quorum key's wallet on the same shelf.
+    private let salt = (0..<16).map { _ in UInt8.random(in: 0...255) }
     /// A random key. Without it, passphrases could be guessed from the names, which are not in locked memory.
     private let disguise: SecretBytes
 
-    init() throws(QuorumError) {
+    init(shelf: WalletShelf?) throws(QuorumError) {
+        self.shelf = shelf
+        ready = RecentlyUsed(limit: min(Self.mostReady, shelf?.capacity ?? .max))
         do {
             var disguise = try SecretBytes(guardedCount: Self.guardedBytes)
             disguise.withMutableBytes { EntropySource.kernel(&$0) }
@@ -39,25 +41,39 @@ final class WalletCache: Sendable {
         }
     }
 
+    deinit { shelf?.clear() }
+
     /// nil for wallets that are not kept: new ones, and plain phrases.
     func name(of wallet: WalletSource) -> Name? {
-        let source: [UInt8]
+        var source = salt
         switch wallet.phrase {
-        case .sealed(let text, _): source = [0] + text.utf8
+        case .sealed(let text, _):
+            source.append(0)
+            source += text.utf8
         case .derived(let origin):
-            let lengths = [UInt8(wallet.strength.entropyBytes), UInt8(origin.type.utf8.count)]
-            source = lengths + Array(origin.type.utf8) + Array(origin.data.utf8)
+            source += [UInt8(wallet.strength.entropyBytes), UInt8(origin.type.utf8.count)]
+            source += origin.type.utf8
+            source += origin.data.utf8
         case .fresh, .plain, .imported: return nil
         }
-        guard let passphrase = wallet.passphrase else { return Name(bytes: source) }
+        guard let passphrase = wallet.passphrase else { return Name(SHA256.digest(source)) }
         var code = [UInt8](repeating: 0, count: HMACSHA512.byteCount)
         var span = code.mutableSpan
         disguise.withBytes { key in passphrase.withBytes { HMACSHA512.authenticate($0, key: key, into: &span) } }
         // No text has the byte FF.
-        return Name(bytes: source + [0xFF] + code)
+        return Name(SHA256.digest(source + [0xFF] + code))
     }
 
-    subscript(name: Name) -> Wallet? { wallets[name] }
+    /// - Parameter memory: for the keys of a wallet from the shelf.
+    func wallet(named name: Name, memory: SecretSupply) throws -> Wallet? {
+        if let wallet = ready[name] { return wallet }
+        guard let wallet = try shelf?.wallet(named: name, memory: memory) else { return nil }
+        keep(wallet, as: name)
+        return wallet
+    }
 
-    func keep(_ wallet: Wallet, as name: Name) { wallets.keep(wallet, for: name) }
+    func keep(_ wallet: Wallet, as name: Name) {
+        guard let oldest = ready.keep(wallet, for: name) else { return }
+        shelf?.put(oldest.value, as: oldest.key)
+    }
 }

@@ -31,10 +31,19 @@ struct WalletCall: Sendable {
     /// SHA-256 of the client's JSON, which the proof covers.
     let digest: [UInt8]
 
-    /// - Parameter arena: receives the secrets; nil if the text is not in locked memory, and so must not have any.
-    init(_ call: WalletRequest.Call, _ text: Span<UInt8>, digest: [UInt8], arena: SecretArena?) throws {
+    /// - Parameters:
+    ///   - arena: receives the secrets; nil if the text is not in locked memory, and so must not have any.
+    ///   - shared: the source of a batch, for a request that has no field of a source.
+    init(
+        _ call: WalletRequest.Call, _ text: Span<UInt8>, digest: [UInt8], arena: SecretArena?,
+        shared: WalletSource? = nil
+    ) throws {
         let body = try JSONBody(locked: text, call.declaration.request)
-        source = try WalletSource(body, in: text, arena: arena, mayBeNew: call == .create)
+        if let shared, !WalletSource.isNamed(in: body) {
+            source = shared
+        } else {
+            source = try WalletSource(body, in: text, arena: arena, mayBeNew: call == .create)
+        }
         task = try Self.task(call, of: body)
         approvals = try BroughtApprovals(body)
         note = try body[WalletCalls.request.note]
@@ -102,7 +111,10 @@ struct WalletSource: Sendable {
 }
 
 extension WalletSource {
-    fileprivate init(_ body: JSONBody, in text: Span<UInt8>, arena: SecretArena?, mayBeNew: Bool) throws {
+    /// Whether a body has any field of a source.
+    static func isNamed(in body: JSONBody) -> Bool { WalletCalls.sourceFields.names.contains(where: body.has(named:)) }
+
+    init(_ body: JSONBody, in text: Span<UInt8>, arena: SecretArena?, mayBeNew: Bool) throws {
         let keys = WalletCalls.source
         passphrase = try body.secret(keys.passphrase, in: text, arena: arena)
         let plain = try body.secret(keys.phrase, in: text, arena: arena)

@@ -28,14 +28,12 @@ struct WalletOpener: Sendable {
                 .sealedSeedRequired, "seed_phrase", "is not accepted in production, because the gateway can read it",
                 hint: "use renclave wallet import, with a phrase that no gateway has seen")
         }
-        let holdings = try enclave.read { state throws(EnclaveError) in
+        (key, liveKey) = try enclave.read { state throws(EnclaveError) in
             if seals || !source.isPlain { try state.machine.admit(.deriveSeed) }
-            return state.holdings
+            return (state.holdings.key, state.holdings.bootKeys?.live)
         }
         self.source = source
         self.enclave = enclave
-        key = holdings.key
-        liveKey = holdings.bootKeys?.live
         name = key?.wallets.name(of: source)
     }
 
@@ -43,7 +41,9 @@ struct WalletOpener: Sendable {
 
     /// The wallet, if it was used a short while ago.
     func keptWallet() throws -> Wallet? {
-        guard let name, let wallet = key?.wallets[name] else { return nil }
+        guard let name, let wallet = try key?.wallets.wallet(named: name, memory: .arena(enclave.arena)) else {
+            return nil
+        }
         return try expected(wallet)
     }
 

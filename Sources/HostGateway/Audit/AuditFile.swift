@@ -14,8 +14,8 @@ import TextFormats
 package final class AuditFile: Sendable {
     /// With less free space, calls are refused. The rest is for the entries of calls that have begun.
     private static let reserveBytes: UInt = 4 << 20
-    /// More than two of the longest lines.
-    private static let tailBytes = 65_536
+    /// The entries of a batch that lack a signature, and more than two of the longest lines.
+    private static let tailBytes = Limits.unsignedEntryBytes + 65_536
 
     private let descriptor: Int32
     /// What the disk has not taken yet.
@@ -45,23 +45,32 @@ package final class AuditFile: Sendable {
         guard unsafe pread(descriptor, &tail, tail.count, size - tail.count) == tail.count else {
             throw problem("cannot be read")
         }
-        var lines = tail.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-        let torn = lines.removeLast()
-        let last = lines.last.flatMap { try? JSONValue(parsing: Array($0)) }.flatMap(Receipt.init)
-        guard lines.isEmpty ? size == torn.count && #"{"run":""#.utf8.starts(with: torn.prefix(8)) : last != nil else {
+        guard let (last, torn) = Self.end(of: tail, isWholeFile: tail.count == size) else {
             throw problem("does not end with an entry; keep it as evidence, and name a new file")
         }
-        // No answer left for a line that a crash has torn.
-        guard torn.isEmpty || ftruncate(descriptor, size - torn.count) == 0 else {
-            throw problem("ends with half an entry")
-        }
+        // No answer left for a line or a batch that a crash has torn.
+        guard torn == 0 || ftruncate(descriptor, size - torn) == 0 else { throw problem("ends with half an entry") }
         (self.descriptor, self.last) = (descriptor, last)
-        self.size = Atomic(size - torn.count)
+        self.size = Atomic(size - torn)
         freeze = FreezeFile(beside: path)
         inbox = InboxFile(beside: path)
         // The name of a new file must reach the disk too.
         let directory = unsafe open(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_CLOEXEC)
         if directory >= 0 { _ = (fsync(directory), close(directory)) }
+    }
+
+    /// The last entry with a signature, and how many bytes follow it; nil if those are not the start of a batch or of
+    /// a line.
+    private static func end(of tail: [UInt8], isWholeFile: Bool) -> (last: Receipt?, torn: Int)? {
+        var lines = tail.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        let half = lines.removeLast()
+        var torn = half.count
+        while let line = lines.popLast() {
+            guard let entry = (try? JSONValue(parsing: Array(line))).flatMap(Receipt.init(ofEntry:)) else { return nil }
+            guard entry.signature.isEmpty else { return (entry, torn) }
+            torn += line.count + 1
+        }
+        return isWholeFile && #"{"run":""#.utf8.starts(with: half.prefix(8)) ? (nil, torn) : nil
     }
 
     var byteCount: Int { size.load(ordering: .relaxed) }

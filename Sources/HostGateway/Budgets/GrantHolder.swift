@@ -56,8 +56,8 @@ final class GrantHolder: ServiceLifecycle.Service {
     /// Sends a call to the holder. Sending it twice is safe, because the same operation counts once.
     ///
     /// - Parameter mayReturn: whether this instance's enclave may get the call again.
-    func pass(_ received: Received, mayReturn: Bool) async -> Outcome {
-        if let holder = known.withLock({ $0 }), let answer = await answer(of: holder, to: received) {
+    func pass(_ received: Received, _ call: Call, mayReturn: Bool) async -> Outcome {
+        if let holder = known.withLock({ $0 }), let answer = await answer(of: holder, to: received, call) {
             return .answered(answer)
         }
         known.withLock { $0 = nil }
@@ -67,7 +67,7 @@ final class GrantHolder: ServiceLifecycle.Service {
         repeat {
             switch await find(received.requestIdentifier) {
             case .peer(let holder):
-                if let answer = await answer(of: holder, to: received) {
+                if let answer = await answer(of: holder, to: received, call) {
                     known.withLock { $0 = holder }
                     return .answered(answer)
                 }
@@ -86,9 +86,9 @@ final class GrantHolder: ServiceLifecycle.Service {
     }
 
     /// Sends a call to sign to one peer; nil if it does not answer, has no key, or lacks a grant that the call needs.
-    func answer(of endpoint: PeerEndpoint, to received: Received) async -> Answer? {
+    func answer(of endpoint: PeerEndpoint, to received: Received, _ call: Call) async -> Answer? {
         let peer = client(endpoint, received.requestIdentifier)
-        guard let reply = try? await peer.pass(received, WalletRequest.Call.sign.declaration, within: timeout),
+        guard let reply = try? await peer.pass(received, call, within: timeout),
             (200...599).contains(reply.status)
         else { return nil }
         // A peer that has restarted may also lack the rules.

@@ -14,6 +14,8 @@ struct Answer: Sendable {
     /// Whether the enclave used the quorum key for it.
     var usesKey = false
     var decision: Decision?
+    /// For a batch: the decision on each request, for the metrics.
+    var parts: [(decision: Decision, refusal: Refusal?)] = []
     /// Work that must end before the answer leaves.
     var prelude: (@Sendable () async -> Void)?
     /// If set, this is no answer yet: the work gives the next step.

@@ -27,14 +27,19 @@ struct WalletPassage: Sendable {
     }
 
     private func answer(_ result: WalletResult, entry: [UInt8]?) throws -> Answer {
+        note(result, entry: entry)
+        return try Answer(result)
+    }
+
+    /// Tells the inbox and the webhook of a result.
+    ///
+    /// - Parameter entry: the one in the inbox whose approvals the call had.
+    func note(_ result: WalletResult, entry: [UInt8]?) {
         if let short = result.refusal?.budget { webhook?.note(short) }
-        let answer = try Answer(result)
-        if let decision = result.decision, decision.operation != nil,
+        guard result.refusal == nil, let decision = result.decision, decision.operation != nil,
             let signed = inbox.noteSignature(result.answer, decision, used: entry)
-        {
-            webhook?.send(.signed(signed))
-        }
-        return answer
+        else { return }
+        webhook?.send(.signed(signed))
     }
 
     /// Most calls that lack the grant are payments within a budget, which must not wait for a look into every peer's
@@ -46,9 +51,8 @@ struct WalletPassage: Sendable {
         let isInInbox = !inbox.own.entries { $0.key == request?.key }.isEmpty
         if lacksGrant, !isInInbox, let step = await stepToGrant(received, call, isRepeat: isRepeat) { return step }
         guard let refusal = result.refusal, let request else { return .outcome(Result { try Answer(result) }) }
-        let waiting = await WaitingCall(
-            Refusal(refusal, result.decision), request, in: inbox, webhook: webhook,
-            requestIdentifier: received.requestIdentifier)
+        let view = await inbox.view(key: request.key, requestIdentifier: received.requestIdentifier)
+        let waiting = WaitingCall(Refusal(refusal, result.decision), request, in: inbox, as: view, webhook: webhook)
         if let entry = waiting.approved { return await step(with: entry, of: waiting, received, call) }
         if lacksGrant, isInInbox, let step = await stepToGrant(received, call, isRepeat: isRepeat) { return step }
         return .outcome(.failure(await waiting.wait()))
@@ -56,10 +60,8 @@ struct WalletPassage: Sendable {
 
     /// nil if no instance holds the grant.
     private func stepToGrant(_ received: Received, _ call: WalletRequest.Call, isRepeat: Bool) async -> Step? {
-        guard !received.isPassed else {
-            return .outcome(.failure(RequestError(.noGrant, message: "This peer does not hold the grant.")))
-        }
-        switch await holder?.pass(received, mayReturn: !isRepeat) {
+        guard !received.isPassed else { return .outcome(.failure(RequestError.notTheHolder)) }
+        switch await holder?.pass(received, call.declaration, mayReturn: !isRepeat) {
         case .answered(let answer): return .answer(answer)
         case .isHere: return try? step(received, call, isRepeat: true)
         case .nowhere, nil: return nil
@@ -71,13 +73,12 @@ struct WalletPassage: Sendable {
         with entry: InboxEntry, of waiting: WaitingCall, _ received: Received, _ call: WalletRequest.Call
     ) async -> Step {
         if let peer = waiting.peer(for: entry) {
-            if let answer = await holder?.answer(of: peer, to: received) { return .answer(answer) }
+            if let answer = await holder?.answer(of: peer, to: received, call.declaration) { return .answer(answer) }
             let busy = RequestError(.busy, message: "The run that must sign this does not answer.", hint: "try again")
             return .outcome(.failure(busy))
         }
-        let approvals = InboxApprovals(validUntil: entry.text.validUntil, signatures: entry.signatures)
         do {
-            return try ask(received, call, approvals: approvals) { result in
+            return try ask(received, call, approvals: InboxApprovals(entry)) { result in
                 guard let second = result.refusal?.wanted?.request else {
                     return try answer(result, entry: entry.identifier)
                 }
@@ -89,45 +90,31 @@ struct WalletPassage: Sendable {
         }
     }
 
-    /// Gives the enclave the body as it came, so that it does what the client wrote.
     private func ask(
         _ received: Received, _ call: WalletRequest.Call, approvals: InboxApprovals?,
         _ answer: @escaping @Sendable (WalletResult) throws -> Answer
     ) throws -> Step {
-        let body = received.body
+        let body = try CarriedBody(received.body, of: call.declaration, beside: approvals.map { [$0] } ?? [])
         var context = received.context
         context?.approvals = approvals
-        let beside = approvals?.signatures.map(\.byteCount).reduce(0, +) ?? 0
-        let isLarge = body.count + beside > Limits.secretBodyBytes
-        if isLarge { try Self.refuseSecrets(in: body, call) }
-        let request = WalletRequest(
-            call, body: isLarge ? nil : SecretField(count: body.count), largeBody: isLarge ? body : nil,
-            context: context)
-        return .call(
-            EnclaveCall(
-                Payload(.wallet, request: request), secrets: isLarge ? [] : [RedactedText(body)], timeout: timeout
-            ) { outcome in
-                do {
-                    return try answer(outcome.get().result(of: .wallet))
-                } catch let error as EnclaveError where error.code == .badBody {
-                    // The enclave has sent only a code. The same reader finds the same fault here.
-                    throw Refusal(error) { () throws(RequestError) in try call.declaration.check(body) }
-                } catch let error as EnclaveError where error.code == .unknownOperation {
-                    throw EnclaveCallError.olderEnclave
-                }
-            })
-    }
-
-    /// A large body does not fit into the enclave's locked memory, so its secrets must not get there. This reads only
-    /// the names of its fields.
-    private static func refuseSecrets(in bytes: [UInt8], _ call: WalletRequest.Call) throws(RequestError) {
-        let body = try JSONBody(bytes, call.declaration.request)
-        guard let field = [WalletCalls.source.phrase, WalletCalls.source.passphrase].first(where: body.has) else {
-            return
+        let request = WalletRequest(call, body: body.secretField, largeBody: body.largeBody, context: context)
+        return body.call(Payload(.wallet, request: request), within: timeout) { outcome in
+            do {
+                return try answer(outcome.get().result(of: .wallet))
+            } catch {
+                throw body.explained(error)
+            }
         }
-        throw RequestError(
-            .bodyTooLarge, field: field.name,
-            message: "A body with \"\(field.name)\" must have at most \(Limits.secretBodyBytes) bytes.",
-            hint: "spend fewer inputs at a time, or use a sealed wallet without a passphrase")
+    }
+}
+
+extension RequestError {
+    /// For a call that a peer has passed on. That peer then looks for the holder again.
+    static let notTheHolder = RequestError(.noGrant, message: "This peer does not hold the grant.")
+}
+
+extension InboxApprovals {
+    init(_ entry: InboxEntry) {
+        self.init(validUntil: entry.text.validUntil, signatures: entry.signatures)
     }
 }

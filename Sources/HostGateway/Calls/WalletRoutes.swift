@@ -17,6 +17,7 @@ struct WalletRoutes: Sendable {
 
     var routes: [Route] {
         WalletRequest.Call.allCases.map { call in Route(call.declaration) { try passage.step($0, call) } } + [
+            Route(SignBatch.call) { try BatchPassage(passage, $0).step() },
             Route(RulesCalls.load) { received in
                 try RulesCalls.load.check(received.body)
                 let rules = RulesText(json: received.body, context: received.context)

@@ -20,16 +20,17 @@ struct WaitingCall: Sendable {
     private let inbox: SharedInbox
     private let webhook: Webhook?
 
+    /// - Parameter view: has at least the entries of this request.
     init(
-        _ refusal: Refusal, _ request: InboxRequest, in inbox: SharedInbox, webhook: Webhook?, requestIdentifier: String
-    )
-        async
-    {
+        _ refusal: Refusal, _ request: InboxRequest, in inbox: SharedInbox, as view: SharedInbox.View, webhook: Webhook?
+    ) {
+        var view = view
+        view.entries.removeAll { $0.key != request.key }
         self.refusal = refusal
         self.request = request
+        self.view = view
         self.inbox = inbox
         self.webhook = webhook
-        view = await inbox.view(key: request.key, requestIdentifier: requestIdentifier)
     }
 
     /// The newest entry whose approvals are enough.

@@ -54,6 +54,7 @@ struct Conclusion {
         gateway.metrics.requestFinished(route: exchange.route, status: status, nanoseconds: nanoseconds)
         let decision = answer.decision ?? refusal?.decision
         if let decision { gateway.metrics.rules.count(decision, refusal: refusal) }
+        for part in answer.parts { gateway.metrics.rules.count(part.decision, refusal: part.refusal) }
         // The 503 of a probe does not count as a refusal, because a load balancer may ask many times a second.
         let level: Logger.Level =
             refusal == nil ? (answer.usesKey ? .info : .debug) : (status >= 500 ? .warning : .info)

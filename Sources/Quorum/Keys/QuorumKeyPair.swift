@@ -3,6 +3,7 @@
 
 package import Primitives
 package import SecretMemory
+import Synchronization
 
 /// A key pair of QuorumOS: one 32-byte master seed, and the keys derived from it to sign, decrypt and encrypt.
 ///
@@ -20,6 +21,7 @@ package final class QuorumKeyPair: Sendable {
     /// The key with which others encrypt and verify signatures.
     package let publicKey: QuorumPublicKey
     let material: KeyMaterial
+    private let prepared = Mutex<P256.SigningKey?>(nil)
 
     /// Copies the seed.
     ///
@@ -76,9 +78,23 @@ package final class QuorumKeyPair: Sendable {
     /// - Throws: ``QuorumError/primitive(_:)``, ``QuorumError/memory(_:)``.
     package func sign(_ message: [UInt8]) throws(QuorumError) -> [UInt8] {
         let digest = SHA256.digest(message)
+        let key = prepared.withLock { $0 }
         return try material.withSigningScalar { scalar throws(QuorumError) in
-            try primitive { () throws(PrimitiveError) in try P256.sign(digest: digest, scalar: scalar) }
+            try primitive { () throws(PrimitiveError) in
+                guard let key else { return try P256.sign(digest: digest, scalar: scalar) }
+                return try key.sign(digest: digest, scalar: scalar)
+            }
         }
+    }
+
+    /// For a key that signs often: libcrypto reads the signing scalar once, and keeps it in its locked heap.
+    ///
+    /// - Throws: ``QuorumError/primitive(_:)``, ``QuorumError/memory(_:)``.
+    package func prepareToSign() throws(QuorumError) {
+        let key = try material.withSigningScalar { scalar throws(QuorumError) in
+            try primitive { () throws(PrimitiveError) in try P256.SigningKey(scalar: scalar) }
+        }
+        prepared.withLock { $0 = key }
     }
 
     /// SHA-512 of the seed in lower-case hexadecimal (64 characters), which QuorumOS publishes as `quorum_key_hash`.

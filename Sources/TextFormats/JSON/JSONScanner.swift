@@ -33,6 +33,11 @@ package struct JSONScanner {
             self.kind = kind
             self.value = value
         }
+
+        /// Compares the lengths first, which tells most names apart.
+        package func isNamed(_ other: String) -> Bool {
+            name.utf8.count == other.utf8.count && name == other
+        }
     }
 
     /// The requested fields of the outermost object, in the order sent.
@@ -175,7 +180,7 @@ extension JSONScanner {
             return
         }
         // A duplicate among many names is not detected yet here; keep the first.
-        guard !members.contains(where: { $0.name.utf8.count == field.utf8.count && $0.name == field }) else { return }
+        guard !members.contains(where: { $0.isNamed(field) }) else { return }
         members.append(Member(name: field, kind: kind, value: value))
     }
 

@@ -5,7 +5,10 @@
 extension JSONValue {
     /// An object with its members in the given order; members without a value are left out.
     package static func fields(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
-        .object(members.compactMap { name, value in value.map { JSONMember(name: name, value: $0) } })
+        var present: [JSONMember] = []
+        present.reserveCapacity(members.count)
+        for case (let name, let value?) in members { present.append(JSONMember(name: name, value: value)) }
+        return .object(present)
     }
 
     /// Bytes in lower-case hexadecimal.

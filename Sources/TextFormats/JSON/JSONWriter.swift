@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Glibc
-
 extension JSONValue {
     /// The value as JSON without white space. Members keep their order, `null` is included, and numbers stay numbers.
     ///
     /// This is the form in which QuorumOS stores manifests of the first two versions, and approvals.
     package func compact() -> [UInt8] {
         CompactJSON(self, isCanonical: false).bytes
+    }
+
+    /// Appends what ``compact()`` gives.
+    package func append(to bytes: inout [UInt8]) {
+        bytes = CompactJSON(self, isCanonical: false, after: exchange(&bytes, with: [])).bytes
     }
 
     /// The canonical JSON of QuorumOS, the form that is hashed.
@@ -22,11 +25,12 @@ extension JSONValue {
 
 /// Writes JSON without white space.
 private struct CompactJSON {
-    private(set) var bytes: [UInt8] = []
+    private(set) var bytes: [UInt8]
     private let isCanonical: Bool
 
-    init(_ value: JSONValue, isCanonical: Bool) {
+    init(_ value: JSONValue, isCanonical: Bool, after start: consuming [UInt8] = []) {
         self.isCanonical = isCanonical
+        bytes = start
         bytes.reserveCapacity(1024)
         append(value)
     }
@@ -36,10 +40,14 @@ private struct CompactJSON {
         case .null: append("null")
         case .bool(let bool): append(bool ? "true" : "false")
         case .integer(let integer) where isCanonical: JSONString.append(integer.decimal, to: &bytes)
-        case .integer(let integer): append(integer.decimal)
+        case .integer(let integer):
+            bytes.append(atMost: 21) { output in
+                if integer.isNegative { output.append(literal: "-") }
+                output.append(digitsOf: integer.magnitude)
+            }
         case .string(let string): JSONString.append(string, to: &bytes)
         case .array(let elements):
-            if !isCanonical, let plain = value.bytes() {
+            if !isCanonical, case .integer = elements.first, let plain = value.bytes() {
                 return bytes.append(atMost: ByteList.longestText(for: plain.count)) { ByteList.append(plain, to: &$0) }
             }
             list(in: ("[", "]"), elements) { text, element in text.append(element) }
@@ -87,8 +95,7 @@ private struct CompactJSON {
 package enum JSONString {
     /// Whether a text needs no escapes.
     package static func isPlain(_ text: String) -> Bool {
-        // The C library compares many bytes at once. It also stops at a zero, and both texts are valid during the call.
-        unsafe strcspn(text, "\"\\") == text.utf8.count && text.allBytes { $0 >= 0x20 }
+        text.allBytes { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
     }
 
     /// Appends a text in quotation marks. Only characters that must be escaped are, in their shortest form; `/`, U+007F

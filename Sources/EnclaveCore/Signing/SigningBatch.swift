@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Contract
+import Primitives
+import Protocol
+import SecretMemory
+import SeedWords
+import Synchronization
+
+/// `POST /sign/batch`. Each request takes the way of a single call, one after the other. They share only the caller's
+/// signature, and the enclave's signature over their entries.
+///
+/// Nothing leaves before all entries are made. A batch that ends otherwise gives back what budgets have counted.
+final class SigningBatch: Sendable {
+    private struct Request: Sendable {
+        let call: Result<WalletCall, any Error>
+        let byteCount: Int
+        /// From the inbox, if the gateway repeats the request.
+        let approvals: InboxApprovals?
+    }
+
+    /// What the requests so far have led to.
+    private struct Harvest {
+        var outcomes: [BatchResult.Outcome] = []
+        var byteCount = 0
+        var entries: [EntryFields] = []
+        var reservations: [HeldReservation] = []
+        var hasSignature = false
+
+        /// An answer is seldom more than three times as long as its request.
+        func hasRoom(for request: Request) -> Bool {
+            byteCount == 0 || byteCount + 3 * request.byteCount <= Limits.batchResultBytes
+        }
+
+        mutating func add(_ outcome: BatchResult.Outcome, of pipeline: SigningPipeline) {
+            outcomes.append(outcome)
+            let wanted = outcome.result?.refusal?.wanted
+            byteCount += (outcome.result?.answer.count ?? 0) + (wanted?.json.count ?? 0)
+            byteCount += wanted?.request?.text.count ?? 0
+            pipeline.progress.withLock { progress in
+                entries += progress.entries
+                if let reservation = progress.reservation { reservations.append(reservation) }
+                if progress.decision.chain != nil { hasSignature = true }
+            }
+        }
+    }
+
+    private static let noRoom = RequestError(
+        .bodyTooLarge, message: "The results before this one fill the answer, so it was not judged.",
+        hint: "send it in another batch, or alone")
+
+    /// That of the whole call, which has found the caller.
+    private let whole: SigningPipeline
+    private let requests: [Request]
+    private let stopsWithoutGrant: Bool
+    private var enclave: Enclave { whole.enclave }
+
+    /// Finds the caller, and then reads the requests.
+    ///
+    /// - Parameter arena: receives the secrets; nil if the text is not in locked memory, and so must not have any.
+    init(_ batch: BatchRequest, _ text: Span<UInt8>, arena: SecretArena?, _ whole: SigningPipeline) throws {
+        guard !whole.isRepeat, batch.repeats == nil || batch.context != nil else {
+            throw EnclaveError(.malformedMessage)
+        }
+        let digest = SHA256.digest(text)
+        try whole.authenticate(SignBatch.call, bodyDigest: digest, counts: batch.repeats == nil)
+        let body = try JSONBody(locked: text, SignBatch.call.request, bodies: SignBatch.requests)
+        let places = try body.places(of: SignBatch.requests, in: text)
+        var shared: WalletSource?
+        if WalletSource.isNamed(in: body) { shared = try WalletSource(body, in: text, arena: arena, mayBeNew: false) }
+        var requests: [Request] = []
+        for (place, approvals) in try Self.chosen(among: places, by: batch.repeats) {
+            let call: Result<WalletCall, any Error>
+            do {
+                call = .success(
+                    try WalletCall(.sign, text.extracting(place), digest: digest, arena: arena, shared: shared))
+            } catch {
+                call = .failure(error)
+            }
+            requests.append(Request(call: call, byteCount: place.count, approvals: approvals))
+        }
+        self.requests = requests
+        self.whole = whole
+        stopsWithoutGrant = batch.stopsWithoutGrant
+    }
+
+    private static func chosen(
+        among places: [Range<Int>], by repeats: [BatchRequest.Repeat]?
+    ) throws(EnclaveError) -> [(place: Range<Int>, approvals: InboxApprovals?)] {
+        guard let repeats else { return places.map { ($0, nil) } }
+        let rises = zip(repeats, repeats.dropFirst()).allSatisfy { $0.place < $1.place }
+        guard rises, let last = repeats.last, last.place < places.count else { throw EnclaveError(.malformedMessage) }
+        return repeats.map { (places[Int($0.place)], $0.approvals) }
+    }
+
+    /// Judges and signs the requests in their order, and makes their entries.
+    ///
+    /// - Parameter isAwaited: false ends the batch early. What it has signed by then is entered, but does not leave.
+    /// - Throws: the refusal of the whole batch.
+    func run(while isAwaited: () -> Bool) throws -> BatchResult {
+        var harvest = Harvest()
+        do {
+            try judge(into: &harvest, while: isAwaited)
+            // A freeze must also stop the signatures that the batch has made before it.
+            guard try !harvest.hasSignature || !enclave.read({ $0.holdings.isFrozen }) else {
+                throw RequestError.frozen
+            }
+            if let last = whole.context?.lastEntry, !harvest.entries.isEmpty {
+                let receipt = try enclave.enter(harvest.entries, signing: .last, after: last)
+                whole.progress.withLock { $0.decision.receipt = receipt }
+            }
+        } catch {
+            for reservation in harvest.reservations.reversed() { reservation.release(enclave.clocks) }
+            throw error
+        }
+        guard harvest.outcomes.count == requests.count else { throw EnclaveError(.deadlineExceeded) }
+        return BatchResult(outcomes: harvest.outcomes, refusal: nil, decision: whole.decision)
+    }
+
+    private func judge(into harvest: inout Harvest, while isAwaited: () -> Bool) throws {
+        var scratch: LockedBuffer?
+        for (index, request) in requests.enumerated() {
+            guard isAwaited() else { return }
+            let pipeline = SigningPipeline(inBatchOf: whole, approvals: request.approvals)
+            let result = Result {
+                // The first request has counted as the call itself.
+                if index > 0 { try pipeline.requireWithinRate() }
+                guard harvest.hasRoom(for: request) else { throw Self.noRoom }
+                return try answer(request.call.get(), pipeline, &scratch)
+            }
+            let lacksGrant = pipeline.progress.withLock { $0.decision.lacksGrant == true && $0.decision.chain == nil }
+            // If the grant has left in the middle of the batch, it has taken the counts so far with it.
+            if lacksGrant, stopsWithoutGrant, harvest.reservations.isEmpty {
+                whole.progress.withLock { $0.decision.lacksGrant = true }
+                throw NoGrant(endedAt: nil)
+            }
+            harvest.add(outcome(result, pipeline), of: pipeline)
+        }
+    }
+
+    /// - Parameter scratch: locked when the first wallet must be opened.
+    private func answer(
+        _ call: WalletCall, _ pipeline: SigningPipeline, _ scratch: inout LockedBuffer?
+    ) throws -> WalletResult {
+        let work = try WalletWork(call, pipeline)
+        if let result = try work.resultIfOpen() { return result }
+        let memory = try scratch ?? LockedBuffer(SecretBuffer(count: SeedStretching.scratchBytes))
+        scratch = memory
+        return try work.result(scratch: &memory.buffer)
+    }
+
+    private func outcome(_ result: Result<WalletResult, any Error>, _ pipeline: SigningPipeline) -> BatchResult.Outcome
+    {
+        do {
+            return BatchResult.Outcome(result: try result.get(), failure: nil)
+        } catch {
+            pipeline.recordRefusal(Reason(of: error))
+            if let refusal = RefusalMessage(error) {
+                return BatchResult.Outcome(result: WalletResult(refusal, pipeline.decision), failure: nil)
+            }
+            var failure = EnclaveError(any: error)
+            failure.entered = pipeline.decision
+            return BatchResult.Outcome(result: nil, failure: failure)
+        }
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import Networks
+
+/// Finds the rules that can match an operation, so that a signature costs the same under many rules as under few.
+///
+/// It permits nothing: each candidate is then judged by all its conditions. It must never leave out a rule that
+/// matches, because a later one would decide instead. So it leaves a rule out only if the rule lists the values that
+/// it permits for a fact, and the operation's value is known and not among them.
+struct RuleIndex: Sendable {
+    /// One bit for each rule.
+    private typealias Places = SIMD8<UInt64>
+
+    /// The rules in a document.
+    static let mostRules = 64 * Places.scalarCount
+
+    /// What the rules demand of one fact.
+    private struct Column<Value: Hashable & Sendable>: Sendable {
+        /// The rules that list no values.
+        private var open = Places.zero
+        private var listing: [Value: Places] = [:]
+
+        /// - Parameter values: the only ones with which a rule can match; nil for any.
+        init(_ rules: [Rule], _ values: (Rule) -> Set<Value>?) {
+            for (place, rule) in rules.enumerated() {
+                var bit = Places.zero
+                bit[place / 64] = 1 << (place % 64)
+                guard let values = values(rule) else {
+                    open |= bit
+                    continue
+                }
+                for value in values { listing[value, default: .zero] |= bit }
+            }
+        }
+
+        /// - Parameter value: nil if it is unknown, which leaves out no rule.
+        func rules(for value: Value?) -> Places {
+            guard let value else { return ~Places.zero }
+            return open | (listing[value] ?? .zero)
+        }
+    }
+
+    private let callers: Column<String>
+    private let seedTypes: Column<[UInt8]>
+    private let walletIDs: Column<[UInt8]>
+    private let networks: Column<Network>
+    private let chainIDs: Column<ChainID>
+    private let contracts: Column<Address>
+    private let receivers: Column<Address>
+
+    init(_ rules: [Rule]) {
+        callers = Column(rules) { $0.condition(Callers.self)?.names ?? [] }
+        seedTypes = Column(rules) { $0.condition(NamedWallets.self)?.seedTypes }
+        walletIDs = Column(rules) { $0.condition(NamedWallets.self)?.identifiers }
+        networks = Column(rules) { $0.scope.network.map { [$0] } }
+        chainIDs = Column(rules) { $0.scope.chainIDs }
+        contracts = Column(rules) { rule in
+            guard rule.scope.tokens == .byMethod, rule.scope.method != nil else { return nil }
+            return rule.condition(TargetContract.self)?.address.map { [$0] }
+        }
+        receivers = Column(rules) { rule in
+            // There, `to` names contracts, or a payment can turn out to be change.
+            guard !rule.scope.toNamesContracts, !rule.scope.has(Descriptor.self) else { return nil }
+            return rule.condition(Receivers.self)?.payees.map { Set($0.map(\.address)) }
+        }
+    }
+
+    /// The places of the rules that can match, in their order.
+    func candidates(for use: WalletUse, by caller: String) -> [Int] {
+        var found = callers.rules(for: caller)
+        if let origin = use.origin {
+            found &= seedTypes.rules(for: Array(origin.type.utf8))
+        } else {
+            found &= walletIDs.rules(for: use.walletID)
+        }
+        if let intent = use.intent {
+            found &= networks.rules(for: intent.network)
+            found &= chainIDs.rules(for: intent.kind == .message || intent.kind == .digest ? nil : intent.chainID)
+            found &= contracts.rules(for: intent.firstCalled)
+            found &= receivers.rules(for: intent.firstPaid)
+        }
+        var places: [Int] = []
+        for word in found.indices {
+            var bits = found[word]
+            while bits != 0 {
+                places.append(64 * word + bits.trailingZeroBitCount)
+                bits &= bits - 1
+            }
+        }
+        return places
+    }
+}
+
+extension Rule {
+    fileprivate func condition<Kind: Condition>(_: Kind.Type) -> Kind? {
+        conditions.lazy.compactMap { $0 as? Kind }.first
+    }
+}
+
+extension Intent {
+    /// What ``TargetContract`` compares first in a transaction. Without call data, the receiver is called.
+    fileprivate var firstCalled: Address? {
+        guard kind == .transaction else { return nil }
+        return calls.first?.contract ?? transfers.first?.receiver.address
+    }
+
+    /// An address that ``Receivers`` must list itself: not the payer's own, and not an account with an owner.
+    fileprivate var firstPaid: Address? {
+        transfers.first { !$0.receiver.isOwn && $0.receiver.accounts == nil }?.receiver.address
+    }
+}
