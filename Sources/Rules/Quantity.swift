@@ -68,8 +68,8 @@ package enum Quantity: Hashable, Sendable {
     /// - Parameter chainID: nil for what is valid on every chain. All entries must then agree.
     package func amount(on chainID: ChainID?) -> Amount? {
         if case .units(let amount) = self { return amount }
-        let amounts = Set(entries.filter { $0.asset.isOn(chainID) }.map(\.amount))
-        return amounts.count == 1 ? amounts.first : nil
+        let amounts = entries.compactMap { $0.asset.isOn(chainID) ? $0.amount : nil }
+        return amounts.allSatisfy { $0 == amounts.first } ? amounts.first : nil
     }
 
     /// As its author wrote it.

@@ -7,7 +7,7 @@ import Networks
 /// Finds the rules that can match an operation, so that a signature costs the same under many rules as under few.
 ///
 /// It permits nothing: each candidate is then judged by all its conditions. It must never leave out a rule that
-/// matches, because a later one would decide instead. So it leaves a rule out only if the rule lists the values that
+/// matches, because a later one would decide instead. So it leaves a rule out only if the rule states the values that
 /// it permits for a fact, and the operation's value is known and not among them.
 struct RuleIndex: Sendable {
     /// One bit for each rule.
@@ -25,8 +25,7 @@ struct RuleIndex: Sendable {
         /// - Parameter values: the only ones with which a rule can match; nil for any.
         init(_ rules: [Rule], _ values: (Rule) -> Set<Value>?) {
             for (place, rule) in rules.enumerated() {
-                var bit = Places.zero
-                bit[place / 64] = 1 << (place % 64)
+                let bit = RuleIndex.only(place)
                 guard let values = values(rule) else {
                     open |= bit
                     continue
@@ -42,6 +41,40 @@ struct RuleIndex: Sendable {
         }
     }
 
+    /// The most coins that the rules permit in a transaction, on any chain.
+    private struct Ceilings: Sendable {
+        /// The rules without a ceiling.
+        private var open = Places.zero
+        /// The highest first, each with all rules that permit at least as much.
+        private var steps: [(ceiling: Amount, rules: Places)] = []
+
+        init(_ rules: [Rule]) {
+            var ceilings: [(amount: Amount, place: Int)] = []
+            for (place, rule) in rules.enumerated() {
+                if let amount = rule.coinCeiling { ceilings.append((amount, place)) } else { open |= only(place) }
+            }
+            for (amount, place) in ceilings.sorted(by: { $0.amount > $1.amount }) {
+                steps.append((amount, (steps.last?.rules ?? open) | only(place)))
+            }
+        }
+
+        /// A binary search for the lowest ceiling that is high enough.
+        func rules(for coins: Amount) -> Places {
+            var unknown = steps.indices
+            while !unknown.isEmpty {
+                let middle = unknown.lowerBound + unknown.count / 2
+                unknown = coins <= steps[middle].ceiling ? middle + 1..<unknown.upperBound : unknown.lowerBound..<middle
+            }
+            return steps[..<unknown.lowerBound].last?.rules ?? open
+        }
+    }
+
+    private static func only(_ place: Int) -> Places {
+        var places = Places.zero
+        places[place / 64] = 1 << (place % 64)
+        return places
+    }
+
     private let callers: Column<String>
     private let seedTypes: Column<[UInt8]>
     private let walletIDs: Column<[UInt8]>
@@ -49,6 +82,7 @@ struct RuleIndex: Sendable {
     private let chainIDs: Column<ChainID>
     private let contracts: Column<Address>
     private let receivers: Column<Address>
+    private let ceilings: Ceilings
 
     init(_ rules: [Rule]) {
         callers = Column(rules) { $0.condition(Callers.self)?.names ?? [] }
@@ -60,6 +94,7 @@ struct RuleIndex: Sendable {
             guard rule.scope.tokens == .byMethod, rule.scope.method != nil else { return nil }
             return rule.condition(TargetContract.self)?.address.map { [$0] }
         }
+        ceilings = Ceilings(rules)
         receivers = Column(rules) { rule in
             // There, `to` names contracts, or a payment can turn out to be change.
             guard !rule.scope.toNamesContracts, !rule.scope.has(Descriptor.self) else { return nil }
@@ -80,6 +115,7 @@ struct RuleIndex: Sendable {
             found &= chainIDs.rules(for: intent.kind == .message || intent.kind == .digest ? nil : intent.chainID)
             found &= contracts.rules(for: intent.firstCalled)
             found &= receivers.rules(for: intent.firstPaid)
+            if intent.kind == .transaction { found &= ceilings.rules(for: intent.coins) }
         }
         var places: [Int] = []
         for word in found.indices {
@@ -96,6 +132,12 @@ struct RuleIndex: Sendable {
 extension Rule {
     fileprivate func condition<Kind: Condition>(_: Kind.Type) -> Kind? {
         conditions.lazy.compactMap { $0 as? Kind }.first
+    }
+
+    /// nil if it has none, or if a payment can turn out to be change.
+    fileprivate var coinCeiling: Amount? {
+        guard !scope.has(Descriptor.self), let limit = condition(CoinLimit.self)?.limit else { return nil }
+        return limit.entries.map(\.amount).max() ?? limit.amount(on: nil)
     }
 }
 

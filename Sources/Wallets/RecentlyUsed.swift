@@ -5,7 +5,7 @@ public import Synchronization
 
 /// Keeps the values that were used last.
 @usableFromInline package final class RecentlyUsed<Key: Hashable & Sendable, Value: Sendable>: Sendable {
-    @usableFromInline struct Entry {
+    @usableFromInline struct Entry: Sendable {
         @usableFromInline let hash: Int
         @usableFromInline let key: Key
         @usableFromInline let value: Value
@@ -44,10 +44,11 @@ public import Synchronization
     /// - Returns: the oldest one, which has left, if there were too many.
     @discardableResult @inlinable package func keep(_ value: Value, for key: Key) -> (key: Key, value: Value)? {
         let entry = Entry(hash: key.hashValue, key: key, value: value)
-        let oldest = entries.withLock { entries in
-            defer { entries.append(entry) }
-            return entries.count >= limit ? entries.removeFirst() : nil
+        return entries.withLock { entries -> (key: Key, value: Value)? in
+            entries.append(entry)
+            guard entries.count > limit else { return nil }
+            let oldest = entries.removeFirst()
+            return (oldest.key, oldest.value)
         }
-        return oldest.map { ($0.key, $0.value) }
     }
 }

@@ -5,6 +5,7 @@ import Contract
 import Intent
 import Rules
 import TextFormats
+import Wallets
 
 /// A grant on its way to another run. Its times are durations from the moment at which it was dropped. The receiver
 /// counts them from its arrival, so amounts return no earlier than they would have.

@@ -45,7 +45,8 @@ extension Enclave {
             let text = "loaded version \(rules.version) of the rules, approved by \(approvers.joined(separator: ", "))"
             decision.operation = rules.hash
             if let last = request.context?.lastEntry {
-                decision.receipt = try enter([AuditEvent(.rules, at: wallMilliseconds, text, decision)], after: last)
+                let event = AuditEvent(.rules, at: wallMilliseconds, text, decision)
+                decision.receipt = try enter([event.fields], signing: .each, after: last)
             } else {
                 audit.note(AuditEvent(.rules, at: wallMilliseconds, text, decision))
             }
