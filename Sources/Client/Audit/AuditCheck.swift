@@ -6,6 +6,9 @@ package import Protocol
 package import Quorum
 
 /// Checks that entries form unbroken chains: one for each instance, whose files are read in their order.
+///
+/// Only the last entry of a batch has a signature, which covers the others through their hashes. They are held back
+/// until it is verified.
 package struct AuditCheck {
     /// What is wrong; each completes "Line 7 …".
     package enum Flaw: String, Error {
@@ -15,6 +18,18 @@ package struct AuditCheck {
         case doubled = "repeats an earlier entry, or was moved"
         case gap = "does not follow the entry before it: entries were removed or moved"
         case noStart = "is of a run whose start is missing or damaged, so no entry of that run can be checked or shown"
+        case unsignedStart = "begins a run, but has no signature"
+        case brokenBatch = "is covered by no signature: its batch was changed, or entries were removed or moved"
+        case unfinishedBatch = "is covered by no signature: the file ends before the last entry of its batch"
+        case overlongBatch = "is covered by no signature: more lines lack one than any batch has"
+    }
+
+    /// What is known about a line, or about several lines that share a flaw.
+    package struct Finding {
+        package let lines: ClosedRange<Int>
+        /// nil unless a verified signature covers it.
+        package var entry: AuditEntry?
+        package var flaw: Flaw?
     }
 
     private var runs: [[UInt8]: (key: QuorumPublicKey, last: Receipt)] = [:]
@@ -23,9 +38,12 @@ package struct AuditCheck {
     /// The hash of the line before, in this file.
     private var before: [UInt8]?
     /// After a crash, a new file can begin with the last entries of the old one.
-    private var mayRepeat = false
-    /// Whether the line before was no entry, so that a gap of one entry is the same flaw.
-    private var isAfterFlaw = false
+    private var mayRepeat = true
+    /// The lines since the last entry that were not proven. A gap of as many entries is the same flaw.
+    private var unproven: UInt64 = 0
+    /// Entries without a signature, of which each follows the one before.
+    private var held: [(line: Int, entry: AuditEntry)] = []
+    private var heldBytes = 0
     /// Receipts and heads whose entries have not come yet.
     package private(set) var missing: [Receipt]
     package private(set) var count = 0
@@ -36,46 +54,101 @@ package struct AuditCheck {
 
     package var runCount: Int { runs.count }
 
-    /// The next entry is the first of a file.
-    package mutating func beginFile() { (before, mayRepeat) = (nil, true) }
+    /// Whether entries wait for the signature of their batch.
+    package var isInBatch: Bool { !held.isEmpty }
 
-    /// Goes on after a flaw, at an entry that an attested run has signed.
-    ///
-    /// - Returns: false if no such run has signed it. The next entry then need not follow the line before.
-    package mutating func resume(at entry: AuditEntry?, attested: QuorumPublicKey?) -> Bool {
-        guard let receipt = entry?.receipt, let key = runs[receipt.run]?.key ?? attested, receipt.isSigned(by: key)
-        else {
-            (before, isAfterFlaw) = (nil, true)
-            return false
-        }
-        if receipt.number >= runs[receipt.run]?.last.number ?? 0 {
-            runs[receipt.run] = (key, receipt)
-            before = receipt.hash
-        }
-        return true
+    /// Ends a file. A batch never goes on in the next one.
+    package mutating func endFile() -> [Finding] {
+        defer { (before, mayRepeat) = (nil, true) }
+        return dropHeld(as: .unfinishedBatch)
+    }
+
+    /// Takes a line that is not an entry.
+    package mutating func skip(line: Int, isWhole: Bool) -> [Finding] {
+        dropHeld(as: isWhole ? .brokenBatch : .unfinishedBatch) + [reject(line...line, as: isWhole ? .changed : .cut)]
     }
 
     /// Takes the next entry.
     ///
     /// - Parameter attested: for the start of a run, the live key in its document, if that is of this quorum.
-    /// - Returns: false if an earlier file had it, or if its run has no start, which was the flaw of an earlier line.
-    package mutating func take(_ entry: AuditEntry, attested: QuorumPublicKey?) throws(Flaw) -> Bool {
+    /// - Returns: the lines that it settles, in order. It leaves out entries that an earlier file had, and all but the
+    ///   first of a run without a start.
+    package mutating func take(_ entry: AuditEntry, line: Int, attested: QuorumPublicKey?) -> [Finding] {
+        let continuesBatch = held.last.map { entry.follows($0.entry.receipt) } ?? true
+        let broken = continuesBatch ? [] : dropHeld(as: .brokenBatch)
+        return broken + (entry.hasSignature ? close(with: entry, line, attested) : hold(entry, line))
+    }
+
+    // MARK: Batches
+
+    private mutating func hold(_ entry: AuditEntry, _ line: Int) -> [Finding] {
+        guard entry.receipt.number > 0 else { return [reject(line...line, as: .unsignedStart)] }
+        held.append((line, entry))
+        heldBytes += entry.line.count
+        return heldBytes > Limits.unsignedEntryBytes ? dropHeld(as: .overlongBatch) : []
+    }
+
+    /// Settles a signed entry, and those that it covers.
+    private mutating func close(with entry: AuditEntry, _ line: Int, _ attested: QuorumPublicKey?) -> [Finding] {
         let (receipt, run) = (entry.receipt, runs[entry.receipt.run])
         guard let key = run?.key ?? attested else {
-            guard receipt.number > 0 else { throw .foreign }
-            guard unstarted.updateValue(receipt.hash, forKey: receipt.run) != nil else { throw .noStart }
+            let lines = (releaseHeld().first?.line ?? line)...line
+            guard receipt.number > 0 else { return [reject(lines, as: .foreign)] }
             before = nil
-            return false
+            let isFirst = unstarted.updateValue(receipt.hash, forKey: receipt.run) == nil
+            return isFirst ? [reject(lines.lowerBound...lines.lowerBound, as: .noStart)] : []
         }
-        guard receipt.isSigned(by: key) else { throw run == nil ? .foreign : .changed }
-        if let run {
-            guard receipt.number > run.last.number else {
+        guard receipt.isSigned(by: key) else {
+            return dropHeld(as: .brokenBatch) + [reject(line...line, as: run == nil ? .foreign : .changed)]
+        }
+        return (releaseHeld() + [(line, entry)]).compactMap { settle($0.entry, $0.line, key) }
+    }
+
+    private mutating func releaseHeld() -> [(line: Int, entry: AuditEntry)] {
+        heldBytes = 0
+        return exchange(&held, with: [])
+    }
+
+    private mutating func dropHeld(as flaw: Flaw) -> [Finding] {
+        let dropped = releaseHeld()
+        guard let first = dropped.first, let last = dropped.last else { return [] }
+        return [reject(first.line...last.line, as: flaw)]
+    }
+
+    /// The next entry need not follow lines that nothing proves.
+    private mutating func reject(_ lines: ClosedRange<Int>, as flaw: Flaw) -> Finding {
+        before = nil
+        unproven += UInt64(lines.count)
+        return Finding(lines: lines, flaw: flaw)
+    }
+
+    // MARK: The chain
+
+    /// Takes an entry that a signature of this key covers. After a flaw, the chain goes on from it.
+    private mutating func settle(_ entry: AuditEntry, _ line: Int, _ key: QuorumPublicKey) -> Finding? {
+        do {
+            return try extendChain(with: entry, key) ? Finding(lines: line...line, entry: entry) : nil
+        } catch {
+            let receipt = entry.receipt
+            if receipt.number >= runs[receipt.run]?.last.number ?? 0 {
+                runs[receipt.run] = (key, receipt)
+                (before, unproven) = (receipt.hash, 0)
+            }
+            return Finding(lines: line...line, entry: error == .doubled ? nil : entry, flaw: error)
+        }
+    }
+
+    /// - Returns: false if an earlier file had the entry.
+    private mutating func extendChain(with entry: AuditEntry, _ key: QuorumPublicKey) throws(Flaw) -> Bool {
+        let receipt = entry.receipt
+        if let last = runs[receipt.run]?.last {
+            guard receipt.number > last.number else {
                 guard mayRepeat, before ?? entry.previous == entry.previous else { throw .doubled }
                 before = receipt.hash
                 return false
             }
-            let follows = receipt.number - 1 == run.last.number && entry.previous == run.last.hash
-            guard follows || isAfterFlaw && receipt.number - run.last.number == 2 else { throw .gap }
+            let absent = receipt.number - last.number - 1
+            guard entry.follows(last) || absent > 0 && absent == unproven else { throw .gap }
         } else {
             let ends = [Receipt.noEntry] + runs.values.map(\.last.hash) + unstarted.values
             guard receipt.number == 0, ends.contains(entry.previous) else { throw .gap }
@@ -83,7 +156,14 @@ package struct AuditCheck {
         guard before ?? entry.previous == entry.previous else { throw .gap }
         (runs[receipt.run], before, count) = ((key, receipt), receipt.hash, count + 1)
         missing.removeAll { $0.number == receipt.number && $0.hash == receipt.hash && $0.isSigned(by: key) }
-        (mayRepeat, isAfterFlaw) = (false, false)
+        (mayRepeat, unproven) = (false, 0)
         return true
+    }
+}
+
+extension AuditEntry {
+    /// Whether it is the next entry of the same run.
+    fileprivate func follows(_ other: Receipt) -> Bool {
+        receipt.run == other.run && receipt.number > 0 && receipt.number - 1 == other.number && previous == other.hash
     }
 }

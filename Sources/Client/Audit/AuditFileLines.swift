@@ -37,8 +37,10 @@ package final class AuditFileLines {
     deinit { file.close() }
 
     /// The next line; nil at the end.
-    package func next() async throws -> Line? {
-        // A running gateway may be in the middle of a line.
+    ///
+    /// - Parameter isInBatch: whether the line before needs another one.
+    package func next(isInBatch: Bool) async throws -> Line? {
+        // A running gateway may be in the middle of a line, or of a batch.
         var hasWaited = false
         var isTooLong = false
         while true {
@@ -59,7 +61,7 @@ package final class AuditFileLines {
                 (file, rest, number) = (successor, [], 0)
                 continue
             }
-            if !follows, rest.isEmpty, !isTooLong { return nil }
+            if !follows, rest.isEmpty, !isTooLong, hasWaited || !isInBatch { return nil }
             if !follows, hasWaited {
                 (rest, number) = ([], number + 1)
                 return Line(bytes: [], isWhole: false)

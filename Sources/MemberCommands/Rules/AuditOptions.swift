@@ -38,6 +38,8 @@ struct AuditFiles {
 
     private static let nameEarlier =
         "Name the earlier files of this instance first. If a line is damaged, use a copy that has it."
+    private static let awaitBatch =
+        "If the gateway runs, try again. After a crash, its next start removes these lines. Otherwise the file was cut."
     private static let compare = "Keep the file as it is, and compare it with your copies."
 
     /// Checks each line, and passes it on. The files can be larger than the memory.
@@ -53,39 +55,46 @@ struct AuditFiles {
         var check = AuditCheck(expecting: receipts)
         for (index, path) in files.enumerated() {
             let lines = try AuditFileLines(path, follows: follows && index == files.count - 1)
-            while let line = try await lines.next() {
-                if lines.number == 1 { check.beginFile() }
-                let entry = line.isWhole ? AuditEntry(line: line.bytes) : nil
+            func pass(_ findings: [AuditCheck.Finding]) throws {
+                for finding in findings { try take(Self.line(finding, of: path)) }
+            }
+            while let line = try await lines.next(isInBatch: check.isInBatch) {
+                // Another file may have got the name.
+                if lines.number == 1 { try pass(check.endFile()) }
+                guard line.isWhole, let entry = AuditEntry(line: line.bytes) else {
+                    try pass(check.skip(line: lines.number, isWhole: line.isWhole))
+                    continue
+                }
                 var key: QuorumPublicKey?
-                if let document = entry?.event.document {
+                if entry.hasSignature, let document = entry.event.document {
                     for manifest in manifests where key == nil {
                         key = try? await vouching.liveKey(in: document, under: manifest).key
                     }
                 }
-                do throws(AuditCheck.Flaw) {
-                    guard let entry else { throw line.isWhole ? .changed : .cut }
-                    guard try check.take(entry, attested: key) else { continue }
-                } catch {
-                    let genuine = check.resume(at: entry, attested: key) && error != .doubled ? entry : nil
-                    let lacksEarlier = error == .noStart || error == .gap && lines.number == 1
-                    let flaw = CommandFailure.failed(
-                        "Line \(lines.number) of \(path) \(error.rawValue).",
-                        hint: lacksEarlier ? Self.nameEarlier : Self.compare)
-                    try take(AuditLine(entry: genuine, flaw: flaw, hint: lacksEarlier ? Self.nameEarlier : nil))
-                    continue
-                }
-                try take(AuditLine(entry: entry, flaw: nil))
+                try pass(check.take(entry, line: lines.number, attested: key))
             }
+            try pass(check.endFile())
         }
         return check
+    }
+
+    private static func line(_ finding: AuditCheck.Finding, of path: String) -> AuditLine {
+        guard let flaw = finding.flaw else { return AuditLine(entry: finding.entry, flaw: nil) }
+        let (first, last) = (finding.lines.lowerBound, finding.lines.upperBound)
+        let lacksEarlier = flaw == .noStart || flaw == .gap && first == 1
+        let wayOut = lacksEarlier ? nameEarlier : flaw == .unfinishedBatch ? awaitBatch : nil
+        let others = last > first ? " The same holds up to line \(last)." : ""
+        let failure = CommandFailure.failed(
+            "Line \(first) of \(path) \(flaw.rawValue).\(others)", hint: wayOut ?? compare)
+        return AuditLine(entry: finding.entry, flaw: failure, hint: wayOut)
     }
 }
 
 /// A line of an audit log, after its check.
 struct AuditLine {
-    /// nil unless an enclave of this quorum has signed it.
+    /// nil unless the signature of an enclave of this quorum covers it.
     let entry: AuditEntry?
     let flaw: CommandFailure?
-    /// The way out, if naming other files removes the flaw.
+    /// The way out, if the flaw may be harmless.
     var hint: String?
 }

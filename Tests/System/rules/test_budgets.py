@@ -164,6 +164,19 @@ def test_32_clients_race_for_the_last_of_a_budget(instance, members):
         assert sorted(clients.map(race, calls)) == [200] * 3 + [403] * 29
 
 
+def test_spent_counts_a_batch_only_with_its_signature(trial, instance, members):
+    load(members, instance, PAYOUTS)
+    members.caller(instance).call("/sign/batch", requests=[ether(1, 0), ether(2, 1), ether(4, 2)])
+    trial.run("", "head -n -1 first.jsonl >cut")
+    crash(instance)
+    unlock(trial, instance)
+    grant = "renclave budget grant --yes --machines-gone --spent"
+    assert "covered by no signature" in trial.run(instance.url, f"{grant} cut --as alice", code=1).stderr
+    for name in "alice", "bob":
+        trial.run(instance.url, f"{grant} first.jsonl --as {name}")
+    assert left(instance) == ["3 ETH"]
+
+
 def test_after_a_crash_members_say_what_is_spent(trial, instance, members):
     load(members, instance, PAYOUTS)
     wallet = members.caller(instance)
