@@ -44,7 +44,7 @@ struct WalletCommand: ParsableCommand {
         abstract: "Get addresses and signatures from keys that stay in the enclave.",
         subcommands: [
             WalletNewCommand.self, WalletImportCommand.self, WalletAddressCommand.self, WalletAccountCommand.self,
-            WalletSignCommand.self, WalletExportCommand.self, WalletOpenCommand.self,
+            WalletSignCommand.self, WalletSignBatchCommand.self, WalletExportCommand.self, WalletOpenCommand.self,
         ]
     )
 }

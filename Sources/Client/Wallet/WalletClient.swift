@@ -18,7 +18,7 @@ package struct WalletClient: Sendable {
         package let call: WalletRequest.Call
         package let request: [UInt8]
         package let answer: GatewayAnswer
-        fileprivate let address: GatewayAddress
+        let address: GatewayAddress
 
         /// A field of the answer; throws if the call was refused.
         package subscript<Content: Form>(field: Field<Content>) -> Content.Value {

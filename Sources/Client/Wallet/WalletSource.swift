@@ -43,6 +43,11 @@ package struct WalletSource: Sendable {
     }
 }
 
+extension JSONBody {
+    /// Whether a request has a field that names a wallet. In a batch, the default then does not apply to it.
+    package var hasSourceField: Bool { WalletCalls.sourceFields.all.contains(where: has) }
+}
+
 extension WalletNames {
     /// The names of the wallet of a phrase, whose words have spaces between them.
     package init(phrase: borrowing SecretBytes, passphrase: [UInt8], arena: SecretArena) throws {

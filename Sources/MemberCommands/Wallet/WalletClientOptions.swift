@@ -9,6 +9,7 @@ import Networks
 import Primitives
 import Protocol
 import Quorum
+import Rules
 import TextFormats
 import Wallets
 
@@ -35,6 +36,12 @@ struct WalletClientOptions: ParsableArguments {
         return try await GatewayClient.withClients(of: [address], in: session) { clients in
             try await body(WalletClient(gateway: clients[0], trust: trust, signer: signer))
         }
+    }
+
+    /// The newest rules that this user has approved or loaded.
+    func knownRules(in session: CommandSession) throws(CommandFailure) -> SigningRules? {
+        let key = try own.manifest(in: session)?.quorumKey.fingerprint
+        return key.flatMap { RulesMemory(quorumKey: $0, in: session).newest(in: session)?.rules }
     }
 
     private func trust(in session: CommandSession) throws(CommandFailure) -> EnclaveTrust? {

@@ -91,7 +91,7 @@ struct WalletSignCommand: MemberCommand {
             session.output.remark("Warning: \(kind == .message ? words : hint).")
         }
         let advice = approval.wait ? try order.advice(forWaitingWith: signable.intent) : nil
-        try show(signable.intent, in: session)
+        screen.show(signable.intent, note: note, under: try access.knownRules(in: session), on: session.output)
         if !dryRun {
             try Confirmation.demandPossible(isGiven: yes, in: session)
             try Confirmation.ask("Sign this?", isGiven: yes, in: session)
@@ -107,17 +107,6 @@ struct WalletSignCommand: MemberCommand {
         }
         return try dryRun
             ? tell(decisionIn: signed, to: session.output) : tell(signed, of: signable, to: session.output)
-    }
-
-    /// The rules that this user has approved or loaded give symbols, names and methods.
-    private func show(_ intent: Intent, in session: CommandSession) throws(CommandFailure) {
-        let key = try access.own.manifest(in: session)?.quorumKey.fingerprint
-        let rules = key.flatMap { RulesMemory(quorumKey: $0, in: session).newest(in: session)?.rules }
-        let read = rules?.explained(WalletUse(origin: nil, walletID: nil, .sign(intent))).intent ?? intent
-        let rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: screen.whole)
-        for line in LabelledLines(screen: (note.map(Screen.rows(ofNote:)) ?? []) + rows).lines {
-            session.output.remark(line)
-        }
     }
 
     private func tell(decisionIn run: WalletClient.Exchange, to output: CommandOutput) throws -> CommandStatus {
@@ -216,4 +205,13 @@ struct FlexibleOptions: ParsableArguments {
 struct ScreenOptions: ParsableArguments {
     @Flag(help: "Show long texts and data uncut.")
     var whole = false
+
+    /// Shows what a signature would do.
+    ///
+    /// - Parameter rules: give symbols, names and methods.
+    func show(_ intent: Intent, note: String?, under rules: SigningRules?, on output: CommandOutput) {
+        let read = rules?.explained(WalletUse(origin: nil, walletID: nil, .sign(intent))).intent ?? intent
+        let rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: whole)
+        for line in LabelledLines(screen: (note.map(Screen.rows(ofNote:)) ?? []) + rows).lines { output.remark(line) }
+    }
 }

@@ -102,14 +102,17 @@ class EthereumNode(JSONServer):
 
 
 class HostileGateway(JSONServer):
-    """Passes calls on to an instance. changes[path](answer) replaces an answer."""
+    """Passes calls on to an instance. changes[path](answer) replaces an answer, and refusals[path] the call."""
 
     def __init__(self, instance):
         super().__init__()
-        self.instance, self.changes, self.bodies = instance, {}, []
+        self.instance, self.changes, self.refusals, self.bodies = instance, {}, {}, []
 
     def answer(self, method, path, headers, body):
         self.bodies.append((path, body))
+        if path in self.refusals:
+            status, reason = self.refusals[path]
+            return status, json.dumps({"error": "It is refused.", "code": status, "reason": reason}).encode()
         passed = {name: headers[name] for name in ["Authorization"] if name in headers}
         status, _, answer = ask(self.instance.port, method, path, body or None, passed)
         return status, json.dumps(self.changes[path](json.loads(answer))).encode() if path in self.changes else answer

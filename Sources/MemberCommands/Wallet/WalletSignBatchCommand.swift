@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Chains
+import Client
+import Contract
+import Intent
+import Protocol
+import Rules
+import TextFormats
+
+/// `renclave wallet sign-batch`
+struct WalletSignBatchCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "sign-batch", abstract: "Show many transactions or messages in words, and sign them in one call.",
+        discussion: """
+            The file is a JSON list of up to \(Limits.batchRequests.upperBound) bodies of POST /sign, such as \
+            [{"chain":"ethereum","message":"hello"}]. The wallet is for those that name none. The command prints a \
+            line for each, in order. If one is refused, the others are signed, and the exit status is 1. With \
+            --json, it prints results and receipt.
+            """)
+
+    @OptionGroup var wallet: WalletSourceOptions
+
+    @Option(help: ArgumentHelp("The requests, or - for standard input.", valueName: "file"), completion: .file())
+    var requests: String
+
+    @Flag(help: "Sign without asking.")
+    var yes = false
+
+    @OptionGroup var screen: ScreenOptions
+    @OptionGroup var format: AnswerFormatOptions
+    @OptionGroup var access: WalletClientOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try MemberFiles.demandOneStandardInput([requests] + wallet.files)
+        var source = JSONObject(capacity: 16_384)
+        try wallet.read(in: session).write(to: &source)
+        // A request that cannot be shown is not sent.
+        let batch = try nodes(in: session).map(BatchRequest.read)
+        try show(batch, in: session)
+        let readable = batch.compactMap { try? $0.get() }.count
+        if readable > 0 {
+            try Confirmation.demandPossible(isGiven: yes, in: session)
+            try Confirmation.ask("Sign \(readable) of \(batch.count)?", isGiven: yes, in: session)
+        }
+        return try await access.withClient(needsProof: false, in: session) { client in
+            let answer = try await send(batch, source: source.finished(), with: client)
+            return try tell(answer, to: batch, from: client.gateway.address, on: session.output)
+        }
+    }
+
+    private func nodes(in session: CommandSession) throws(CommandFailure) -> [JSONNode] {
+        let list = try JSONNode(file: MemberFiles.read(requests, "list of requests", in: session), "list of requests")
+        guard list.kind == .array else {
+            throw .failed(
+                "The requests must be a JSON list.", hint: #"Write them as [{"chain":"ethereum","message":"hello"}]."#)
+        }
+        let most = Limits.batchRequests.upperBound
+        guard let nodes = try? list.elements(atMost: most) else {
+            throw .failed("A batch has at most \(most) requests. Nothing was signed.", hint: "Split the list.")
+        }
+        guard !nodes.isEmpty else { throw .failed("The list of requests is empty.") }
+        return nodes
+    }
+
+    private func show(_ batch: [Result<BatchRequest, RequestError>], in session: CommandSession) throws {
+        let (rules, output) = (try access.knownRules(in: session), session.output)
+        for (number, request) in zip(1..., batch) {
+            switch request {
+            case .failure(let error): output.remark("Request \(number) is not sent: \(error.message)")
+            case .success(let request):
+                output.remark("Request \(number), \(request.signer):")
+                if let hint = request.signable.hint { output.remark("Warning: \(hint).") }
+                screen.show(request.signable.intent, note: request.note, under: rules, on: output)
+            }
+        }
+    }
+
+    private func send(
+        _ batch: [Result<BatchRequest, RequestError>], source: [UInt8], with client: WalletClient
+    ) async throws -> BatchAnswer {
+        do {
+            return try await client.signBatch(batch.map { $0.map(\.body) }, source: source)
+        } catch let refusal as WalletClient.BatchRefusal {
+            guard refusal.isUnknownCall, GatewayRefusal(refusal.answer) != nil else {
+                throw refusal.answer.refusal(from: client.gateway.address)
+            }
+            throw CommandFailure.failed(
+                "This gateway does not sign batches. Nothing was signed.",
+                hint: "Upgrade it, or use renclave wallet sign for each request.")
+        }
+    }
+
+    /// Prints nothing unless all results fit their requests.
+    private func tell(
+        _ answer: BatchAnswer, to batch: [Result<BatchRequest, RequestError>], from address: GatewayAddress,
+        on output: CommandOutput
+    ) throws -> CommandStatus {
+        let outcomes = try zip(batch, answer.results).map { request, result in
+            guard result.answer.status == 200 else {
+                return (line: "refused: \(GatewayRefusal(result.answer)?.reason ?? "unknown")", isGranted: false)
+            }
+            return try request.get().outcome(of: result)
+        }
+        try format.json
+            ? output.json(JSONValue.oneLine(answer.json(results: answer.results.map(\.answer.body))))
+            : output.lines(outcomes.map(\.line))
+        let refused = zip(1..., answer.results).filter { $1.answer.status != 200 }
+        for (number, result) in refused {
+            output.failure(result.answer.refusal(from: address), of: "Request \(number)")
+        }
+        if !refused.isEmpty, refused.count < batch.count {
+            output.remark(
+                "Refused: \(refused.count) of \(batch.count). Send only these again: each further signature counts "
+                    + "against budgets.")
+        }
+        return outcomes.allSatisfy(\.isGranted) ? .done : .failed
+    }
+}
+
+/// A request of a batch, as the enclave will read it.
+private struct BatchRequest {
+    let body: [UInt8]
+    let signable: any Signable
+    let note: String?
+    /// Which key signs, in words.
+    let signer: String
+    private let isDryRun: Bool
+
+    static func read(_ node: JSONNode) -> Result<BatchRequest, RequestError> {
+        Result { try BatchRequest(node.written) }.mapError {
+            $0 as? RequestError ?? RequestError(.badRequest, message: "The request cannot be read.")
+        }
+    }
+
+    private init(_ body: [UInt8]) throws {
+        let fields = try JSONBody(body, WalletRequest.Call.sign.declaration.request)
+        var request = try SigningRequest(fields)
+        request.foreignInputs = .unmarked
+        self.body = body
+        signable = try request.read()
+        note = try fields[WalletCalls.request.note]
+        signer = "at \(request.path)" + (fields.hasSourceField ? " of the wallet that it names" : "")
+        isDryRun = try fields[WalletCalls.request.dryRun] == true
+    }
+
+    /// The line for an answer with the status 200, and whether the enclave has signed or would sign.
+    func outcome(of result: WalletClient.Exchange) throws -> (line: String, isGranted: Bool) {
+        guard !isDryRun else {
+            let decision = try result[WalletCalls.answer.decision.required()]
+            return ("dry run: \(decision)", decision == "sign")
+        }
+        let texts = try result.signedTexts
+        guard signable.isAnswered(by: texts), let line = texts.transaction ?? texts.psbt ?? texts.signature else {
+            throw CommandFailure.forged
+        }
+        return (line, true)
+    }
+}

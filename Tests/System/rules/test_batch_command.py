@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""renclave wallet sign-batch"""
+
+import json
+
+import pytest
+from json_servers import HostileGateway
+from rules_trial import LARGE, SMALL, entries, payment
+
+COMMAND = "renclave wallet sign-batch --type hot --data 1 --caller payouts.pem"
+
+
+@pytest.fixture(scope="module")
+def run(ruled):
+    ruled.members.load(ruled.instance, SMALL, LARGE)
+
+    def run(requests, options="--yes", code=0, url=ruled.instance.url):
+        ruled.trial.write("requests.json", requests)
+        return ruled.trial.run(url, f"{COMMAND} --requests requests.json {options}", code)
+
+    return run
+
+
+def alone(ruled, request):
+    return ruled.wallet.call("/sign", **request)["signed_transaction"]
+
+
+def test_it_shows_each_request_and_prints_the_results_in_order(ruled, run):
+    requests = [payment(1, nonce=1), payment(2) | {"seed_type": "hot", "seed_data": "2"}, payment(3) | {"note": "rent"}]
+    ran = run(requests)
+    assert ran.stdout.splitlines() == [alone(ruled, each) for each in requests]
+    assert ran.stderr.count("0x" + "11" * 20) == 3 and "rent" in ran.stderr
+    assert ran.stderr.count("of the wallet that it names") == 1
+
+
+def test_it_signs_256_from_standard_input_and_its_json_has_the_receipt(ruled, run):
+    ruled.trial.write("many.json", [payment(nonce=nonce) for nonce in range(256)])
+    printed = ruled.trial.run(ruled.instance.url, f"{COMMAND} --requests - --yes --json <many.json | tee answer.json")
+    results = json.loads(printed.stdout)["results"]
+    assert [each["status"] for each in results] == [200] * 256
+    assert results[255]["signed_transaction"] == alone(ruled, payment(nonce=255))
+    ruled.trial.run("", "renclave audit verify first.jsonl --receipt answer.json")
+
+
+def test_a_refused_request_keeps_its_place_and_fails_the_command(ruled, run):
+    requests = [payment(101, chainId=5), {"chain": "ethereum", "mesage": "x"}, payment(), 7, payment(101),
+                payment() | {"dry_run": True}]
+    ran = run(requests, code=1)
+    assert ran.stdout.splitlines() == ["refused: not_permitted", "refused: unknown_field", alone(ruled, payment()),
+                                       "refused: wrong_type", "refused: approval_required", "dry run: sign"]
+    assert 'did you mean "message"?' in ran.stderr and "Refused: 4 of 6" in ran.stderr
+    results = json.loads(run(requests, "--yes --json", 1).stdout)["results"]
+    assert [each["status"] for each in results] == [403, 400, 200, 400, 403, 200]
+    assert f"It waits in the inbox as {results[4]['request']}" in ran.stderr
+
+
+@pytest.mark.parametrize(("requests", "options", "code", "words"), [
+    ("[{", "--yes", 1, "not valid JSON"), ("", "--yes", 1, "not valid JSON"), (payment(), "--yes", 1, "a JSON list"),
+    ([], "--yes", 1, "is empty"), ([payment()] * 257, "--yes", 1, "at most 256"), ([{}], "--yes", 1, "is not sent"),
+    ([payment()], "", 2, "--yes")], ids=lambda value: str(value)[-20:])
+def test_a_bad_file_or_no_confirmation_signs_nothing(ruled, run, requests, options, code, words):
+    before = len(entries(ruled.instance))
+    assert words in run(requests, options, code).stderr and len(entries(ruled.instance)) == before
+
+
+def test_a_gateway_without_batches_is_named(ruled, run):
+    with HostileGateway(ruled.instance).running() as gateway:
+        gateway.refusals["/sign/batch"] = 404, "not_found"
+        assert "does not sign batches" in run([payment()], code=1, url=gateway.url).stderr
+
+
+@pytest.mark.parametrize(("change", "words"), [
+    (lambda results: results[::-1], "not proven"), (lambda results: results[1:], "unexpected answer"),
+    (lambda results: results * 2, "unexpected answer")], ids=["swapped", "fewer", "more"])
+def test_results_that_do_not_fit_their_requests_are_not_printed(ruled, run, change, words):
+    with HostileGateway(ruled.instance).running() as gateway:
+        gateway.changes["/sign/batch"] = lambda answer: {"results": change(answer["results"])}
+        ran = run([payment(1), payment(2)], code=1, url=gateway.url)
+    assert words in ran.stderr and not ran.stdout
