@@ -14,11 +14,16 @@ struct ApprovalWaiter: Sendable {
     let limit: Duration
     let logger: Logger
 
-    /// - Parameter ask: holds nothing, such as a nonce, once it has thrown.
+    /// - Parameters:
+    ///   - client: who waits for the outcome.
+    ///   - asked: the time of the first asking, if `ask` begins with an answer that it has already.
+    ///   - ask: holds nothing, such as a nonce, once it has thrown.
     /// - Throws: the last `approval_required`, if the time is over, the client leaves or the signer stops.
-    func outcome<Value>(for client: SignerRequest.Client, of ask: () async throws -> Value) async throws -> Value {
+    func outcome<Value>(
+        for client: SignerRequest.Client, asked: ContinuousClock.Instant? = nil, of ask: () async throws -> Value
+    ) async throws -> Value {
         guard limit > .zero else { return try await ask() }
-        var wait = ApprovalWait(limit: limit)
+        var wait = ApprovalWait(limit: limit, asked: asked)
         var lack: SignerError?
         while true {
             do {

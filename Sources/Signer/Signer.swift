@@ -92,6 +92,7 @@ package struct Signer: Sendable {
                 }
                 return try await waiter.outcome(for: request.client) { try await wallets.answer(call, request.body) }
             }
+        case .signBatch: await rest(SignBatch.call.path) { try await wallets.answerBatch(request.body) }
         case .publicKeys: await rest("/api/v1/eth1/publicKeys") { try await web3Signer.publicKeys() }
         case .signBytes(let key):
             await rest("/api/v1/eth1/sign") {

@@ -16,9 +16,13 @@ package struct ApprovalWait: Sendable {
     package private(set) var request: String?
     private let deadline: ContinuousClock.Instant
     private var pause = Duration.milliseconds(500)
+    /// When the first pause began, if that was before this wait.
+    private var pausedSince: ContinuousClock.Instant?
 
-    package init(limit: Duration) {
+    /// - Parameter asked: the time of the first asking, if it is past, as for the later calls of a batch.
+    package init(limit: Duration, asked: ContinuousClock.Instant? = nil) {
         deadline = .now + limit
+        pausedSince = asked
     }
 
     /// Takes note of an answer that lacks approvals.
@@ -43,6 +47,6 @@ package struct ApprovalWait: Sendable {
         let now = ContinuousClock.now
         guard now < deadline else { return nil }
         defer { pause = min(pause * 3 / 2, Self.longestPause) }
-        return min(now + pause, deadline)
+        return min((pausedSince.take() ?? now) + pause, deadline)
     }
 }

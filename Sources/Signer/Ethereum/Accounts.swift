@@ -25,7 +25,7 @@ struct Accounts: Sendable {
 
     /// In the order of the command line.
     let all: [Account]
-    private let client: WalletClient
+    let client: WalletClient
     private let logger: Logger
 
     /// Asks the enclave for the addresses.
@@ -78,44 +78,55 @@ struct Accounts: Sendable {
     func sign(
         _ transaction: EthereumTransaction, as account: Account, flexible: FlexibleTerms? = nil
     ) async throws -> SignedTransaction {
-        let payload = transaction.encoded()
-        let content = try WrittenJSON.data(payload).node(named: "transaction")
-        let signed = SignedTransaction(
-            transaction, signature: try await signature(.transaction, content, payload, as: account, flexible: flexible)
-        )
-        logger.info(
-            "signed a transaction",
-            metadata: [
-                "from": "\(account.address)", "nonce": "\(transaction.nonce)",
-                "transaction_id": "0x\(Hex.encode(signed.hash))",
-            ])
-        return signed
+        try await send(request(transaction, as: account, flexible: flexible))
     }
 
-    /// Signs a message or typed data.
-    ///
-    /// - Returns: r ‖ s ‖ v, with v as 27 or 28.
-    func sign(_ kind: SigningKind, _ content: JSONNode, as account: Account) async throws -> [UInt8] {
+    func send<Value>(_ request: SignatureRequest<Value>) async throws -> Value {
+        try request.result(await client.granted(.sign, request.body))
+    }
+
+    func request(
+        _ transaction: EthereumTransaction, as account: Account, flexible: FlexibleTerms? = nil
+    ) throws -> SignatureRequest<SignedTransaction> {
+        let payload = transaction.encoded()
+        let content = try WrittenJSON.data(payload).node(named: "transaction")
+        return signature(.transaction, content, payload, as: account, flexible: flexible).map { [logger] signature in
+            let signed = SignedTransaction(transaction, signature: signature)
+            logger.info(
+                "signed a transaction",
+                metadata: [
+                    "from": "\(account.address)", "nonce": "\(transaction.nonce)",
+                    "transaction_id": "0x\(Hex.encode(signed.hash))",
+                ])
+            return signed
+        }
+    }
+
+    /// For a message or typed data. The result is r ‖ s ‖ v, with v as 27 or 28.
+    func request(_ kind: SigningKind, _ content: JSONNode, as account: Account) throws -> SignatureRequest<WrittenJSON>
+    {
         let payload = try SigningRequest(kind, content, on: Self.network, path: account.path).read().payload
-        let signature = try await signature(kind, content, payload, as: account)
-        logger.info("signed", metadata: ["from": "\(account.address)", "kind": "\(kind.rawValue)"])
-        return signature
+        return signature(kind, content, payload, as: account).map { [logger] signature in
+            logger.info("signed", metadata: ["from": "\(account.address)", "kind": "\(kind.rawValue)"])
+            return .data(signature)
+        }
     }
 
     /// Only the signature is taken from the answer, and only if the account's key made it for this payload.
     private func signature(
         _ kind: SigningKind, _ content: JSONNode, _ payload: [UInt8], as account: Account,
         flexible: FlexibleTerms? = nil
-    ) async throws -> [UInt8] {
+    ) -> SignatureRequest<[UInt8]> {
         let request = body(for: account) {
             $0.write(WalletCalls.request.content(kind), content)
             flexible?.write(to: &$0)
         }
-        let text = try await client.granted(.sign, request)[WalletCalls.answer.signature]
-        guard let signature = text.flatMap(Hex.decode),
-            EthereumKey(signing: kind, payload, with: signature)?.address == account.address
-        else { throw SignerError.forged }
-        return signature
+        return SignatureRequest(body: request) { exchange in
+            guard let signature = try exchange[WalletCalls.answer.signature].flatMap(Hex.decode),
+                EthereumKey(signing: kind, payload, with: signature)?.address == account.address
+            else { throw SignerError.forged }
+            return signature
+        }
     }
 
     private func body(for account: Account, _ fields: (inout JSONObject) -> Void) -> [UInt8] {

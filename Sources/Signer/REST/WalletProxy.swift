@@ -4,6 +4,7 @@
 import Chains
 import Client
 import Contract
+import LocalServer
 import Networks
 import Primitives
 import Protocol
@@ -48,7 +49,45 @@ struct WalletProxy: Sendable {
         return SignerResponse(.object(answer.written))
     }
 
+    /// `POST /sign/batch`. Each request gets the checks of `POST /sign`, and one that fails them is not sent.
+    func answerBatch(_ given: [UInt8]) async throws -> SignerResponse {
+        let fields = try JSONBody(given, SignBatch.call.request)
+        let requests = try await requests(of: fields)
+        var added = JSONObject()
+        if !Self.namesWallet(fields) { defaultWallet(for: fields).write(to: &added) }
+        let source = try JSONNode(body: Self.adding(added.finished(), to: fields)).object().written
+        let answer: BatchAnswer
+        do {
+            answer = try await client.signBatch(
+                requests.map { $0.map(\.node.written) },
+                source: WrittenJSON.object(source.filter { $0.name != SignBatch.requests.name }).bytes)
+        } catch let refusal as WalletClient.BatchRefusal {
+            throw SignerError(refused: refusal.answer, by: client.gateway.address)
+        }
+        let isOwn = !Self.namesWallet(fields) && !fields.has(WalletCalls.source.passphrase)
+        let results = try zip(requests, answer.results).map { try checked($1, asked: $0, isOfDefaultWallet: isOwn) }
+        return SignerResponse(answer.json(results: results), mediaType: "application/json", status: 200)
+    }
+
     // MARK: The request
+
+    private func requests(of batch: JSONBody) async throws -> [Result<JSONBody, RequestError>] {
+        let (list, limits) = (try batch.required(SignBatch.requests.name), Limits.batchRequests)
+        guard let nodes = try? list.elements(atMost: limits.upperBound), limits.contains(nodes.count) else {
+            throw list.refusal(.outOfRange, "must be a list of \(limits.lowerBound) to \(limits.upperBound)")
+        }
+        var requests: [Result<JSONBody, RequestError>] = []
+        for node in nodes {
+            do {
+                let fields = try JSONBody(node.written, WalletRequest.Call.sign.declaration.request)
+                try await requireOwnChain(in: fields)
+                requests.append(.success(fields))
+            } catch let error as RequestError {
+                requests.append(.failure(error))
+            }
+        }
+        return requests
+    }
 
     /// A client that sends `flexible` brings a fresh order each time. Repeating its first one would spend the
     /// approvals on a transaction that has gone stale.
@@ -84,6 +123,21 @@ struct WalletProxy: Sendable {
     }
 
     // MARK: The answer
+
+    /// One result of a batch, with only its declared fields.
+    private func checked(
+        _ result: WalletClient.Exchange, asked request: Result<JSONBody, RequestError>, isOfDefaultWallet: Bool
+    ) throws -> [UInt8] {
+        let status = [(SignBatch.status.name, WrittenJSON?(WrittenJSON(.number(result.answer.status))))]
+        guard result.answer.status == 200 else {
+            guard GatewayRefusal(result.answer) != nil else { throw SignerError.forged }
+            return WrittenJSON.object(status + (try JSONBody(refusal: result.answer.body).written)).bytes
+        }
+        let fields = try request.get()
+        try checkSignature(of: result, asked: fields, isOfDefaultWallet: isOfDefaultWallet && !fields.hasSourceField)
+        let answer = try result.answer.read(result.call.declaration, from: client.gateway.address) { $0 }
+        return WrittenJSON.object(status + answer.written).bytes
+    }
 
     private func checkAddresses(of exchange: WalletClient.Exchange, asked fields: JSONBody) async throws {
         let first = try exchange[keys.address]

@@ -12,23 +12,29 @@ import TextFormats
 
 /// The methods of JSON-RPC that the signer answers itself.
 struct EthereumMethods: Sendable {
-    enum Method: String {
-        case accounts = "eth_accounts"
-        case requestAccounts = "eth_requestAccounts"
-        case chainID = "eth_chainId"
-        case switchChain = "wallet_switchEthereumChain"
+    /// Those that return a signature, and do nothing else.
+    enum SigningMethod: String {
         case signTransaction = "eth_signTransaction"
-        case sendTransaction = "eth_sendTransaction"
         case sign = "eth_sign"
         case personalSign = "personal_sign"
         case signTypedData = "eth_signTypedData"
         case signTypedData4 = "eth_signTypedData_v4"
         // geth's external signer.
-        case version = "account_version"
-        case list = "account_list"
         case signForGeth = "account_signTransaction"
         case signData = "account_signData"
         case signTypedDataForGeth = "account_signTypedData"
+    }
+
+    /// The others.
+    enum Method: String {
+        case accounts = "eth_accounts"
+        case requestAccounts = "eth_requestAccounts"
+        case chainID = "eth_chainId"
+        case switchChain = "wallet_switchEthereumChain"
+        case sendTransaction = "eth_sendTransaction"
+        // geth's external signer.
+        case version = "account_version"
+        case list = "account_list"
         // The OP Stack.
         case health = "health_status"
     }
@@ -44,14 +50,6 @@ struct EthereumMethods: Sendable {
     let result: SignerOptions.ResultForm
 
     func answer(_ method: Method, _ call: RPCCall, for client: SignerRequest.Client) async throws -> WrittenJSON {
-        // The sender waits itself, because it must know what stays the same between its askings.
-        guard method != .sendTransaction else { return try await attempt(method, call, for: client) }
-        return try await waiter.outcome(for: client) { try await attempt(method, call, for: client) }
-    }
-
-    private func attempt(
-        _ method: Method, _ call: RPCCall, for client: SignerRequest.Client
-    ) async throws -> WrittenJSON {
         switch method {
         case .accounts, .requestAccounts, .list:
             return .list(accounts.all.map { .text($0.address.description) })
@@ -63,26 +61,39 @@ struct EthereumMethods: Sendable {
         case .switchChain:
             try await chain.require(call.arguments("chain")[0].members(["chainId"]).required("chainId").quantity())
             return .null
-        case .signTransaction:
-            let signed = try await sign(TransactionFields(call.arguments("transaction")[0]))
-            return result == .object ? signed.object : .data(signed.bytes)
-        case .signForGeth:
-            return try await sign(TransactionFields(call.arguments("transaction", ignoring: 1)[0])).object
         case .sendTransaction:
             guard let sender else { throw Self.needsNode(method.rawValue) }
             return .data(try await sender.send(TransactionFields(call.arguments("transaction")[0]), for: client))
+        }
+    }
+
+    /// Gets a signature, and waits for its approvals.
+    func answer(_ method: SigningMethod, _ call: RPCCall, for client: SignerRequest.Client) async throws -> WrittenJSON
+    {
+        let request = try await request(method, call)
+        return try await waiter.outcome(for: client) { try await accounts.send(request) }
+    }
+
+    /// What the gateway must be asked for a call.
+    func request(_ method: SigningMethod, _ call: RPCCall) async throws -> SignatureRequest<WrittenJSON> {
+        switch method {
+        case .signTransaction:
+            return try await request(TransactionFields(call.arguments("transaction")[0]))
+                .map { [result] in result == .object ? $0.object : .data($0.bytes) }
+        case .signForGeth:
+            return try await request(TransactionFields(call.arguments("transaction", ignoring: 1)[0])).map { $0.object }
         case .sign:
             let given = try call.arguments("address", "data")
-            return try await sign(message: given[1], as: given[0])
+            return try request(message: given[1], as: given[0])
         case .personalSign:
             let given = try call.arguments("data", "address", ignoring: 1)
-            return try await sign(message: given[0], as: given[1])
+            return try request(message: given[0], as: given[1])
         case .signTypedData, .signTypedData4, .signTypedDataForGeth:
             let given = try call.arguments("address", "typed data")
-            return .data(try await accounts.sign(.typedData, given[1], as: accounts.account(given[0])))
+            return try accounts.request(.typedData, given[1], as: accounts.account(given[0]))
         case .signData:
             let given = try call.arguments("content type", "address", "data")
-            return try await sign(given[2], ofType: given[0], as: given[1])
+            return try request(given[2], ofType: given[0], as: given[1])
         }
     }
 
@@ -104,29 +115,31 @@ struct EthereumMethods: Sendable {
             hint: "start the signer with --node" + (option.map { " or \($0)" } ?? ""))
     }
 
-    private func sign(_ given: TransactionFields) async throws -> SignedTransaction {
+    private func request(_ given: TransactionFields) async throws -> SignatureRequest<SignedTransaction> {
         let account = try accounts.account(given.required("from"))
         let fields = try await chain.completing(given)
-        return try await accounts.sign(fields.transaction(), as: account)
+        return try accounts.request(fields.transaction(), as: account)
     }
 
     /// Digits after `0x` stand for bytes. Anything else is text, as in Web3Signer and MetaMask.
-    private func sign(message: JSONNode, as address: JSONNode) async throws -> WrittenJSON {
+    private func request(message: JSONNode, as address: JSONNode) throws -> SignatureRequest<WrittenJSON> {
         let account = try accounts.account(address)
         let text = try message.utf8()
         let bytes = text.starts(with: "0x".utf8) ? try message.hex() : text
         let content = try WrittenJSON.object([("hex", .data(bytes))]).node(named: "message")
-        return .data(try await accounts.sign(.message, content, as: account))
+        return try accounts.request(.message, content, as: account)
     }
 
-    private func sign(_ data: JSONNode, ofType type: JSONNode, as address: JSONNode) async throws -> WrittenJSON {
+    private func request(
+        _ data: JSONNode, ofType type: JSONNode, as address: JSONNode
+    ) throws -> SignatureRequest<WrittenJSON> {
         switch try type.string() {
         case "text/plain":
-            return try await sign(message: data, as: address)
+            return try request(message: data, as: address)
         case "data/typed":
             // geth sends the JSON in hexadecimal digits.
             let content = (try? JSONNode(parsing: data.hex(), name: data.path)) ?? data
-            return .data(try await accounts.sign(.typedData, content, as: accounts.account(address)))
+            return try accounts.request(.typedData, content, as: accounts.account(address))
         default:
             throw type.refusal(.notSupported, "must be text/plain or data/typed, because rules cannot judge other data")
         }

@@ -31,16 +31,26 @@ struct RPCEndpoint: Sendable {
         return SignerResponse(message.isBatch ? .list(answers) : first)
     }
 
-    /// Calls are made in their order, so the transactions of a batch get their nonces in that order.
+    /// The enclave judges the calls in their order, and the transactions of a batch get their nonces in that order.
     private func answers(to calls: [RPCCall], for client: SignerRequest.Client) async -> [WrittenJSON] {
         let width = calls.allSatisfy { $0.method.map(NodeMethod.onlyReads) ?? false } ? Self.width : 1
         var answers: [WrittenJSON] = []
         var byteCount = 0
+        var batched: [Int: BatchedCall] = [:]
         for start in stride(from: 0, to: calls.count, by: width) where client.isWaiting() {
             let group = Array(calls[start...].prefix(width))
-            let outcomes =
-                byteCount < Self.mostAnswerBytes
-                ? await outcomes(of: group, for: client) : group.map { _ in .failure(Self.tooLong) }
+            let hasRoom = byteCount < Self.mostAnswerBytes
+            if hasRoom, batched.isEmpty, calls[start].onlySigns {
+                batched = await methods.signTogether(calls[start...])
+            }
+            let outcomes: [Outcome] =
+                if let call = batched.removeValue(forKey: start), let name = calls[start].method {
+                    [await monitor.watch(name, since: call.start) { try await methods.answer(call, for: client) }]
+                } else if hasRoom {
+                    await outcomes(of: group, for: client)
+                } else {
+                    group.map { _ in .failure(Self.tooLong) }
+                }
             for (call, outcome) in zip(group, outcomes) {
                 guard let identifier = call.identifier else { continue }
                 let answer = RPCCall.answer(identifier, outcome)
@@ -67,6 +77,9 @@ struct RPCEndpoint: Sendable {
         guard let name = call.method else {
             monitor.count("invalid", RPCCall.invalid)
             return .failure(RPCCall.invalid)
+        }
+        if let method = EthereumMethods.SigningMethod(rawValue: name) {
+            return await monitor.watch(name) { try await methods.answer(method, call, for: client) }
         }
         guard let method = EthereumMethods.Method(rawValue: name) else {
             return await monitor.watch("other") { try await methods.pass(name, call.parameters) }

@@ -53,6 +53,9 @@ struct RPCCall: Sendable {
         }
     }
 
+    /// Whether it asks for a signature, and for nothing else.
+    var onlySigns: Bool { method.flatMap(EthereumMethods.SigningMethod.init) != nil }
+
     static var invalid: SignerError {
         SignerError(
             .badRequest, .badRequest, "This is not a request of JSON-RPC 2.0.",

@@ -24,8 +24,9 @@ struct Monitor: Sendable {
     var exposition: String { registry.exposition() }
 
     /// - Parameter call: one of a fixed list of names.
-    func watch<Value>(_ call: String, _ work: () async throws -> Value) async -> Result<Value, SignerError> {
-        let start = ContinuousClock.now
+    func watch<Value>(
+        _ call: String, since start: ContinuousClock.Instant = .now, _ work: () async throws -> Value
+    ) async -> Result<Value, SignerError> {
         defer {
             registry.makeTimer(label: Self.duration, dimensions: [("call", call)])
                 .recordNanoseconds(Int64((ContinuousClock.now - start) / .nanoseconds(1)))

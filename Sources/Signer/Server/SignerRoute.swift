@@ -12,6 +12,7 @@ import SecretMemory
 enum SignerRoute: Route {
     case rpc
     case wallet(WalletRequest.Call)
+    case signBatch
     case publicKeys
     case signBytes(key: String)
     case upcheck
@@ -43,7 +44,7 @@ enum SignerRoute: Route {
 
     var method: HTTPMethod {
         switch self {
-        case .rpc, .wallet, .signBytes: .POST
+        case .rpc, .wallet, .signBatch, .signBytes: .POST
         case .publicKeys, .upcheck, .healthcheck, .metrics: .GET
         }
     }
@@ -52,7 +53,7 @@ enum SignerRoute: Route {
     var isOpen: Bool {
         switch self {
         case .upcheck, .healthcheck: true
-        case .rpc, .wallet, .publicKeys, .signBytes, .metrics: false
+        case .rpc, .wallet, .signBatch, .publicKeys, .signBytes, .metrics: false
         }
     }
 
@@ -63,6 +64,7 @@ enum SignerRoute: Route {
         case "/healthcheck": .healthcheck
         case "/metrics": .metrics
         case "/api/v1/eth1/publicKeys": .publicKeys
+        case SignBatch.call.path[...]: .signBatch
         case _ where path.hasPrefix(signPrefix): .signBytes(key: String(path.dropFirst(signPrefix.count)))
         default: WalletRequest.Call.allCases.first { $0.declaration.path == path }.map(SignerRoute.wallet)
         }

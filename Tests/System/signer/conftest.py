@@ -66,6 +66,7 @@ def gateway(hostile):
     hostile.bodies.clear()
     yield hostile
     hostile.changes.clear()
+    hostile.refusals.clear()
 
 
 @pytest.fixture(scope="module")

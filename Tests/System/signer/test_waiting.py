@@ -121,6 +121,20 @@ def test_every_protocol_waits(patient, node, inbox, begin):
     assert patient.ask("sign", flexible)[1]["reason"] == "approval_required"
 
 
+def test_the_calls_of_a_batch_enter_the_inbox_together_and_each_gets_its_decision(patient, node, inbox, begin):
+    order = {"nonce": "0x0", "gas": "0x5208", "gasPrice": "0x1", "chainId": hex(node.id)}
+    calls = [{"jsonrpc": "2.0", "id": place, "method": "eth_signTransaction", "params": [each]} for place, each in
+             enumerate([large(patient, **order), large(patient, **order, value="0x1"), large(patient, **order)])]
+    before = inbox.all().keys()
+    future, _ = begin(patient.ask, "", calls)
+    wait_until("both are in the inbox", lambda: len(inbox.all().keys() - before) == 2, 0.02)
+    approved, rejected = inbox.all().keys() - before
+    inbox.approve(approved, DORA)
+    inbox.reject(rejected, DORA, "no")
+    first, small, last = (each.get("error", {}).get("data", {}).get("reason") for each in future.result(PATIENCE)[1])
+    assert small is None and {first, last} == {None, "rejected"}
+
+
 def test_the_wait_ends_when_the_client_leaves_or_the_signer_stops(bench, node, inbox, begin):
     with bench.signer("--node", node.url, "--wait", "600", "--max-fee", "0.05 ETH") as signer:
         node.fund(signer.address)
