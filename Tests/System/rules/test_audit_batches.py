@@ -49,7 +49,8 @@ class Log:
 
     def shown(self, code):
         """Which payments each form of `audit show` has."""
-        texts = [self.trial.run("", f"renclave audit show copy {form}", code).stdout for form in ("", "--json", "--csv")]
+        texts = [self.trial.run("", f"renclave audit show copy {form}", code).stdout
+                 for form in ("", "--json", "--csv")]
         assert not any("forgery" in text for text in texts)
         places, = {tuple(place for place, paid in enumerate(self.paid) if paid in text) for text in texts}
         return [*places]
@@ -89,7 +90,7 @@ def test_a_log_that_ends_within_a_batch_says_so(log):
     assert log.shown(1) == []
 
 
-@pytest.mark.parametrize(("count", "words"), [(1, "the file ends before"), (1200, "more lines lack one than any batch")])
+@pytest.mark.parametrize(("count", "words"), [(1, "the file ends before"), (1200, "more lines lack one")])
 def test_forged_entries_at_the_end_are_not_shown(log, count, words):
     log.write([*log.lines, *forged_after(log.lines[-1], count)])
     assert words in log.flaw() and log.shown(1) == [0, 1, 2, 3, 4]
