@@ -39,7 +39,8 @@ class Sweeps:
 
     def __init__(self, payouts: Payouts) -> None:
         self._payouts, self.signed = payouts, 0
-        payouts.trial.run(payouts.instance.url, f"echo {PHRASE} | renclave wallet import coins.wallet --phrase-file -")
+        payouts.trial.run(payouts.instance.url,
+                          f"echo {PHRASE} | renclave wallet import coins.wallet --phrase-file - --caller payouts.pem")
         sealed = json.loads((payouts.trial.folder / "coins.wallet").read_text())
         payouts.load_rules([{"name": "sweeps", "callers": ["payouts"], "wallets": [sealed["wallet_id"]],
                              "chain": "bitcoin", "max_value": "1 BTC", "max_fee": "0.1 BTC"},

@@ -47,7 +47,7 @@ def shop(share, ceremony):
     shop.log = shop.folder / "first.jsonl"
     shop.trial.run(shop.instance.url, f"echo {PHRASE} | renclave wallet import old.wallet --phrase-file -")
     shop.sealed = json.loads((shop.folder / "old.wallet").read_text())["wallet"]
-    names = [Wallet(shop.instance, wallet=shop.sealed).call("/derive-address", chain="ethereum", **more)["wallet_id"]
+    names = [Wallet(shop.instance, wallet=shop.sealed).call("/derive-account", chain="ethereum", **more)["wallet_id"]
              for more in ({}, {"passphrase": "one"}, {"passphrase": "two"})]
     shop.members.callers[1]["calls_per_minute"] = 3
     shop.members.load(shop.instance, SMALL | {"callers": ["payouts", "slow"]}, *MESSAGES,
@@ -182,7 +182,7 @@ def test_metrics_count_each_request_like_a_single_call(shop):
 
 def test_requests_of_a_batch_wait_in_the_inbox_each_for_its_own_approvals(instance, members):
     office = Office(members, instance)
-    office.load(SMALL, office.RULE)
+    office.load(SMALL, office.RULE | {"approvers": [*office.RULE["approvers"], "bob"]})
     requests = [office.payment(), payment(), office.payment(), office.payment()]
     first, small, second, third = results(office.wallet, *requests)
     waiting = [each["request"] for each in (first, second, third)]
