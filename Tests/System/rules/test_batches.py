@@ -45,10 +45,15 @@ def shop(share, ceremony):
     """Small payments are signed for derived wallets, and for PHRASE without a passphrase and with "one" or "two"."""
     shop = share(ceremony)
     shop.log = shop.folder / "first.jsonl"
-    shop.trial.run(shop.instance.url, f"echo {PHRASE} | renclave wallet import old.wallet --phrase-file -")
-    shop.sealed = json.loads((shop.folder / "old.wallet").read_text())["wallet"]
-    names = [Wallet(shop.instance, wallet=shop.sealed).call("/derive-account", chain="ethereum", **more)["wallet_id"]
-             for more in ({}, {"passphrase": "one"}, {"passphrase": "two"})]
+    names = []
+    for name in "one", "two", "none":
+        shop.trial.write(name, name)
+        option = "" if name == "none" else f"--passphrase-file {name}"
+        shop.trial.run(shop.instance.url,
+                       f"echo {PHRASE} | renclave wallet import {name}.wallet --phrase-file - {option}")
+        file = json.loads((shop.folder / f"{name}.wallet").read_text())
+        names.append(file["wallet_id"])
+    shop.sealed = file["wallet"]
     shop.members.callers[1]["calls_per_minute"] = 3
     shop.members.load(shop.instance, SMALL | {"callers": ["payouts", "slow"]}, *MESSAGES,
                       without(SMALL, "seed_types") | {"name": "sealed", "wallets": names})
