@@ -24,15 +24,15 @@ MESSAGES = [{"name": chain, "callers": ["payouts"], "seed_types": ["hot"], "chai
             for chain in ("ethereum", "solana")]
 
 
-def results(wallet, *requests, **fields):
+def results(wallet, /, *requests, **fields):
     return wallet.call(BATCH, requests=requests, **fields)["results"]
 
 
-def outcomes(wallet, *requests, **fields):
+def outcomes(wallet, /, *requests, **fields):
     return [(result["status"], result.get("reason")) for result in results(wallet, *requests, **fields)]
 
 
-def signers(wallet, *requests, **fields):
+def signers(wallet, /, *requests, **fields):
     return [Account.recover_transaction(each["signed_transaction"]) for each in results(wallet, *requests, **fields)]
 
 
