@@ -103,7 +103,7 @@ services:
       - renclave-v2-enclave
 
   # It uses 35 MB with large bodies on all of its connections. It locks 3.3 MB at the start, and less than
-  # 6 MiB in total with 255 members and a full queue.
+  # 8 MiB in total with 255 members and a full queue.
   renclave-v2-enclave:
     <<: [*image, *confined]
     container_name: renclave-v2-enclave

@@ -29,6 +29,7 @@ private enum Memory {
 private func check(_ body: [UInt8], in arena: SecretArena) throws {
     defer { precondition(arena.slotsLent == 0, "secret memory is kept") }
     for call in WalletRequest.Call.allCases { _ = try? WalletCall(call, body.span, digest: [], arena: arena) }
+    try? readBatch(body.span, arena)
     let call: SealedSeedCall
     do {
         call = try SealedSeedCall(body.span, arena: arena)
@@ -41,4 +42,11 @@ private func check(_ body: [UInt8], in arena: SecretArena) throws {
     precondition(delivery.origin.map { Limits.seedDataBytes.contains($0.data.utf8.count) } ?? true)
     precondition(approvals.list.allSatisfy { $0.signature.count == 64 })
     precondition(approvals.list.isEmpty || approvals.validUntil != nil && delivery.origin != nil)
+}
+
+private func readBatch(_ text: Span<UInt8>, _ arena: SecretArena) throws {
+    let body = try JSONBody(locked: text, SignBatch.call.request, bodies: SignBatch.requests)
+    let places = try body.places(of: SignBatch.requests, in: text)
+    precondition(Limits.batchRequests.contains(places.count), "a batch of another size")
+    for place in places { _ = try? WalletCall(.sign, text.extracting(place), digest: [], arena: arena) }
 }

@@ -35,6 +35,7 @@ struct EnclaveFlagsTests {
         flags.enclaveRehearseProduction = "enclaveRehearseProduction"
         flags.devAttestationRootFile = "devAttestationRootFile"
         flags.maxBodyBytes = "maxBodyBytes"
+        flags.walletCache = "walletCache"
         flags.logLevel = "logLevel"
         flags.rustLog = "rustLog"
         flags.logFormat = "logFormat"
@@ -45,7 +46,7 @@ struct EnclaveFlagsTests {
     @Test("each flag sets the setting with its name, and no other")
     func mapping() {
         let expected = Dictionary(uniqueKeysWithValues: Self.properties.map { (Self.settingName($0), $0) })
-        #expect(expected.count == 11)
+        #expect(expected.count == 12)
         #expect(Self.allSet.bySettingName == expected)
     }
 

@@ -107,7 +107,7 @@ struct GatewaySettingsTests {
         #expect(
             SettingNames.all.subtracting(names) == [
                 "DEV_ATTESTATION_ROOT_FILE", "ENCLAVE_ALLOWED_UIDS", "ENCLAVE_REHEARSE_PRODUCTION",
-                "ENCLAVE_SOCKET_GROUP", "ENCLAVE_USER",
+                "ENCLAVE_SOCKET_GROUP", "ENCLAVE_USER", "WALLET_CACHE",
             ])
     }
 

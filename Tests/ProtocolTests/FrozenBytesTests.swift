@@ -90,14 +90,15 @@ struct FrozenBytesTests {
 
     @Test("tags and reasons keep their numbers")
     func numbers() {
-        #expect(Operations.all.map(\.tag) == Array(1...24))
-        #expect(Operations.all.map(\.resultTag) == [1, 2, 2, 4, 5, 5] + Array(7...17) + [17, 19, 20, 17, 9, 9, 17])
+        #expect(Operations.all.map(\.tag) == Array(1...25))
+        #expect(
+            Operations.all.map(\.resultTag) == [1, 2, 2, 4, 5, 5] + Array(7...17) + [17, 19, 20, 17, 9, 9, 17, 25])
         #expect(
             Operations.all.map(\.name) == [
                 "info", "generateSeed", "deriveSeed", "validateSeed", "genesisBoot", "genesisAnswer", "injectShares",
                 "bootStandard", "manifest", "shareManifest", "generateAttestation", "exportChallenge", "exportKey",
                 "injectKey", "sealSeed", "changeMembers", "wallet", "loadRules", "rules", "entries", "head", "members",
-                "learnMembers", "run",
+                "learnMembers", "run", "batch",
             ])
         #expect(EnclaveError.Code.allCases.map(\.rawValue) == Array(1...44))
         #expect(

@@ -43,6 +43,7 @@ struct MessageSamples {
             { .request($0.head(), Payload(.genesisAnswer, request: NoFields())) },
             { .request($0.head(), Payload(.injectShares, request: $0.injectShares())) },
             { .request($0.head(), Payload(.bootStandard, request: $0.bootStandard())) },
+            { .request($0.head(), Payload(.batch, request: BatchRequest(body: $0.secret(0...400)))) },
             { .request($0.head(), Payload(.learnMembers, request: $0.bootStandard())) },
             { .request($0.head(), Payload(.run, request: RunRequest(.freeze, json: [0x7B, 0x7D]))) },
             { .request($0.head(), Payload(.members, request: NoFields())) },

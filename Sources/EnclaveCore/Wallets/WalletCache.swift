@@ -10,8 +10,8 @@ import Wallets
 
 /// The wallets of one quorum key that were used last, because opening one takes far longer than a signature.
 ///
-/// The last few are ready for use, with their keys in slots of the arena. The others are on the shelf. Both zero the keys
-/// of a wallet that leaves, and hold no phrase, entropy or passphrase.
+/// The last few are ready for use, with their keys in slots of the arena. The others are on the shelf. Both zero the
+/// keys of a wallet that leaves, and hold no phrase, entropy or passphrase.
 final class WalletCache: Sendable {
     /// The hash of everything that decides which wallet a source names.
     typealias Name = InlineDigest

@@ -42,6 +42,7 @@ struct StateTableTests {
         "sealSeed": "++++++-",
         "changeMembers": "-----b-",
         "wallet": "++++++-",
+        "batch": "++++++-",
         "loadRules": "-----+-",
         "rules": "+++++++",
         "entries": "+++++++",
@@ -74,6 +75,7 @@ struct StateTableTests {
         ],
         "changeMembers": [.applicationReady],
         "wallet": Phase.allCases.dropLast(),
+        "batch": Phase.allCases.dropLast(),
         "loadRules": [.applicationReady],
         "head": [.applicationReady],
         "members": [.applicationReady],
@@ -156,6 +158,10 @@ struct StateTableTests {
         case "rules": return (Payload(.rules, request: NoFields()), [])
         case "entries": return (Payload(.entries, request: EntriesRequest(written: nil)), [])
         case "head": return (Payload(.head, request: HeadRequest(nonce: Receipt.noEntry, context: nil)), [])
+        case "batch":
+            let request = #"{"chain":"tron","message":"hello","seed_phrase":"\#(Self.phrase)"}"#
+            let body = Array(#"{"requests":[\#(request)]}"#.utf8)
+            return (Payload(.batch, request: BatchRequest(body: SecretField(count: body.count))), body)
         case "wallet":
             let body = Array(#"{"chain":"tron","seed_phrase":"\#(Self.phrase)"}"#.utf8)
             return (Payload(.wallet, request: WalletRequest(.address, body: SecretField(count: body.count))), body)
@@ -247,6 +253,7 @@ struct StateTableTests {
         case "exportKey": try payload.result(of: .exportKey).signature.count == 64
         case "injectKey": try payload.result(of: .injectKey).phase == .applicationReady
         case "sealSeed": try payload.result(of: .sealSeed).phrase != nil
+        case "batch": try payload.result(of: .batch).outcomes.count == 1
         case "wallet": try payload.result(of: .wallet).refusal == nil
         case "loadRules": try payload.result(of: .loadRules).refusal?.reason == "bad_rules"
         case "rules": try payload.result(of: .rules).json == Array("{}".utf8)

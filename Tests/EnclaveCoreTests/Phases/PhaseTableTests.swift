@@ -47,6 +47,7 @@ struct PhaseTableTests {
                 .....A. members
                 .....A. learnMembers
                 .....A. run
+                BGSFPA. batch
                 """
         )
     }

@@ -35,6 +35,7 @@ struct CostlyWorkTests {
         ("entries", Payload(.entries, request: EntriesRequest(written: nil)), []),
         ("head", Payload(.head, request: HeadRequest(nonce: Receipt.noEntry, context: nil)), []),
         ("members", Payload(.members, request: NoFields()), []),
+        ("batch", Payload(.batch, request: BatchRequest(body: SecretField(count: 2))), Array("{}".utf8)),
     ]
 
     private static func seed(passphrase count: Int?) -> GenerateSeedRequest {
