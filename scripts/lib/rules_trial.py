@@ -87,7 +87,10 @@ def sized(content):
 
 
 def on_socket(instance, route, body, header, target=None, has_context=True):
-    """Make a wallet call on the enclave's socket, as docs/architecture.md says. Return its answer or its reason."""
+    """Make a wallet call on the enclave's socket, as docs/architecture.md says. Return its answer or its reason.
+
+    A batch must be one that is refused whole.
+    """
     with socket.socket(socket.AF_UNIX) as connection, connection.makefile("rb") as incoming:
         def exchange(message):
             connection.sendall(struct.pack(">I", 4 + len(message)) + sized(message))
@@ -97,10 +100,15 @@ def on_socket(instance, route, body, header, target=None, has_context=True):
         connection.connect(instance.settings["ENCLAVE_SOCKET"])
         exchange(b"\1RNCL\2\0\2\0")
         context = (b"\1" + sized(header) if header else b"\0") + sized(f"POST {target or route}")
-        reply = exchange(struct.pack("<BQI", 3, 1, 30_000) + sized("test") + b"\x11" + sized(route)
-                         + b"\0\1" + sized(body)
-                         + (b"\1" + sized(context + b"\0\1" + sized(bytes(32))) if has_context else b""))
-    assert reply.read(10)[9] == 17, reply.getvalue()
+        context = b"\1" + sized(context + b"\0\1" + sized(bytes(32))) if has_context else b""
+        is_batch = route == "/sign/batch"
+        if is_batch:
+            request = b"\x19\0\1" + sized(body) + (context or b"\0") + b"\0"
+        else:
+            request = b"\x11" + sized(route) + b"\0\1" + sized(body) + context
+        reply = exchange(struct.pack("<BQI", 3, 1, 30_000) + sized("test") + request)
+    assert reply.read(10)[9] == request[0], reply.getvalue()
     if answer := reply.read(int.from_bytes(reply.read(4), "little")):
         return json.loads(answer)
-    return reply.read(int.from_bytes(reply.read(10)[6:], "little")).decode()
+    reply.read(5 if is_batch else 6)
+    return reply.read(int.from_bytes(reply.read(4), "little")).decode()
