@@ -74,11 +74,10 @@ package struct Amount: Comparable, Hashable, Sendable, CustomStringConvertible {
 
     /// In a larger unit, exactly: `1.5` for 1500 with 3 decimals.
     package func text(decimals: Int) -> String {
-        var digits = Self.converted(bytes, from: 256, to: 10)
-        digits.insert(contentsOf: repeatElement(0, count: max(0, decimals + 1 - digits.count)), at: 0)
+        let (significant, zero) = (description.utf8, UInt8(ascii: "0"))
+        var digits = [UInt8](repeating: zero, count: max(0, decimals + 1 - significant.count)) + significant
         let wholeCount = digits.count - decimals
-        while digits.count > wholeCount, digits.last == 0 { digits.removeLast() }
-        for place in digits.indices { digits[place] += UInt8(ascii: "0") }
+        while digits.count > wholeCount, digits.last == zero { digits.removeLast() }
         if digits.count > wholeCount { digits.insert(UInt8(ascii: "."), at: wholeCount) }
         return String(decoding: digits, as: UTF8.self)
     }

@@ -20,8 +20,8 @@ extension Intent {
             "chain_id": chainID?.json,
             "from": payer.map { .string($0.description) },
             "primary_type": typedMessage.map { .string(String($0.primaryType.unicodeScalars.prefix(64))) },
-            "actions": .array(actions[places].map { .object($0.members(speller)) }),
-            "fee": fee.map { .object(speller.members(Money($0.amount, .coin))) },
+            "actions": .array(actions[places].map { $0.json(speller) }),
+            "fee": fee?.json(speller),
         ])
     }
 }
@@ -35,46 +35,83 @@ extension ChainID {
 }
 
 extension Action {
-    fileprivate func members(_ speller: Speller) -> [JSONMember] {
-        func action(_ word: String, to address: Address? = nil) -> [JSONMember] {
-            .texts(["action": word, "to": address?.description, "name": address.flatMap(speller.name)])
-        }
+    fileprivate func json(_ speller: Speller) -> JSONValue {
+        var object = Members(speller)
         switch self {
-        case .pay(let transfer): return action("pay", to: transfer.receiver.address) + speller.members(transfer.money)
-        case .allow(let transfer):
-            return action("allow", to: transfer.receiver.address) + speller.members(transfer.money)
-        case .change(let transfer):
-            return action("change", to: transfer.receiver.address) + speller.members(transfer.money)
-        case .stake(let transfer):
-            return action("stake", to: transfer.receiver.address) + speller.members(transfer.money)
+        case .pay(let transfer): object.add("pay", transfer)
+        case .allow(let transfer): object.add("allow", transfer)
+        case .change(let transfer): object.add("change", transfer)
+        case .stake(let transfer): object.add("stake", transfer)
         case .unstake(let unstaking):
-            return action("unstake", to: unstaking.source) + (unstaking.money.map(speller.members) ?? [])
-        case .trust(let limit, _): return action("trust") + speller.members(limit)
+            object.add(action: "unstake", to: unstaking.source)
+            if let money = unstaking.money { object.add(money) }
+        case .trust(let limit, _):
+            object.add(action: "trust")
+            object.add(limit)
         case .call(let call):
-            let selector = "0x" + Hex.encode(Array(call.data.prefix(4)))
-            let coins = call.value == .zero ? [] : speller.members(Money(call.value, .coin))
-            return action("call", to: call.contract) + .texts(["method": call.method, "selector": selector]) + coins
-        case .deploy(_, let value): return action("deploy") + speller.members(Money(value, .coin))
-        case .delegate(let delegation): return action("delegate", to: delegation.target)
-        case .memo(let memo): return action("memo") + [JSONMember(name: "bytes", value: .number(memo.bytes.count))]
+            object.add(action: "call", to: call.contract)
+            object.add("method", text: call.method)
+            object.add("selector", text: "0x" + Hex.encode(Array(call.data.prefix(4))))
+            if call.value != .zero { object.add(Money(call.value, .coin)) }
+        case .deploy(_, let value):
+            object.add(action: "deploy")
+            object.add(Money(value, .coin))
+        case .delegate(let delegation): object.add(action: "delegate", to: delegation.target)
+        case .memo(let memo):
+            object.add(action: "memo")
+            object.add("bytes", number: memo.bytes.count)
         case .unread(let unread):
-            guard case .instruction(let instruction) = unread.reach else { return action("unread") }
-            return action("unread", to: instruction.program)
+            let program: Address? = if case .instruction(let call) = unread.reach { call.program } else { nil }
+            object.add(action: "unread", to: program)
         }
+        return object.json
     }
 }
 
-extension Speller {
-    fileprivate func members(_ money: Money) -> [JSONMember] {
-        let unit = unit(of: money.asset)
-        let asset = money.asset == .coin ? "coin" : money.asset.contract?.description ?? "token"
-        return .texts(["asset": asset, "amount": "\(money.amount)", "symbol": unit?.symbol])
-            + (unit.map { [JSONMember(name: "decimals", value: .number($0.decimals))] } ?? [])
+extension Fee {
+    fileprivate func json(_ speller: Speller) -> JSONValue {
+        var object = Members(speller)
+        object.add(Money(amount, .coin))
+        return object.json
     }
 }
 
-extension [JSONMember] {
-    fileprivate static func texts(_ pairs: KeyValuePairs<String, String?>) -> [JSONMember] {
-        pairs.compactMap { name, text in text.map { JSONMember(name: name, value: .string($0)) } }
+/// The members of an action or a fee, in the order in which they are added. Those without a value are left out.
+private struct Members {
+    private let speller: Speller
+    private var list: [JSONMember] = []
+
+    init(_ speller: Speller) {
+        self.speller = speller
+        list.reserveCapacity(9)
+    }
+
+    var json: JSONValue { .object(list) }
+
+    mutating func add(_ name: String, text: String?) {
+        if let text { list.append(JSONMember(name: name, value: .string(text))) }
+    }
+
+    mutating func add(_ name: String, number: Int?) {
+        if let number { list.append(JSONMember(name: name, value: .number(number))) }
+    }
+
+    mutating func add(action: String, to address: Address? = nil) {
+        add("action", text: action)
+        add("to", text: address?.description)
+        add("name", text: address.flatMap(speller.name))
+    }
+
+    mutating func add(_ action: String, _ transfer: Transfer) {
+        add(action: action, to: transfer.receiver.address)
+        add(transfer.money)
+    }
+
+    mutating func add(_ money: Money) {
+        let unit = speller.unit(of: money.asset)
+        add("asset", text: money.asset == .coin ? "coin" : money.asset.contract?.description ?? "token")
+        add("amount", text: money.amount.description)
+        add("symbol", text: unit?.symbol)
+        add("decimals", number: unit?.decimals)
     }
 }

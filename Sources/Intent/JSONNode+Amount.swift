@@ -12,8 +12,11 @@ extension JSONNode {
     }
 
     /// A whole number: in decimal digits, or in hexadecimal digits after `0x`.
-    package func amount(bits: Int = 256) throws(RequestError) -> Amount {
-        guard let amount = Amount(digits: try digits()[...]), amount.bitCount <= bits else {
+    package func amount(bits: Int = 256) throws(RequestError) -> Amount { try amount(digits(), bits: bits) }
+
+    /// The same, from what ``digits()`` has given.
+    package func amount(_ digits: [UInt8], bits: Int) throws(RequestError) -> Amount {
+        guard let amount = Amount(digits: digits[...]), amount.bitCount <= bits else {
             throw refusal(
                 .outOfRange, "must be a whole number from 0 to 2^\(bits) - 1",
                 hint: "write decimal digits without a point or exponent, or 0x and hexadecimal digits")

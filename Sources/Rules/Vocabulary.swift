@@ -8,7 +8,7 @@ import Protocol
 import TextFormats
 
 /// The `assets`, `addresses` and `budgets` of a document, with which its rules are read.
-struct Vocabulary: Sendable {
+final class Vocabulary: Sendable {
     private static let mostEntries = 1024
 
     let names: Names

@@ -13,8 +13,9 @@ package struct InlineDigest: Hashable, Sendable {
 
     /// Any other length is hashed, so the digest of ``bytes`` is this digest again.
     package init(_ digest: [UInt8]) {
-        for (place, byte) in (digest.count == 32 ? digest : SHA256.digest(digest)).enumerated() {
-            words[place / 8] |= UInt64(byte) << (place % 8 * 8)
+        let bytes = digest.count == 32 ? digest : SHA256.digest(digest)
+        for word in 0..<4 {
+            words[word] = (0..<8).reduce(0) { $0 | UInt64(bytes[8 * word + $1]) << (8 * $1) }
         }
     }
 

@@ -12,6 +12,8 @@ import Wallets
 package struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
     /// 20 bytes.
     package let bytes: [UInt8]
+    /// The text, if reading has computed its checksum.
+    private var checked: String?
 
     package init(_ bytes: [UInt8]) throws(RequestError) {
         guard bytes.count == 20 else { throw .malformed("has an address that does not have 20 bytes") }
@@ -37,10 +39,19 @@ package struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
         bytes = try node.hex(count: 20)
         let written = try node.utf8().suffix(40)
         let isMixed = written.contains { $0 >= 0x61 } && written.contains { (0x41...0x46).contains($0) }
-        guard !isMixed || written == digits[...] else {
+        guard isMixed else { return }
+        let text = description
+        guard written.elementsEqual(text.utf8.dropFirst(2)) else {
             throw node.refusal(.badEncoding, "has a wrong checksum (EIP-55)", hint: "copy the address again")
         }
+        checked = text
     }
+
+    /// Compares the bytes.
+    package static func == (one: Self, other: Self) -> Bool { one.bytes == other.bytes }
+
+    /// Hashes the bytes.
+    package func hash(into hasher: inout Hasher) { hasher.combine(bytes) }
 
     private var digits: [UInt8] {
         var digits = Array(Hex.encode(bytes).utf8)
@@ -52,7 +63,7 @@ package struct EthereumAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// With the checksum of EIP-55.
-    package var description: String { "0x" + String(decoding: digits, as: UTF8.self) }
+    package var description: String { checked ?? "0x" + String(decoding: digits, as: UTF8.self) }
 
     /// As an intent has it.
     package var neutral: Address { Address(bytes: bytes, text: description) }

@@ -20,6 +20,14 @@ extension EthereumTransaction {
     /// The OP Stack's name for `maxFeePerBlobGas`.
     private static let otherBlobPrice = "blobFeeCap"
     private static let knownFields = fields + signatureFields + sidecar + [otherBlobPrice]
+    /// For each type, the fields of the other types.
+    private static let foreignFields = (0...4).map { type in
+        var names = type >= 2 ? ["gasPrice"] : ["maxFeePerGas", "maxPriorityFeePerGas"]
+        if type == 0 { names.append("accessList") }
+        if type != 3 { names += ["maxFeePerBlobGas", otherBlobPrice, "blobVersionedHashes"] }
+        if type != 4 { names.append("authorizationList") }
+        return names
+    }
     /// The types as viem names them.
     private static let typeNames = ["legacy", "eip2930", "eip1559", "eip4844", "eip7702"]
 
@@ -93,18 +101,13 @@ extension EthereumTransaction {
     }
 
     private static func requireNoFieldOfAnotherType(in object: JSONBody, type: UInt8) throws {
-        if let blobs = sidecar.compactMap({ object[$0] }).first(where: { !$0.isEmptyList }) {
+        if let blobs = object.firstWithContent(of: sidecar) {
             throw blobs.refusal(
                 .unknownField, "is not signed, and so not accepted",
                 hint: "send only blobVersionedHashes, and add the blobs to the signed transaction")
         }
-        var names = type >= 2 ? ["gasPrice"] : ["maxFeePerGas", "maxPriorityFeePerGas"]
-        if type == 0 { names.append("accessList") }
-        if type != 3 { names += ["maxFeePerBlobGas", otherBlobPrice, "blobVersionedHashes"] }
-        if type != 4 { names.append("authorizationList") }
-        let foreign = names.compactMap { object[$0] }.filter { !$0.isEmptyList }
-        guard let first = foreign.first else { return }
-        throw first.refusal(.unknownField, "does not belong to a transaction of type \(type)")
+        guard let foreign = object.firstWithContent(of: foreignFields[Int(type)]) else { return }
+        throw foreign.refusal(.unknownField, "does not belong to a transaction of type \(type)")
     }
 
     private static func requireNoSignature(in object: JSONBody) throws {
@@ -134,7 +137,8 @@ extension JSONNode {
     /// A number as Ethereum's libraries write it: also `0x` for zero, and the `BigNumber` of ethers 5.
     package func quantity(bits: Int = 256) throws(RequestError) -> Amount {
         let number = bigNumber ?? self
-        return try number.digits() == Array("0x".utf8) ? .zero : number.amount(bits: bits)
+        let digits = try number.digits()
+        return digits.elementsEqual("0x".utf8) ? .zero : try number.amount(digits, bits: bits)
     }
 
     /// The digits in `{"type":"BigNumber","hex":…}`, or in `{"_hex":…,"_isBigNumber":true}`.
@@ -150,6 +154,14 @@ extension JSONNode {
 }
 
 extension JSONBody {
+    /// The first of these fields that is present, and not an empty list.
+    fileprivate func firstWithContent(of names: [String]) -> JSONNode? {
+        for name in names {
+            if let node = self[name], !node.isEmptyList { return node }
+        }
+        return nil
+    }
+
     /// A field that libraries know by two names.
     func either<Value: Equatable>(_ name: String, _ other: String, _ read: (JSONNode) throws -> Value) throws -> Value?
     {

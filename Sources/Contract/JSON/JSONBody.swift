@@ -80,9 +80,11 @@ package struct JSONBody: Sendable {
 
     /// A member, even if it is `null`.
     private func member(_ name: String) -> JSONNode? {
-        guard let member = members.first(where: { $0.isNamed(name) }) else { return nil }
-        return node.inner(member.kind, member.value, at: .member(node.place, name))
+        guard let index = index(of: name) else { return nil }
+        return node.inner(members[index].kind, members[index].value, at: .member(node.place, name))
     }
+
+    private func index(of name: String) -> Int? { members.indices.first { members[$0].isNamed(name) } }
 
     /// The path of a field of this object, such as `shares[1].member_alias`.
     package func path(_ field: any DeclaredField) -> String { JSONNode.Place.member(node.place, field.name).text }
@@ -98,6 +100,7 @@ extension JSONBody {
         get throws(RequestError) { try value(named: field.name, field.form) }
     }
 
+    @specialized(where Content == Maybe<Text>)
     private func value<Content: Form>(named name: String, _ form: Content) throws(RequestError) -> Content.Value {
         if let member = member(name) {
             precondition(!withheld.contains(name), "a secret is read outside locked memory")
@@ -144,7 +147,10 @@ extension JSONBody {
     package func has(_ field: any DeclaredField) -> Bool { has(named: field.name) }
 
     /// The same by its name.
-    package func has(named name: String) -> Bool { members.contains { $0.isNamed(name) && $0.kind != .null } }
+    package func has(named name: String) -> Bool {
+        guard let index = index(of: name) else { return false }
+        return members[index].kind != .null
+    }
 
     /// Refuses the first field that is not one of these, as an unknown field.
     func allowOnly(_ fields: Fields) throws(RequestError) {

@@ -20,6 +20,8 @@ package struct JSONObject {
     }
 
     /// Writes a field; an optional field without a value is left out.
+    @specialized(where Content == Maybe<Text>)
+    @specialized(where Content == Text)
     package mutating func write<Content: Form>(_ field: Field<Content>, _ value: Content.Value) {
         guard field.form.isPresent(value) else { return }
         key(field.name)

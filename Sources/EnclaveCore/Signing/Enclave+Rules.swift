@@ -98,7 +98,7 @@ extension Enclave {
         let rules = holdings.rules?.rules
         let signs: RulesStatus.Signing =
             rules.map { wallMilliseconds < $0.validUntil && !holdings.isFrozen ? .byRules : .nothing }
-            ?? (signsEverything(holdings) ? .everything : .nothing)
+            ?? (signsEverything(hasHadRules: holdings.hasHadRules) ? .everything : .nothing)
         var result = RulesStatus(
             signs: signs, lowestVersion: holdings.floor?.lowestVersion, version: rules?.version,
             validUntil: rules?.validUntil,
@@ -114,15 +114,14 @@ extension Enclave {
     }
 
     /// Only in development, and only for a key that has never had rules.
-    func signsEverything(_ holdings: Holdings) -> Bool {
-        !identity.policy.rules.requiresSigningRules && !holdings.hasHadRules
-    }
+    func signsEverything(hasHadRules: Bool) -> Bool { !identity.policy.rules.requiresSigningRules && !hasHadRules }
 
     // MARK: With the key to another enclave
 
     /// The signed floor and the rules. An enclave that knows no floor must not invent one.
     func forwardedRules(of holdings: Holdings, to setupKey: QuorumPublicKey) throws(QuorumError) -> [UInt8]? {
-        guard let floor = holdings.floor, let key = holdings.key, !signsEverything(holdings) else { return nil }
+        guard let floor = holdings.floor, let key = holdings.key, !signsEverything(hasHadRules: holdings.hasHadRules)
+        else { return nil }
         let signed: [(String, JSONValue)] = [
             ("version", .number(floor.version)), ("hash", .hex(floor.hash)),
             ("signature", .hex(try key.pair.sign(floor.message(for: setupKey)))),

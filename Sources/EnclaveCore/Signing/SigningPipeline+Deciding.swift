@@ -48,14 +48,12 @@ struct HeldReservation: Sendable {
 private struct Authority {
     let isFrozen: Bool
     let hasHadRules: Bool
-    let signsEverything: Bool
     let rules: SigningRules?
     let custody: LockedCustody?
 
-    init(of enclave: Enclave, _ holdings: Holdings) {
+    init(_ holdings: Holdings) {
         isFrozen = holdings.isFrozen
         hasHadRules = holdings.hasHadRules
-        signsEverything = enclave.signsEverything(holdings)
         rules = holdings.rules?.rules
         custody = holdings.bootKeys?.custody
     }
@@ -74,7 +72,7 @@ extension SigningPipeline {
     func decide(
         _ operation: WalletOperation, approvals: BroughtApprovals, withoutRules: WithoutRules, spends: Bool
     ) throws -> Permission {
-        let authority = try enclave.read { Authority(of: enclave, $0.holdings) }
+        let authority = try enclave.read { Authority($0.holdings) }
         guard !authority.isFrozen else { throw RequestError.frozen }
         if withoutRules == .manifestSet, !authority.hasHadRules {
             let members = try members()
@@ -83,7 +81,7 @@ extension SigningPipeline {
                 operation, approvals, members: members, adding: [], at: enclave.trustedMilliseconds())
             return try permission(byManifestSet: open, needed: needed)
         }
-        guard !authority.signsEverything else { return Permission(approvers: []) }
+        guard !enclave.signsEverything(hasHadRules: authority.hasHadRules) else { return Permission(approvers: []) }
         guard let rules = authority.rules else {
             throw Self.rulesRequired(problem: try enclave.read { $0.holdings.rulesProblem })
         }

@@ -11,8 +11,9 @@ package enum OperationMessage {
         chain: String,
         path: String, payload: [UInt8], validUntil: UInt64
     ) -> [UInt8] {
-        var operation = BorshWriter()
-        operation.fixed(Array("renclave/operation/v1\0".utf8) + quorumKey)
+        var operation = BorshWriter(capacity: 256 + payload.count)
+        operation.fixed(Array("renclave/operation/v1\0".utf8))
+        operation.fixed(quorumKey)
         for text in [kind, seed.type, seed.data] { operation.string(text) }
         operation.u16(seed.strength)
         operation.fixed(walletID ?? [UInt8](repeating: 0, count: SHA256.byteCount))

@@ -8,7 +8,8 @@ package struct BorshWriter {
     /// The bytes written so far.
     package private(set) var bytes: [UInt8] = []
 
-    package init() {}
+    /// - Parameter capacity: bytes to reserve.
+    package init(capacity: Int = 0) { bytes.reserveCapacity(capacity) }
 }
 
 // MARK: Integers

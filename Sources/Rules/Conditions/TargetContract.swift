@@ -44,10 +44,11 @@ package struct TargetContract: ContentCondition {
             return objection(to: [contract])
         case .authorization: return objection(to: intent.delegations.compactMap(\.target))
         case .transaction where scope.tokens == .byMethod:
+            guard scope.method != nil else { return nil }
             // Without call data, the receiver is the one that is called.
             let receivers = (intent.transfers + intent.stakes).map(\.receiver.address)
             let called = intent.calls.isEmpty ? receivers : intent.calls.map(\.contract)
-            return scope.method == nil ? nil : objection(to: called)
+            return objection(to: called)
         case .transaction: return intent.transfers.lazy.compactMap(objection(toToken:)).first
         }
     }

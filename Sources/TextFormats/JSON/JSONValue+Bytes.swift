@@ -3,7 +3,10 @@
 
 extension JSONValue {
     /// A number.
+    @specialized(where Number == Int)
+    @specialized(where Number == Int64)
     @specialized(where Number == UInt32)
+    @specialized(where Number == UInt64)
     package static func number<Number: BinaryInteger>(_ value: Number) -> JSONValue {
         .integer(value < 0 ? JSONInteger(Int64(clamping: value)) : JSONInteger(UInt64(clamping: value)))
     }

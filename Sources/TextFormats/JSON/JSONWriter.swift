@@ -95,7 +95,8 @@ private struct CompactJSON {
 package enum JSONString {
     /// Whether a text needs no escapes.
     package static func isPlain(_ text: String) -> Bool {
-        text.allBytes { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
+        // The three are zero for a control character, a quotation mark and a backslash. Comparisons would branch.
+        text.allBytes { min($0 >> 5, min($0 ^ UInt8(ascii: "\""), $0 ^ UInt8(ascii: "\\"))) != 0 }
     }
 
     /// Appends a text in quotation marks. Only characters that must be escaped are, in their shortest form; `/`, U+007F
