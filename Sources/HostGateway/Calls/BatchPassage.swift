@@ -15,6 +15,18 @@ struct BatchPassage: Sendable {
         let entry: InboxEntry
     }
 
+    /// The results of the first round, with the requests that lacked approvals in it.
+    private struct Sorted: Sendable {
+        var batch: BatchAnswer
+        var approved: [Approved] = []
+        var waiting: [(place: Int, call: WaitingCall)] = []
+
+        /// A signature voids the approvals of all other entries of its payment. So only one of them may be repeated.
+        func hasOtherEntry(forPaymentOf entry: InboxEntry) -> Bool {
+            approved.contains { $0.entry.payment == entry.payment && $0.entry.identifier != entry.identifier }
+        }
+    }
+
     private static let forAnotherRun = RequestError(
         .busy, message: "The approvals of this request are for another instance, which a batch cannot reach.",
         hint: "send it alone to POST /sign")
@@ -63,71 +75,75 @@ struct BatchPassage: Sendable {
 
     // MARK: Approvals
 
-    /// Enters the requests that lack approvals in the inbox, and repeats those that have enough there.
-    private func stepToInbox(_ first: BatchAnswer) async -> Step {
+    /// Repeats the requests that have enough approvals in the inbox, and enters the others there.
+    private func stepToInbox(_ batch: BatchAnswer) async -> Step {
         let view = await passage.inbox.view(requestIdentifier: received.requestIdentifier)
-        var batch = first
-        var approved: [Approved] = []
-        for (place, part) in first.parts.enumerated() {
+        var sorted = Sorted(batch: batch)
+        for (place, part) in batch.parts.enumerated() {
             guard case .refused(let refusal) = part, let request = refusal.wanted?.request else { continue }
-            let waiting = WaitingCall(refusal, request, in: passage.inbox, as: view, webhook: passage.webhook)
-            guard let entry = waiting.approved else {
-                batch.parts[place] = .refused(await waiting.wait())
+            let call = WaitingCall(refusal, request, in: passage.inbox, as: view, webhook: passage.webhook)
+            guard let entry = call.approved, !sorted.hasOtherEntry(forPaymentOf: entry) else {
+                sorted.waiting.append((place, call))
                 continue
             }
-            if waiting.peer(for: entry) == nil {
-                approved.append(Approved(place: place, waiting: waiting, entry: entry))
+            if call.peer(for: entry) == nil {
+                sorted.approved.append(Approved(place: place, waiting: call, entry: entry))
             } else {
-                batch.parts[place] = .refused(Refusal(Self.forAnotherRun))
+                sorted.batch.parts[place] = .refused(Refusal(Self.forAnotherRun))
             }
         }
-        return approved.isEmpty ? .outcome(.success(answer(batch))) : stepToRepeat(approved, of: batch)
+        return sorted.approved.isEmpty ? await lastStep(sorted) : await stepToRepeat(sorted)
     }
 
-    private func stepToRepeat(_ approved: [Approved], of batch: BatchAnswer) -> Step {
-        let repeats = approved.map { BatchRequest.Repeat(place: UInt16($0.place), approvals: InboxApprovals($0.entry)) }
+    private func stepToRepeat(_ sorted: Sorted) async -> Step {
+        let repeats = sorted.approved.map {
+            BatchRequest.Repeat(place: UInt16($0.place), approvals: InboxApprovals($0.entry))
+        }
         do {
             return try ask(stopsWithoutGrant: false, repeats: repeats) { outcome in
-                .continued { await step(after: outcome, approved, of: batch) }
+                .continued { await step(after: outcome, sorted) }
             }
         } catch {
-            return step(refusing: approved, of: batch, Refusal(error))
+            return await step(after: .failure(error), sorted)
         }
     }
 
-    private func step(
-        after outcome: Result<BatchResult, any Error>, _ approved: [Approved], of first: BatchAnswer
-    ) async -> Step {
+    private func step(after outcome: Result<BatchResult, any Error>, _ first: Sorted) async -> Step {
+        var sorted = first
         let second: BatchResult
         do {
             second = try outcome.get()
             if let refusal = second.refusal { throw Refusal(refusal, second.decision) }
-            guard second.outcomes.count == approved.count else { throw EnclaveError(.internalFailure) }
+            guard second.outcomes.count == sorted.approved.count else { throw EnclaveError(.internalFailure) }
         } catch {
-            return step(refusing: approved, of: first, Refusal(error))
+            // The signatures of the first round stand, whatever becomes of the second.
+            var refusal = Refusal(error)
+            refusal.decision?.receipt = nil
+            for request in sorted.approved { sorted.batch.parts[request.place] = .refused(refusal) }
+            return await lastStep(sorted)
         }
-        var batch = first
-        for (request, outcome) in zip(approved, second.outcomes) {
+        for (request, outcome) in zip(sorted.approved, second.outcomes) {
             if let lack = outcome.inboxRequest {
                 request.waiting.learn(from: lack, of: request.entry)
-                batch.parts[request.place] = .refused(await request.waiting.wait())
+                sorted.waiting.append((request.place, request.waiting))
             } else {
                 if let result = outcome.result { passage.note(result, entry: request.entry.identifier) }
-                batch.parts[request.place] = BatchAnswer.Part(outcome)
+                sorted.batch.parts[request.place] = BatchAnswer.Part(outcome)
             }
         }
-        return .outcome(
-            Result {
-                try batch.follow(with: second.decision?.receipt)
-                return answer(batch)
-            })
+        do {
+            try sorted.batch.follow(with: second.decision?.receipt)
+        } catch {
+            return .outcome(.failure(error))
+        }
+        return await lastStep(sorted)
     }
 
-    /// The signatures of the first round stand, whatever becomes of the second.
-    private func step(refusing approved: [Approved], of first: BatchAnswer, _ refusal: Refusal) -> Step {
-        var (batch, refusal) = (first, refusal)
-        refusal.decision?.receipt = nil
-        for request in approved { batch.parts[request.place] = .refused(refusal) }
+    /// Enters the waiting requests in the inbox, and answers.
+    private func lastStep(_ sorted: Sorted) async -> Step {
+        var (batch, new) = (sorted.batch, [InboxEntry]())
+        for (place, call) in sorted.waiting { batch.parts[place] = .refused(call.enter(adding: &new)) }
+        await passage.inbox.publish(new)
         return .outcome(.success(answer(batch)))
     }
 

@@ -48,7 +48,7 @@ struct CarriedBody: Sendable {
     private func refuseSecrets() throws(RequestError) {
         let secrets = [WalletCalls.source.phrase.name, WalletCalls.source.passphrase.name]
         let body = try JSONBody(bytes, call.request)
-        let requests = (try? body[SignBatch.requests.name]?.elements(atMost: Limits.batchRequests.upperBound)) ?? []
+        let requests = try body[SignBatch.requests.name]?.elements(atMost: Limits.batchRequests.upperBound) ?? []
         let bodies = [body] + requests.compactMap { try? $0.object(secrets) { _ in } }
         guard let field = secrets.first(where: { name in bodies.contains { $0.has(named: name) } }) else { return }
         let way = requests.isEmpty ? "spend fewer inputs" : "send fewer requests"

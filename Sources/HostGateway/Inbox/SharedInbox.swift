@@ -71,10 +71,18 @@ final class SharedInbox: ServiceLifecycle.Service {
     }
 
     /// Returns when a changed entry is on the disk, and with all peers that answer.
-    func publish(_ entry: InboxEntry) async {
+    func publish(_ entry: InboxEntry) async { await publish([entry]) }
+
+    /// The same for several. A peer that fails to take one is not asked for the rest, and catches up later.
+    func publish(_ entries: [InboxEntry]) async {
+        guard !entries.isEmpty else { return }
         await save()
-        let json = entry.json
-        await peers?.withEach(requestIdentifier: Self.identifier) { _ = try? await $0.ask(InboxCalls.copy, body: json) }
+        let bodies = entries.map(\.json)
+        await peers?.withEach(requestIdentifier: Self.identifier) { peer in
+            for body in bodies {
+                guard (try? await peer.ask(InboxCalls.copy, body: body)) != nil else { return }
+            }
+        }
     }
 
     /// The same without waiting, because nothing may delay a signature.

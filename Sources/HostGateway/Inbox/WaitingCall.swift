@@ -62,6 +62,16 @@ struct WaitingCall: Sendable {
 
     /// The answer for the caller. The request enters the inbox, unless it is there or that is full.
     func wait() async -> Refusal {
+        var unpublished: [InboxEntry] = []
+        let refusal = enter(adding: &unpublished)
+        await inbox.publish(unpublished)
+        return refusal
+    }
+
+    /// The same without waiting for the disk and the peers.
+    ///
+    /// - Parameter unpublished: receives a new entry.
+    func enter(adding unpublished: inout [InboxEntry]) -> Refusal {
         if let rejected = view.entries.last(where: { $0.state == .rejected }), let rejection = rejected.rejection {
             return refusal.rejected(rejection, of: rejected)
         }
@@ -78,7 +88,7 @@ struct WaitingCall: Sendable {
         }
         if isNew {
             webhook?.send(.waiting(entry))
-            await inbox.publish(entry)
+            unpublished.append(entry)
         }
         return refusal.waiting(in: entry, given: entry.count(with: request.inBody))
     }

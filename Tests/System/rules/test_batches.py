@@ -3,8 +3,10 @@
 """Many requests under one caller's signature: each is judged alone, and one signature covers their entries."""
 
 import collections
+import concurrent.futures
 import json
 import re
+import socket
 import subprocess
 
 import pytest
@@ -12,7 +14,7 @@ from approvers import Office
 from audit_chain import verified_entries
 from eth_account import Account
 from eth_account.messages import encode_defunct
-from instances import ENVIRONMENT, PATIENCE, ask, find_executables
+from instances import ENVIRONMENT, PATIENCE, ask, find_executables, wait_until
 from rules_trial import SMALL, Members, entries, payment
 from solders.pubkey import Pubkey
 from solders.signature import Signature
@@ -202,6 +204,45 @@ def test_requests_of_a_batch_wait_in_the_inbox_each_for_its_own_approvals(instan
     assert office.inbox[waiting[1]]["transaction_id"] == again[2]["transaction_id"]
     assert outcomes(office.wallet, requests[0] | members.approvals(first)) == [(200, None)]
     verified_entries(instance.settings["AUDIT_FILE"])
+
+
+def test_two_approved_requests_for_one_payment_pay_once(instance, members):
+    office = Office(members, instance)
+    office.load()
+    first = office.payment(True, nonce=1)
+    second = first | {"transaction": first["transaction"] | {"nonce": 2}, "note": "again"}
+    for request in [office.ask(first), office.ask(second)]:
+        office.inbox.approve(request, office.dora, office.erik)
+    signed, refused, repeated = results(office.wallet, first, second, first)
+    assert (signed["status"], refused["reason"], repeated) == (200, "approval_required", signed)
+    assert outcomes(office.wallet, second) == [(403, "approval_required")]
+
+
+def test_a_silent_peer_is_not_asked_for_each_request_that_waits(instance, members):
+    office = Office(members, instance)
+    office.load(SMALL, office.RULE)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        instance.restart("gateway", PEERS=f"http://127.0.0.1:{silent.getsockname()[1]}",
+                         EXPECTED_QUORUM_KEY=members.quorum_key)
+        assert outcomes(office.wallet, payment(), *(office.payment() for _ in range(16))) == [
+            (200, None), *[(403, "approval_required")] * 16]
+
+
+def test_batches_with_many_passphrases_are_signed_or_refused_whole(shop):
+    def send(_):
+        request = payment() | {"seed_type": "hot", "seed_data": "1", "passphrase": "p" * 100}
+        answer = shop.wallet.ask(BATCH, {"requests": [request] * 256})[1]
+        return answer.get("reason") or {result["status"] for result in answer["results"]}
+
+    with concurrent.futures.ThreadPoolExecutor(3) as clients:
+        assert all(outcome in ({200}, "busy") for outcome in clients.map(send, range(3)))
+    wait_until("room for a batch", lambda: send(0) == {200})
+
+
+@pytest.mark.parametrize(("count", "reason"), [(256, "body_too_large"), (257, "out_of_range")])
+def test_a_long_batch_with_passphrases_never_reaches_the_enclave(shop, count, reason):
+    request = payment() | {"seed_type": "hot", "seed_data": "1", "passphrase": "p" * 600}
+    assert "receipt" not in shop.wallet.refuses(reason, BATCH, requests=[request] * count)
 
 
 def test_a_cache_of_one_wallet_signs_for_many_in_one_batch(shop, trial):
