@@ -24,8 +24,10 @@ extension WalletClient {
     package struct BatchRefusal: Error {
         package let answer: GatewayAnswer
 
-        /// Whether the gateway is of a release without batches.
-        package var isUnknownCall: Bool { answer.status == Reason.notFound.status }
+        /// Whether the gateway, or the configuration of its balancer, is of a release without batches.
+        package var isUnknownCall: Bool {
+            answer.status == Reason.notFound.status || GatewayRefusal(answer)?.reason == "not_balanced"
+        }
     }
 
     /// Asks for several signatures in one call.

@@ -89,7 +89,7 @@ struct WalletSignBatchCommand: MemberCommand {
             }
             throw CommandFailure.failed(
                 "This gateway does not sign batches. Nothing was signed.",
-                hint: "Upgrade it, or use renclave wallet sign for each request.")
+                hint: "Upgrade it and its balancer's haproxy.cfg, or use renclave wallet sign for each request.")
         }
     }
 
@@ -113,8 +113,8 @@ struct WalletSignBatchCommand: MemberCommand {
         }
         if !refused.isEmpty, refused.count < batch.count {
             output.remark(
-                "Refused: \(refused.count) of \(batch.count). Send only these again: each further signature counts "
-                    + "against budgets.")
+                "Refused: \(refused.count) of \(batch.count). Send only these again: with a new nonce or blockhash, "
+                    + "the others would pay twice.")
         }
         return outcomes.allSatisfy(\.isGranted) ? .done : .failed
     }
