@@ -20,8 +20,8 @@
 # docker/.env, and recreate the instances one by one, as docs/containers.md explains.
 #
 # memswap_limit is the sum of memory and swap. Equal to mem_limit, it disables swap, so no seed phrase reaches a disk.
-# If you raise MAX_BODY_BYTES, raise both limits. pids_limit counts threads: an enclave has at most 17 and one more for
-# every two cores, a gateway a few more than there are cores.
+# If you raise MAX_BODY_BYTES, raise both limits. pids_limit counts threads: an enclave has at most 17 and three more
+# for each core, a gateway a few more than there are cores.
 
 x-image: &image
   image: docker-renclave-v2
@@ -102,7 +102,7 @@ services:
     depends_on:
       - renclave-v2-enclave
 
-  # It uses 35 MB with large bodies on all of its connections. It locks 3.3 MB at the start, and less than
+  # It uses 35 MB with large bodies on all of its connections. It locks 5.4 MB at the start, and less than
   # 8 MiB in total with 255 members and a full queue.
   renclave-v2-enclave:
     <<: [*image, *confined]
@@ -125,7 +125,7 @@ services:
     cpus: 1.0
     mem_limit: 128m
     memswap_limit: 128m
-    pids_limit: 128
+    pids_limit: 512
     ulimits:
       core: 0
       memlock: 8388608

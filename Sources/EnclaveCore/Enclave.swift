@@ -57,6 +57,10 @@ package final class Enclave: Sendable {
     let audit = AuditTrail()
     /// What each caller has used of its `calls_per_minute`. New rules do not reset it.
     let callRates = Mutex<[String: RateLimit]>([:])
+    /// How many wallet calls have come.
+    let calls = Atomic<UInt64>(0)
+    /// How many sources of unfinished batches hold secrets in the arena.
+    let batchSecrets = Atomic(0)
     let challenges: ExportChallenges
     private let now: @Sendable () -> Int64
     private let uptime: @Sendable () -> Int64

@@ -77,7 +77,10 @@ package enum Limits {
     /// Requests in one batch.
     package static let batchRequests = 1...256
 
-    /// Bytes of the results of one batch. Further requests of it are refused.
+    /// Sources with a passphrase or a phrase in all unfinished batches: those of one full batch.
+    package static let batchSecrets = 257
+
+    /// Bytes of the results of one batch. A request whose answer might not fit is refused.
     package static let batchResultBytes = 1_048_576
 
     /// Bytes of entries without a signature that may precede an entry of the audit log.

@@ -20,6 +20,7 @@ struct CountedOperations: Sendable {
         let decimals: Int
         let returnsAt: Int64
         var serial: UInt64
+        var pendingCall: UInt64?
     }
 
     private var places: [Name: Range<Int>] = [:]
@@ -37,15 +38,19 @@ struct CountedOperations: Sendable {
             entries[place].map { entry in
                 let amount = WholeUnits(Amount(bytes: Array(digits[entry.digits])), decimals: entry.decimals)
                 return Ledger.Counted(
-                    budget: entry.budget, amount: amount, returnsAt: entry.returnsAt, serial: entry.serial)
+                    budget: entry.budget, amount: amount, returnsAt: entry.returnsAt, serial: entry.serial,
+                    pendingCall: entry.pendingCall)
             }
         }
     }
 
     mutating func set(_ counted: [Ledger.Counted], of name: Name) {
-        // A repeated operation changes only its serials, and must not push others out.
+        // A repeated operation changes no amount, and must not push others out.
         if let place = places[name], self.counted(name)?.elementsEqual(counted, by: Self.isSameCharge) == true {
-            for (index, one) in zip(place, counted) { entries[index].serial = one.serial }
+            for (index, one) in zip(place, counted) {
+                entries[index].serial = one.serial
+                entries[index].pendingCall = one.pendingCall
+            }
             return
         }
         places[name] = entries.count..<entries.count + counted.count
@@ -55,8 +60,15 @@ struct CountedOperations: Sendable {
             entries.append(
                 Entry(
                     budget: one.budget, digits: start..<digits.count, decimals: one.amount.decimals,
-                    returnsAt: one.returnsAt, serial: one.serial))
+                    returnsAt: one.returnsAt, serial: one.serial, pendingCall: one.pendingCall))
         }
+    }
+
+    /// - Returns: false for an unknown operation.
+    @discardableResult mutating func noteEntry(of name: Name, in call: UInt64) -> Bool {
+        guard let place = places[name] else { return false }
+        for index in place where entries[index].pendingCall == call { entries[index].pendingCall = nil }
+        return true
     }
 
     private static func isSameCharge(_ one: Ledger.Counted, _ other: Ledger.Counted) -> Bool {

@@ -25,6 +25,8 @@ struct Ledger: Sendable {
         let returnsAt: Int64
         /// Of the last reservation that relies on it.
         var serial: UInt64
+        /// The call whose entry will put the amount into the audit log; nil if it is there.
+        var pendingCall: UInt64?
     }
 
     /// Amounts that are counted, for a signature that is being made.
@@ -33,6 +35,10 @@ struct Ledger: Sendable {
         let serial: UInt64
         /// Each with the time at which it returns.
         let charges: [Charge]
+        /// What its entry in the audit log must say. That is more than the charges if it relies on an amount whose own
+        /// entry another call has not made yet, and may never make.
+        let logged: [Charge]
+        fileprivate let call: UInt64?
         /// What the operation had taken before.
         fileprivate let before: [Counted]
     }
@@ -47,31 +53,46 @@ struct Ledger: Sendable {
 
     /// Counts what an operation adds to each budget: to all of them, or if one is short, to none.
     ///
-    /// - Parameter operation: equal for operations of which only one can be executed.
+    /// - Parameters:
+    ///   - operation: equal for operations of which only one can be executed.
+    ///   - call: the number of the call, whose entries are made together; nil if it makes none.
     mutating func reserve(
-        _ costs: [(budget: Budget, amount: WholeUnits)], for operation: [UInt8], at now: Int64
+        _ costs: [(budget: Budget, amount: WholeUnits)], for operation: [UInt8], in call: UInt64? = nil, at now: Int64
     ) throws(OverBudget) -> Reservation {
         let name = CountedOperations.Name(operation)
         let before = counted(name, at: now)
         try requireRoom(for: costs, beyond: before, at: now)
         serial += 1
-        var (after, charges) = (before, [Charge]())
+        var (after, charges, logged) = (before, [Charge](), [Charge]())
         for (budget, cost) in costs where !cost.isZero {
             let identity = budget.identity
             let place = after.firstIndex { $0.budget == identity }
             let added = cost.reduced(by: place.map { after[$0].amount } ?? .zero)
+            var unlogged = added
+            if let place, let other = after[place].pendingCall, other != call { unlogged = added + after[place].amount }
+            guard !unlogged.isZero else { continue }
+            logged.append(Charge(unlogged, to: identity))
+            if let place { after[place].pendingCall = call }
             guard !added.isZero else { continue }
             let returnsAt = counts[identity, default: BudgetCount()].spend(added, of: identity, at: now)
             charges.append(Charge(added, to: identity, time: returnsAt))
             if let place {
                 after[place].amount = cost
             } else {
-                after.append(Counted(budget: identity, amount: cost, returnsAt: returnsAt, serial: serial))
+                after.append(
+                    Counted(budget: identity, amount: cost, returnsAt: returnsAt, serial: serial, pendingCall: call))
             }
         }
         for place in after.indices { after[place].serial = serial }
         remember(after, of: name)
-        return Reservation(operation: name, serial: serial, charges: charges, before: before)
+        return Reservation(
+            operation: name, serial: serial, charges: charges, logged: logged, call: call, before: before)
+    }
+
+    /// Takes note that the entry of a reservation is made.
+    mutating func noteEntry(of reservation: Reservation) {
+        guard let call = reservation.call else { return }
+        if !young.noteEntry(of: reservation.operation, in: call) { old.noteEntry(of: reservation.operation, in: call) }
     }
 
     /// The same check, without counting anything.
@@ -138,10 +159,10 @@ struct Ledger: Sendable {
     /// How many entries it keeps for operations.
     var rememberedCount: Int { young.size + old.size }
 
-    /// The newest entries.
+    /// The newest entries, without those that the audit log still lacks.
     func newest(_ count: Int, at now: Int64) -> [(operation: [UInt8], counted: Counted)] {
         let all = Set(young.names).union(old.names).flatMap { name in
-            counted(name, at: now).map { (name: name, counted: $0) }
+            counted(name, at: now).filter { $0.pendingCall == nil }.map { (name: name, counted: $0) }
         }
         return all.sorted { $0.counted.serial < $1.counted.serial }.suffix(count).map { ($0.name.bytes, $0.counted) }
     }

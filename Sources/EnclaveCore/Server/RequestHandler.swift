@@ -12,9 +12,9 @@ final class RequestHandler: Sendable {
     let auditWriter = AuditWriterLease()
     /// Help a connection's thread with the wallet calls that arrive together.
     let signers: ThreadTeam
-    /// Each signs one batch at a time.
+    /// Each signs the cheap requests of one batch at a time.
     let batches: ThreadTeam
-    private let workers: WorkerPool
+    let workers: WorkerPool
     private let logger: Logger
     private let handlers = HandlerTable.all
 

@@ -6,7 +6,6 @@ import Contract
 import Primitives
 import Protocol
 import SecretMemory
-import SeedWords
 import Synchronization
 
 /// `POST /sign/batch`. Each request takes the way of a single call, one after the other. They share only the caller's
@@ -28,6 +27,8 @@ final class SigningBatch: Sendable {
         var entries: [EntryFields] = []
         var reservations: [HeldReservation] = []
         var hasSignature = false
+        /// The last request that has counted against the caller's rate. The first has, as the call itself.
+        var lastCounted = 0
 
         /// An answer is seldom more than three times as long as its request.
         func hasRoom(for request: Request) -> Bool {
@@ -55,6 +56,8 @@ final class SigningBatch: Sendable {
     private let whole: SigningPipeline
     private let requests: [Request]
     private let stopsWithoutGrant: Bool
+    private let secrets: SecretsShare
+    private let harvest = Mutex(Harvest())
     private var enclave: Enclave { whole.enclave }
 
     /// Finds the caller, and then reads the requests.
@@ -70,6 +73,8 @@ final class SigningBatch: Sendable {
         let places = try body.places(of: SignBatch.requests, in: text)
         var shared: WalletSource?
         if WalletSource.isNamed(in: body) { shared = try WalletSource(body, in: text, arena: arena, mayBeNew: false) }
+        let secrets = SecretsShare(of: whole.enclave)
+        if shared?.hasSecret == true { try secrets.addOne() }
         var requests: [Request] = []
         for (place, approvals) in try Self.chosen(among: places, by: batch.repeats) {
             let call: Result<WalletCall, any Error>
@@ -79,10 +84,12 @@ final class SigningBatch: Sendable {
             } catch {
                 call = .failure(error)
             }
+            if case .success(let call) = call, call.source.hasSecret, !call.sharesSource { try secrets.addOne() }
             requests.append(Request(call: call, byteCount: place.count, approvals: approvals))
         }
         self.requests = requests
         self.whole = whole
+        self.secrets = secrets
         stopsWithoutGrant = batch.stopsWithoutGrant
     }
 
@@ -97,58 +104,68 @@ final class SigningBatch: Sendable {
 
     /// Judges and signs the requests in their order, and makes their entries.
     ///
-    /// - Parameter isAwaited: false ends the batch early. What it has signed by then is entered, but does not leave.
+    /// - Parameters:
+    ///   - isAwaited: false ends the batch early. What it has signed by then is entered, but does not leave.
+    ///   - answer: does the work of a request; nil if this thread must not do it.
+    /// - Returns: nil if it has paused before such a request. The next run goes on there, or ``abandon()`` ends it.
     /// - Throws: the refusal of the whole batch.
-    func run(while isAwaited: () -> Bool) throws -> BatchResult {
-        var harvest = Harvest()
+    func run(while isAwaited: () -> Bool, _ answer: (WalletWork) throws -> WalletResult?) throws -> BatchResult? {
+        var harvest = self.harvest.withLock { exchange(&$0, with: Harvest()) }
         do {
-            try judge(into: &harvest, while: isAwaited)
-            // A freeze must also stop the signatures that the batch has made before it.
-            guard try !harvest.hasSignature || !enclave.read({ $0.holdings.isFrozen }) else {
-                throw RequestError.frozen
+            while harvest.outcomes.count < requests.count, isAwaited() {
+                guard try judgeNext(into: &harvest, answer) else {
+                    self.harvest.withLock { $0 = harvest }
+                    return nil
+                }
             }
-            if let last = whole.context?.lastEntry, !harvest.entries.isEmpty {
-                let receipt = try enclave.enter(harvest.entries, signing: .last, after: last)
-                whole.progress.withLock { $0.decision.receipt = receipt }
-            }
+            try enter(harvest)
         } catch {
-            for reservation in harvest.reservations.reversed() { reservation.release(enclave.clocks) }
+            release(harvest)
             throw error
         }
         guard harvest.outcomes.count == requests.count else { throw EnclaveError(.deadlineExceeded) }
         return BatchResult(outcomes: harvest.outcomes, refusal: nil, decision: whole.decision)
     }
 
-    private func judge(into harvest: inout Harvest, while isAwaited: () -> Bool) throws {
-        var scratch: LockedBuffer?
-        for (index, request) in requests.enumerated() {
-            guard isAwaited() else { return }
-            let pipeline = SigningPipeline(inBatchOf: whole, approvals: request.approvals)
-            let result = Result {
-                // The first request has counted as the call itself.
-                if index > 0 { try pipeline.requireWithinRate() }
-                guard harvest.hasRoom(for: request) else { throw Self.noRoom }
-                return try answer(request.call.get(), pipeline, &scratch)
-            }
-            let lacksGrant = pipeline.progress.withLock { $0.decision.lacksGrant == true && $0.decision.chain == nil }
-            // If the grant has left in the middle of the batch, it has taken the counts so far with it.
-            if lacksGrant, stopsWithoutGrant, harvest.reservations.isEmpty {
-                whole.progress.withLock { $0.decision.lacksGrant = true }
-                throw NoGrant(endedAt: nil)
-            }
-            harvest.add(outcome(result, pipeline), of: pipeline)
-        }
+    /// Ends a batch that has paused, and cannot go on.
+    func abandon() { release(harvest.withLock { exchange(&$0, with: Harvest()) }) }
+
+    private func release(_ harvest: Harvest) {
+        for reservation in harvest.reservations.reversed() { reservation.release(enclave.clocks) }
     }
 
-    /// - Parameter scratch: locked when the first wallet must be opened.
-    private func answer(
-        _ call: WalletCall, _ pipeline: SigningPipeline, _ scratch: inout LockedBuffer?
-    ) throws -> WalletResult {
-        let work = try WalletWork(call, pipeline)
-        if let result = try work.resultIfOpen() { return result }
-        let memory = try scratch ?? LockedBuffer(SecretBuffer(count: SeedStretching.scratchBytes))
-        scratch = memory
-        return try work.result(scratch: &memory.buffer)
+    private func enter(_ harvest: Harvest) throws {
+        // A freeze must also stop the signatures that the batch has made before it.
+        guard try !harvest.hasSignature || !enclave.read({ $0.holdings.isFrozen }) else { throw RequestError.frozen }
+        if let last = whole.context?.lastEntry, !harvest.entries.isEmpty {
+            let receipt = try enclave.enter(harvest.entries, signing: .last, after: last)
+            whole.progress.withLock { $0.decision.receipt = receipt }
+        }
+        for reservation in harvest.reservations { reservation.noteEntry(enclave.clocks) }
+    }
+
+    /// - Returns: false if `answer` has left the request to another thread.
+    private func judgeNext(into harvest: inout Harvest, _ answer: (WalletWork) throws -> WalletResult?) throws -> Bool {
+        let index = harvest.outcomes.count
+        let request = requests[index]
+        let pipeline = SigningPipeline(inBatchOf: whole, approvals: request.approvals)
+        let result: Result<WalletResult, any Error>
+        do {
+            if exchange(&harvest.lastCounted, with: index) < index { try pipeline.requireWithinRate() }
+            guard harvest.hasRoom(for: request) else { throw Self.noRoom }
+            guard let answered = try answer(WalletWork(request.call.get(), pipeline)) else { return false }
+            result = .success(answered)
+        } catch {
+            result = .failure(error)
+        }
+        let lacksGrant = pipeline.progress.withLock { $0.decision.lacksGrant == true && $0.decision.chain == nil }
+        // If the grant has left in the middle of the batch, it has taken the counts so far with it.
+        if lacksGrant, stopsWithoutGrant, harvest.reservations.isEmpty {
+            whole.progress.withLock { $0.decision.lacksGrant = true }
+            throw NoGrant(endedAt: nil)
+        }
+        harvest.add(outcome(result, pipeline), of: pipeline)
+        return true
     }
 
     private func outcome(_ result: Result<WalletResult, any Error>, _ pipeline: SigningPipeline) -> BatchResult.Outcome
@@ -163,6 +180,25 @@ final class SigningBatch: Sendable {
             var failure = EnclaveError(any: error)
             failure.entered = pipeline.decision
             return BatchResult.Outcome(result: nil, failure: failure)
+        }
+    }
+}
+
+/// A batch's part of ``Limits/batchSecrets``. Without that limit, batches could leave no slot to open a wallet.
+private final class SecretsShare: Sendable {
+    private let enclave: Enclave
+    private let count = Atomic(0)
+
+    init(of enclave: Enclave) {
+        self.enclave = enclave
+    }
+
+    deinit { enclave.batchSecrets.subtract(count.load(ordering: .relaxed), ordering: .relaxed) }
+
+    func addOne() throws(EnclaveError) {
+        count.add(1, ordering: .relaxed)
+        guard enclave.batchSecrets.add(1, ordering: .relaxed).newValue <= Limits.batchSecrets else {
+            throw EnclaveError(.busy)
         }
     }
 }

@@ -42,6 +42,13 @@ struct HeldReservation: Sendable {
             if custody.ticket == ticket { custody.grant?.ledger.release(amounts) }
         }
     }
+
+    /// For a signature whose entry is made.
+    func noteEntry(_ clocks: () -> Clocks) {
+        custody.with(clocks) { custody, _ in
+            if custody.ticket == ticket { custody.grant?.ledger.noteEntry(of: amounts) }
+        }
+    }
 }
 
 /// What a decision needs of the enclave's holdings, at one moment.
@@ -187,8 +194,8 @@ extension SigningPipeline {
                         try ledger.requireRoom(for: costs, operation: key, at: now.uptime)
                         return nil
                     }
-                    return HeldReservation(
-                        amounts: try ledger.reserve(costs, for: key, at: now.uptime), custody: custody, ticket: ticket)
+                    let amounts = try ledger.reserve(costs, for: key, in: callNumber, at: now.uptime)
+                    return HeldReservation(amounts: amounts, custody: custody, ticket: ticket)
                 }
             }
         } catch let error as NoGrant {

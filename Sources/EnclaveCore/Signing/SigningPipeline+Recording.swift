@@ -30,9 +30,7 @@ extension SigningPipeline {
         let text = Self.deed(operation.use, walletID: walletID, transaction: transaction)
         var facts = facts(walletID: walletID)
         facts[facts.count - 1].transaction = transaction
-        facts[facts.count - 1].charged = permission.reservation.map { reservation in
-            .array(reservation.amounts.charges.map { Charge($0.amount, to: $0.budget).json })
-        }
+        facts[facts.count - 1].charged = permission.reservation.map { .array($0.amounts.logged.map(\.json)) }
         let approvals =
             (permission.approvers.map { "\($0) approved" }
             + permission.byPasskey.map { "\($0) approved with a passkey" })

@@ -35,12 +35,15 @@ final class SigningPipeline: Sendable {
     let context: CallContext?
     /// Whether a ``SigningBatch`` makes the entries, together with those of its other requests.
     let isInBatch: Bool
+    /// The requests of a batch share it.
+    let callNumber: UInt64
     let progress = Mutex(Progress())
 
     init(_ enclave: Enclave, _ context: CallContext?) {
         self.enclave = enclave
         self.context = context
         isInBatch = false
+        callNumber = enclave.calls.add(1, ordering: .relaxed).newValue
     }
 
     /// For one request of a batch, whose caller has been found.
@@ -52,6 +55,7 @@ final class SigningPipeline: Sendable {
         self.context = context
         enclave = whole.enclave
         isInBatch = true
+        callNumber = whole.callNumber
         if let caller = whole.progress.withLock({ $0.caller }) { note(caller) }
     }
 
@@ -127,7 +131,11 @@ final class SigningPipeline: Sendable {
         do {
             let done = try act()
             try record(operation, walletID: walletID, permission, transaction: done.transaction)
-            if isInBatch { progress.withLock { $0.reservation = permission.reservation } }
+            if isInBatch {
+                progress.withLock { $0.reservation = permission.reservation }
+            } else {
+                permission.reservation?.noteEntry(enclave.clocks)
+            }
             return done.product
         } catch {
             permission.reservation?.release(enclave.clocks)

@@ -53,48 +53,6 @@ extension RequestHandler {
         }
     }
 
-    // MARK: A batch
-
-    /// Reads a batch while its secrets are in the connection's buffer, and signs it on a thread for batches.
-    func signBatch(_ request: BatchRequest, _ secrets: borrowing Span<UInt8>, for caller: Caller) {
-        let whole = SigningPipeline(enclave, request.context)
-        do {
-            try enclave.admit(.batch)
-            let batch = try read(request, secrets, whole)
-            let ticket = caller.pending.enter(caller.head)
-            let isQueued = batches.submit { [self] in
-                answer(Result { try batch.run { ticket.isAwaited } }, whole, caller)
-                finish(caller)
-            }
-            guard !isQueued else { return }
-            caller.pending.leave(caller.head.identifier)
-            throw EnclaveError(.busy)
-        } catch {
-            answer(Result<BatchResult, any Error>.failure(error), whole, caller)
-        }
-    }
-
-    private func read(
-        _ request: BatchRequest, _ secrets: borrowing Span<UInt8>, _ whole: SigningPipeline
-    ) throws -> SigningBatch {
-        if let body = request.body {
-            return try SigningBatch(request, secrets.extracting(body.range), arena: enclave.arena, whole)
-        }
-        guard let body = request.largeBody else { throw EnclaveError(.malformedMessage) }
-        return try SigningBatch(request, body.span, arena: nil, whole)
-    }
-
-    private func answer(_ outcome: Result<BatchResult, any Error>, _ whole: SigningPipeline, _ caller: Caller) {
-        do {
-            caller.send(Payload(.batch, result: try outcome.get()))
-            log(.debug, "answered", caller)
-        } catch {
-            refuse(error, whole, caller) {
-                Payload(.batch, result: BatchResult(outcomes: [], refusal: $0, decision: whole.decision))
-            }
-        }
-    }
-
     // MARK: An encrypted phrase
 
     /// Encrypts a phrase on a worker, whose scratch memory a passphrase needs.
@@ -147,7 +105,7 @@ extension RequestHandler {
     // MARK: Refusals
 
     /// Records a refusal, and sends it: in the enclave's words if it has any, otherwise as a code.
-    private func refuse(
+    func refuse(
         _ error: any Error, _ pipeline: SigningPipeline, _ caller: Caller, payload: (RefusalMessage) -> Payload
     ) {
         pipeline.recordRefusal(Reason(of: error))

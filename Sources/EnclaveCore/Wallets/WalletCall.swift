@@ -23,6 +23,8 @@ struct WalletCall: Sendable {
     }
 
     let source: WalletSource
+    /// Whether the source is that of a batch.
+    let sharesSource: Bool
     let task: Task
     let approvals: BroughtApprovals
     let note: String?
@@ -41,8 +43,10 @@ struct WalletCall: Sendable {
         let body = try JSONBody(locked: text, call.declaration.request)
         if let shared, !WalletSource.isNamed(in: body) {
             source = shared
+            sharesSource = true
         } else {
             source = try WalletSource(body, in: text, arena: arena, mayBeNew: call == .create)
+            sharesSource = false
         }
         task = try Self.task(call, of: body)
         approvals = try BroughtApprovals(body)
@@ -108,6 +112,8 @@ struct WalletSource: Sendable {
     var isPlain: Bool {
         if case .plain = phrase { true } else { false }
     }
+
+    var hasSecret: Bool { isPlain || passphrase != nil }
 }
 
 extension WalletSource {

@@ -148,6 +148,26 @@ struct GrantTests {
         #expect(pay(400, nonce: 1) == nil)
     }
 
+    @Test("the audit log gets every amount, also if the call that counted it first never makes its entry")
+    func logged() throws {
+        let budget = try #require(first.read { $0.holdings.rules?.rules.budgets.first })
+        var ledger = Ledger()
+        func reserve(_ amount: UInt64, in call: UInt64) throws -> (Ledger.Reservation, logged: [String]) {
+            let made = try ledger.reserve(
+                [(budget, WholeUnits(Amount(amount), decimals: 0))], for: [1], in: call, at: 0)
+            return (made, made.logged.map(\.amount.description))
+        }
+        #expect(try reserve(5, in: 1).logged == ["5"])
+        #expect(try reserve(7, in: 1).logged == ["2"])
+        #expect(ledger.newest(8, at: 0).isEmpty)
+        let (other, amounts) = try reserve(3, in: 2)
+        #expect(amounts == ["7"])
+        ledger.noteEntry(of: other)
+        #expect(try reserve(7, in: 3).logged == [])
+        #expect(ledger.newest(8, at: 0).count == 1)
+        #expect(ledger.count(of: budget.identity, at: 0).spent.description == "7")
+    }
+
     @Test("memory stays within its bound at any traffic")
     func bounded() throws {
         let budget = try #require(first.read { $0.holdings.rules?.rules.budgets.first })

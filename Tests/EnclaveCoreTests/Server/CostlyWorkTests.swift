@@ -79,4 +79,33 @@ struct CostlyWorkTests {
         }
         #expect(try payload.refusal == nil)
     }
+
+    @Test("a batch of open wallets does not wait behind one that must open a wallet")
+    func cheapBatches() throws {
+        func batch(_ wallets: String...) -> (request: Payload, body: [UInt8]) {
+            let requests = wallets.map { #"{"seed_type":"t","seed_data":"\#($0)","chain":"ethereum","message":"a"}"# }
+            let body = Array(#"{"requests":[\#(requests.joined(separator: ","))]}"#.utf8)
+            return (Payload(.batch, request: BatchRequest(body: SecretField(count: body.count))), body)
+        }
+        func signatures(in payload: Payload) throws -> Int {
+            try payload.result(of: .batch).outcomes.count { $0.result?.answer.isEmpty == false }
+        }
+        let (pool, job) = (try WorkerPool(workers: 1), GatedJob(.long))
+        let scene = try HeldGenesis().scene
+        try scene.provision(2)
+        let peer = try Peer.greeted(enclave: scene.enclave.enclave, workers: pool)
+        let (cheap, costly) = (batch("open"), batch("open", "closed", "open"))
+        #expect(try signatures(in: peer.answer(to: cheap.request, secrets: cheap.body).payload) == 1)
+        try pool.submit(job)
+        job.begun.wait()
+
+        try peer.begin(7, costly.request, secrets: costly.body)
+        #expect(try signatures(in: peer.answer(to: cheap.request, secrets: cheap.body).payload) == 1)
+        job.gate.signal()
+        guard case .reply(7, let payload) = try peer.next() else {
+            Issue.record("expected the answer that had waited")
+            return
+        }
+        #expect(try signatures(in: payload) == 3)
+    }
 }
