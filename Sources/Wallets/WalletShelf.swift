@@ -85,7 +85,10 @@ package final class WalletShelf: Sendable {
     package init(capacity: Int) throws(SecretMemoryError) {
         self.capacity = capacity
         var state = State(keys: try SecretBuffer(count: capacity * Self.bytesPerWallet))
+        // Lists that grow leave their earlier blocks in the heap.
         state.labels.reserveCapacity(capacity)
+        state.usedAt.reserveCapacity(capacity)
+        state.places.reserveCapacity(capacity)
         self.state = Mutex(state)
     }
 
@@ -128,8 +131,8 @@ package final class WalletShelf: Sendable {
         state.withLock { state in
             state.keys.wipe(0..<state.labels.count * Self.bytesPerWallet)
             state.labels.removeAll(keepingCapacity: true)
-            state.usedAt = []
-            state.places = [:]
+            state.usedAt.removeAll(keepingCapacity: true)
+            state.places.removeAll(keepingCapacity: true)
         }
     }
 

@@ -84,7 +84,11 @@ package struct JSONBody: Sendable {
         return node.inner(members[index].kind, members[index].value, at: .member(node.place, name))
     }
 
-    private func index(of name: String) -> Int? { members.indices.first { members[$0].isNamed(name) } }
+    private func index(of name: String) -> Int? {
+        let members = members.span
+        for index in members.indices where members[index].isNamed(name) { return index }
+        return nil
+    }
 
     /// The path of a field of this object, such as `shares[1].member_alias`.
     package func path(_ field: any DeclaredField) -> String { JSONNode.Place.member(node.place, field.name).text }

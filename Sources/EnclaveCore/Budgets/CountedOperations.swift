@@ -2,29 +2,41 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import Protocol
 import Rules
 import Wallets
 
 /// What some operations have taken of their budgets.
 ///
-/// All of it lies in three blocks of memory. Small blocks that outlive their call would break up the heap, and slow
+/// All of it lies in four blocks of memory. Small blocks that outlive their call would break up the heap, and slow
 /// every allocation of a signature.
 struct CountedOperations: Sendable {
     /// An operation in 32 bytes.
     typealias Name = InlineDigest
 
-    /// A ``Ledger/Counted`` whose amount is in ``digits``.
+    /// A ``Ledger/Counted`` whose budget is in ``budgets``, and whose amount is in ``digits``.
     private struct Entry: Sendable {
-        let budget: Budget.Identity
-        let digits: Range<Int>
-        let decimals: Int
+        let budget: Int32
+        let decimals: Int32
+        let digits: Places
         let returnsAt: Int64
         var serial: UInt64
         var pendingCall: UInt64?
     }
 
-    private var places: [Name: Range<Int>] = [:]
+    /// A range in half the memory.
+    private struct Places: Sendable {
+        private let start: Int32
+        private let end: Int32
+
+        init(_ range: Range<Int>) { (start, end) = (Int32(range.lowerBound), Int32(range.upperBound)) }
+
+        var range: Range<Int> { Int(start)..<Int(end) }
+    }
+
+    private var places: [Name: Places] = [:]
     private var entries: [Entry] = []
+    private var budgets: [Budget.Identity] = []
     private var digits: [UInt8] = []
 
     /// The entries in memory, also those that were replaced.
@@ -35,11 +47,11 @@ struct CountedOperations: Sendable {
     /// nil for an unknown operation.
     func counted(_ name: Name) -> [Ledger.Counted]? {
         places[name].map { place in
-            entries[place].map { entry in
-                let amount = WholeUnits(Amount(bytes: Array(digits[entry.digits])), decimals: entry.decimals)
+            entries[place.range].map { entry in
+                let amount = WholeUnits(Amount(bytes: Array(digits[entry.digits.range])), decimals: Int(entry.decimals))
                 return Ledger.Counted(
-                    budget: entry.budget, amount: amount, returnsAt: entry.returnsAt, serial: entry.serial,
-                    pendingCall: entry.pendingCall)
+                    budget: budgets[Int(entry.budget)], amount: amount, returnsAt: entry.returnsAt,
+                    serial: entry.serial, pendingCall: entry.pendingCall)
             }
         }
     }
@@ -47,28 +59,37 @@ struct CountedOperations: Sendable {
     mutating func set(_ counted: [Ledger.Counted], of name: Name) {
         // A repeated operation changes no amount, and must not push others out.
         if let place = places[name], self.counted(name)?.elementsEqual(counted, by: Self.isSameCharge) == true {
-            for (index, one) in zip(place, counted) {
+            for (index, one) in zip(place.range, counted) {
                 entries[index].serial = one.serial
                 entries[index].pendingCall = one.pendingCall
             }
             return
         }
-        places[name] = entries.count..<entries.count + counted.count
+        // A list that grows leaves its earlier blocks in the heap.
+        entries.reserveCapacity(Ledger.generationSize + Limits.budgets)
+        places[name] = Places(entries.count..<entries.count + counted.count)
         for one in counted {
-            let start = digits.count
+            let (budget, start) = (place(of: one.budget), digits.count)
             digits += one.amount.smallestUnits.bytes
             entries.append(
                 Entry(
-                    budget: one.budget, digits: start..<digits.count, decimals: one.amount.decimals,
-                    returnsAt: one.returnsAt, serial: one.serial, pendingCall: one.pendingCall))
+                    budget: Int32(budget), decimals: Int32(one.amount.decimals),
+                    digits: Places(start..<digits.count), returnsAt: one.returnsAt, serial: one.serial,
+                    pendingCall: one.pendingCall))
         }
     }
 
     /// - Returns: false for an unknown operation.
     @discardableResult mutating func noteEntry(of name: Name, in call: UInt64) -> Bool {
         guard let place = places[name] else { return false }
-        for index in place where entries[index].pendingCall == call { entries[index].pendingCall = nil }
+        for index in place.range where entries[index].pendingCall == call { entries[index].pendingCall = nil }
         return true
+    }
+
+    private mutating func place(of budget: Budget.Identity) -> Int {
+        if let place = budgets.lastIndex(of: budget) { return place }
+        budgets.append(budget)
+        return budgets.count - 1
     }
 
     private static func isSameCharge(_ one: Ledger.Counted, _ other: Ledger.Counted) -> Bool {

@@ -58,7 +58,7 @@ private struct Authority {
     let rules: SigningRules?
     let custody: LockedCustody?
 
-    init(_ holdings: Holdings) {
+    init(_ holdings: borrowing Holdings) {
         isFrozen = holdings.isFrozen
         hasHadRules = holdings.hasHadRules
         rules = holdings.rules?.rules
