@@ -92,7 +92,8 @@ struct ReferencePage {
     }
 
     private static func rows(of fields: Fields, _ row: (String, any DeclaredField) -> String) -> [String] {
-        var known: Set<[String]> = []
+        // The bodies in a batch have the table of their own call.
+        var known: Set = [WalletCalls.sign.request.names]
         return rows(of: fields, in: "", &known, row)
     }
 
