@@ -76,6 +76,6 @@ struct EnclaveFlagsTests {
         var flags = Self.allSet
         flags.enclaveUser = nil
         #expect(flags.bySettingName["ENCLAVE_USER"] == nil)
-        #expect(flags.bySettingName.count == 10)
+        #expect(flags.bySettingName.count == 11)
     }
 }

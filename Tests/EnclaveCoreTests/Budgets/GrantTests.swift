@@ -152,10 +152,9 @@ struct GrantTests {
     func logged() throws {
         let budget = try #require(first.read { $0.holdings.rules?.rules.budgets.first })
         var ledger = Ledger()
-        func reserve(_ amount: UInt64, in call: UInt64) throws -> (Ledger.Reservation, logged: [String]) {
-            let made = try ledger.reserve(
-                [(budget, WholeUnits(Amount(amount), decimals: 0))], for: [1], in: call, at: 0)
-            return (made, made.logged.map(\.amount.description))
+        func reserve(_ wei: UInt64, in call: UInt64) throws -> (Ledger.Reservation, logged: [String]) {
+            let made = try ledger.reserve([(budget, WholeUnits(Amount(wei), decimals: 18))], for: [1], in: call, at: 0)
+            return (made, made.logged.map { $0.amount.amount(decimals: 18).description })
         }
         #expect(try reserve(5, in: 1).logged == ["5"])
         #expect(try reserve(7, in: 1).logged == ["2"])
@@ -165,7 +164,7 @@ struct GrantTests {
         ledger.noteEntry(of: other)
         #expect(try reserve(7, in: 3).logged == [])
         #expect(ledger.newest(8, at: 0).count == 1)
-        #expect(ledger.count(of: budget.identity, at: 0).spent.description == "7")
+        #expect(ledger.count(of: budget.identity, at: 0).spent.amount(decimals: 18) == Amount(7))
     }
 
     @Test("memory stays within its bound at any traffic")

@@ -42,11 +42,12 @@ def test_batches_and_single_calls_race_for_a_budget_and_the_log_has_their_order(
     with concurrent.futures.ThreadPoolExecutor(16) as clients:
         answers = [*clients.map(race, range(16))]
     assert {each.get("reason") for own in answers for each in own} == {None, "over_budget"}
-    log = [entry for entry in verified_entries(instance.settings["AUDIT_FILE"])
-           if entry["kind"] in ("signature", "refusal")]
-    assert [entry["kind"] for entry in log] == ["signature"] * 100 + ["refusal"] * 100
-    assert sum(decimal.Decimal(entry["charged"][0]["amount"]) for entry in log[:100]) == 10
-    places = {entry["transaction_id"]: entry["number"] for entry in log[:100]}
+    # A batch makes its entries at its end, so a refusal can precede signatures that the budget had counted.
+    log = verified_entries(instance.settings["AUDIT_FILE"])
+    signatures, refusals = ([entry for entry in log if entry["kind"] == kind] for kind in ("signature", "refusal"))
+    assert (len(signatures), len(refusals)) == (100, 100)
+    assert sum(decimal.Decimal(entry["charged"][0]["amount"]) for entry in signatures) == 10
+    places = {entry["transaction_id"]: entry["number"] for entry in signatures}
     for own in answers:
         numbers = [places.pop(each["transaction_id"]) for each in own if "reason" not in each]
         assert numbers == sorted(numbers) and all("reason" in each for each in own[len(numbers):])

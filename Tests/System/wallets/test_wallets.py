@@ -270,7 +270,7 @@ def test_no_phrase_entropy_or_seed_stays_in_memory_and_no_key_after_its_eviction
     except PermissionError:
         pytest.skip("only root may read the enclave's memory")
     assert not found(secrets), found(secrets)
-    for number in range(CACHE):
+    for number in range(2 * CACHE):  # as many are in use as are on the shelf
         Wallet(instance).call("/derive-address", chain="ethereum", seed_type="other", seed_data=str(number))
     assert not found(private), found(private)
 
