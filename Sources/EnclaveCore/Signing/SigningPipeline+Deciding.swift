@@ -37,16 +37,15 @@ struct HeldReservation: Sendable {
     let ticket: [UInt8]
 
     /// For a signature that was not made after all.
-    func release(_ clocks: () -> Clocks) {
-        custody.with(clocks) { custody, _ in
-            if custody.ticket == ticket { custody.grant?.ledger.release(amounts) }
-        }
-    }
+    func release(_ clocks: () -> Clocks) { withOwnGrant(clocks) { $0?.ledger.release(amounts) } }
 
     /// For a signature whose entry is made.
-    func noteEntry(_ clocks: () -> Clocks) {
+    func noteEntry(_ clocks: () -> Clocks) { withOwnGrant(clocks) { $0?.ledger.noteEntry(of: amounts) } }
+
+    /// Does nothing if the run has taken another grant since.
+    private func withOwnGrant(_ clocks: () -> Clocks, _ change: (inout Grant?) -> Void) {
         custody.with(clocks) { custody, _ in
-            if custody.ticket == ticket { custody.grant?.ledger.noteEntry(of: amounts) }
+            if custody.ticket == ticket { change(&custody.grant) }
         }
     }
 }
