@@ -181,6 +181,10 @@ test_deaths() {
         within 10 has "$name" NRestarts 1
         healthy "the $name restarts after it is killed"
     done
+    inside systemctl stop renclave-enclave
+    equal "the gateway stops with its enclave" "inactive inactive" "$(both ActiveState)"
+    inside systemctl start renclave-enclave
+    healthy "… and starts with it"
 }
 
 # refused <unit> <exit code> <check>: it ends with this exit code, and is not restarted.

@@ -103,8 +103,10 @@ test_units() {
     clean "systemd accepts every line that is added to nftables.service" \
         "$(systemd-analyze verify --man=no --recursive-errors=no "$folder/units/nftables.service" 2>&1)"
     clean "the gateway's unit starts no enclave, which would end the bridge on the parent of a Nitro enclave" \
-        "$(grep -nE '^(Wants|Requires|Requisite|BindsTo|Upholds|PartOf)=.*renclave' \
+        "$(grep -nE '^(Wants|Requires|Requisite|BindsTo|Upholds)=.*renclave' \
             packaging/systemd/renclave-host.service)"
+    equal "the gateway stops before its enclave, to hand the grant over, and starts with it" "After PartOf WantedBy" \
+        "$(sed -n 's/^\(\w*\)=.*renclave-enclave.service.*/\1/p' packaging/systemd/renclave-host.service | xargs)"
     clean "systemd restarts after errors that a later start may not have" \
         "$(grep -nE '^RestartPreventExitStatus=.*\<(69|70|75)\>' packaging/systemd/*.service)"
     clean "no unit changes the user ids by which the processes recognise each other" \
