@@ -111,6 +111,35 @@ tests:
         eval_time: 1m
         exp_samples: [{labels: '{alertname="RenclaveNoGrant"}', value: 1}]
 
+  - name: two holders in one fleet, but not a handover between two scrapes
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_grant_held{namespace="two", instance="a"}', values: 1x3}
+      - {series: 'renclave_grant_held{namespace="two", instance="b"}', values: 1x3}
+      - {series: 'renclave_grant_held{namespace="moves", instance="c"}', values: 1 1 0 0}
+      - {series: 'renclave_grant_held{namespace="moves", instance="d"}', values: 0 1 1 1}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="RenclaveTwoGrants"}', value: 1}]}
+
+  - name: events that wait for a quarter of an hour, and for an hour those that were given up
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_webhook_waiting{instance="a"}', values: 1x15 0x70}
+      - {series: 'renclave_webhook_waiting{instance="b"}', values: 1x10 0x70}
+      - {series: 'renclave_webhook_lost{instance="a"}', values: 0x15 1x70}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m}
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="RenclaveEventsWait", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 16m
+        exp_samples: [{labels: '{alertname="RenclaveEventsLost", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 77m}
+
   - name: a budget below a tenth, and a freeze
     interval: 1m
     input_series:

@@ -40,6 +40,21 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "No enclave holds the grant, so rules with budgets sign nothing. Run renclave budget grant."}
+      - alert: RenclaveTwoGrants
+        expr: sum by (job, namespace) (renclave_grant_held) > 1
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "Several enclaves hold a grant, and each can spend the whole budgets. Run renclave budget show."}
+      - alert: RenclaveEventsWait
+        expr: renclave_webhook_waiting > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "WEBHOOK_URL takes no events, and a stop of the gateway drops them. Its log has the cause."}
+      - alert: RenclaveEventsLost
+        expr: increase(renclave_webhook_lost[1h]) > 0
+        for: 0m
+        labels: {severity: warning}
+        annotations: {summary: "Events for WEBHOOK_URL were given up. Run renclave status and renclave inbox."}
       - alert: RenclaveBudgetLow
         expr: renclave_budget_highest_use > 0.9
         for: 0m

@@ -7,7 +7,7 @@ import re
 import subprocess
 
 import promql_parser
-from instances import ROOT, Instance, ask, find_executables, wait_until
+from instances import ROOT, Instance, ask, find_executables, free_port, wait_until
 from needs import find_tool, lacks_tool
 from rules_trial import SMALL, payment
 
@@ -18,6 +18,7 @@ PANELS = [target["expr"] for panel in json.loads((MONITORING / "dashboard.json")
 
 
 def test_the_dashboard_and_the_alerts_use_only_metrics_and_labels_that_are_served(instance, members):
+    instance.restart("gateway", WEBHOOK_URL=f"http://127.0.0.1:{free_port()}")
     members.load(instance, SMALL | {"chain_ids": [1], "budgets": ["daily"]},
                  assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
                  budgets=[{"name": "daily", "limit": "1 ETH", "window": "1d"}])
@@ -36,7 +37,8 @@ def test_the_dashboard_and_the_alerts_use_only_metrics_and_labels_that_are_serve
 
 
 def test_a_new_gateway_serves_every_series_of_an_alert_or_a_rate_and_its_counters_are_0(folder):
-    with Instance("new", folder, find_executables(), {"AUDIT_FILE": str(folder / "audit")}).running() as instance:
+    settings = {"AUDIT_FILE": str(folder / "audit"), "WEBHOOK_URL": f"http://127.0.0.1:{free_port()}"}
+    with Instance("new", folder, find_executables(), settings).running() as instance:
         # Waiting for the gateway has used this route.
         lines = [line for line in ask(instance.port, "GET", "/metrics")[2].decode().splitlines()
                  if "/readyz" not in line]
