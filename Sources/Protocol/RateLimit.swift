@@ -30,7 +30,7 @@ package struct RateLimit: Sendable {
             calls -= slots.removeFirst().calls
         }
         guard calls < limit else { return false }
-        let end = (nanoseconds / Self.slotLength + 1) * Self.slotLength + Self.minute
+        let end = Self.end(ofCallAt: nanoseconds)
         if let newest = slots.last, newest.end >= end {
             slots[slots.count - 1].calls += 1
         } else {
@@ -38,5 +38,17 @@ package struct RateLimit: Sendable {
         }
         calls += 1
         return true
+    }
+
+    /// Takes back one call that was admitted at this time, unless it has stopped counting.
+    package mutating func withdraw(callAt nanoseconds: Int64) {
+        let end = Self.end(ofCallAt: nanoseconds)
+        guard let place = slots.lastIndex(where: { $0.end == end }), slots[place].calls > 0 else { return }
+        slots[place].calls -= 1
+        calls -= 1
+    }
+
+    private static func end(ofCallAt nanoseconds: Int64) -> Int64 {
+        (nanoseconds / slotLength + 1) * slotLength + minute
     }
 }

@@ -53,6 +53,13 @@ package struct GatewayRefusal: Equatable, Sendable {
         return "\(error) It waits in the inbox as \(inboxRequest)."
     }
 
+    /// The same with the hint, if that names a command which people must run before any call can pass.
+    package var sentenceWithWayOut: String {
+        let states: [Reason?] = [.wrongState, .badCaller, .rulesRequired, .rulesExpired, .frozen, .noGrant, .busy]
+        guard states.contains(Reason(rawValue: reason)), let hint, hint.contains("renclave ") else { return sentence }
+        return "\(sentence) Hint: \(hint)."
+    }
+
     /// The lines below the error message.
     var details: [CommandFailure.Detail] {
         var details = [CommandFailure.Detail(label: "reason", text: reason)]

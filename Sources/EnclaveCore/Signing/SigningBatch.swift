@@ -27,8 +27,8 @@ final class SigningBatch: Sendable {
         var entries: [EntryFields] = []
         var reservations: [HeldReservation] = []
         var hasSignature = false
-        /// The last request that has counted against the caller's rate. The first has, as the call itself.
-        var lastCounted = 0
+        /// The requests that have met the caller's rate, without the first, which has as the call itself.
+        var counted: [SigningPipeline] = []
 
         /// An answer is seldom more than three times as long as its request.
         func hasRoom(for request: Request) -> Bool {
@@ -151,7 +151,10 @@ final class SigningBatch: Sendable {
         let pipeline = SigningPipeline(inBatchOf: whole, approvals: request.approvals)
         let result: Result<WalletResult, any Error>
         do {
-            if exchange(&harvest.lastCounted, with: index) < index { try pipeline.requireWithinRate() }
+            if harvest.counted.count < index {
+                harvest.counted.append(pipeline)
+                try pipeline.requireWithinRate()
+            }
             guard harvest.hasRoom(for: request) else { throw Self.noRoom }
             guard let answered = try answer(WalletWork(request.call.get(), pipeline)) else { return false }
             result = .success(answered)
@@ -162,6 +165,8 @@ final class SigningBatch: Sendable {
         // If the grant has left in the middle of the batch, it has taken the counts so far with it.
         if lacksGrant, stopsWithoutGrant, harvest.reservations.isEmpty {
             whole.progress.withLock { $0.decision.lacksGrant = true }
+            // The batch comes again, here or at the holder, and counts then.
+            for counted in [whole] + harvest.counted { counted.withdrawFromRate() }
             throw NoGrant(endedAt: nil)
         }
         harvest.add(outcome(result, pipeline), of: pipeline)

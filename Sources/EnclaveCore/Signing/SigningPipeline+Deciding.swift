@@ -66,6 +66,7 @@ private struct Authority {
 }
 
 extension RequestError {
+    static let howToLoadRules = "members run renclave rules approve; renclave rules load then sends the rules"
     static let frozen = RequestError(
         .frozen, message: "A member has frozen the enclave, so it signs and exports nothing.",
         hint: "raise \"version\" in the rules, then run renclave rules approve and renclave rules load")
@@ -207,7 +208,7 @@ extension SigningPipeline {
         RequestError(
             .rulesRequired,
             message: "The enclave holds no rules, so it signs and exports nothing." + (problem.map { " \($0)" } ?? ""),
-            hint: "members run renclave rules approve; renclave rules load then sends the rules")
+            hint: RequestError.howToLoadRules)
     }
 
     private static func notPermitted(

@@ -20,6 +20,8 @@ final class SigningPipeline: Sendable {
     /// What the steps so far have found.
     struct Progress {
         var caller: KnownCaller?
+        /// When the call counted against the caller's rate, in nanoseconds of uptime; nil if it has not.
+        var countedAt: Int64?
         var decision = Decision()
         /// The operation with what the rules know of its method.
         var use: WalletUse?
@@ -75,10 +77,12 @@ final class SigningPipeline: Sendable {
     func authenticate(_ call: Call, bodyDigest: [UInt8], counts: Bool = true) throws {
         guard let rules = try enclave.read({ $0.holdings.rules?.rules }) else {
             guard context?.needsCaller == true else { return }
+            // A locked enclave cannot load rules, so its state is the cause to name.
+            try enclave.admit(.loadRules)
             guard try !enclave.read({ $0.holdings.isFrozen }) else { throw RequestError.frozen }
             throw RequestError(
                 .badCaller, message: "The enclave holds no rules, so it knows no callers.",
-                hint: "run renclave rules load")
+                hint: RequestError.howToLoadRules)
         }
         let now = enclave.wallMilliseconds
         let caller = try rules.caller(of: context, path: call.path, bodyDigest: bodyDigest, at: now)
@@ -99,13 +103,21 @@ final class SigningPipeline: Sendable {
         guard !isRepeat, let caller = progress.withLock({ $0.caller }), let limit = caller.callsPerMinute else {
             return
         }
-        let time = WallClock.uptimeMilliseconds() * 1_000_000
-        let isWithin = enclave.callRates.withLock {
-            $0[caller.name, default: RateLimit()].admits(perMinute: limit, at: time)
+        let countedAt: Int64? = enclave.callRates.withLock { rates in
+            let time = WallClock.uptimeMilliseconds() * 1_000_000
+            return rates[caller.name, default: RateLimit()].admits(perMinute: limit, at: time) ? time : nil
         }
-        guard isWithin else {
+        guard let countedAt else {
             throw RequestError(.rateLimited, message: "The rules allow this caller \(limit) calls a minute.")
         }
+        progress.withLock { $0.countedAt = countedAt }
+    }
+
+    /// Takes back what ``requireWithinRate()`` has counted. Nothing of this call may leave the enclave.
+    func withdrawFromRate() {
+        let (caller, time) = progress.withLock { ($0.caller, $0.countedAt.take()) }
+        guard let caller, let time else { return }
+        enclave.callRates.withLock { $0[caller.name]?.withdraw(callAt: time) }
     }
 
     /// How many accounts the rules would have to derive to decide.

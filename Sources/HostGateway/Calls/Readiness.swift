@@ -87,11 +87,14 @@ struct Readiness: Sendable {
 
     private static func rules(_ status: RulesStatus?, isFrozen: Bool) -> Check {
         guard !isFrozen else { return Check(name: "rules", isPassed: false, finding: "a member has frozen them") }
-        guard let version = status?.version else {
-            let finding = status?.problem ?? "the enclave holds no rules; renclave rules load FILE loads them"
+        guard let status else {
+            return Check(name: "rules", isPassed: false, finding: "the enclave holds no rules before it has its key")
+        }
+        guard let version = status.version else {
+            let finding = status.problem ?? "the enclave holds no rules; renclave rules load FILE loads them"
             return Check(name: "rules", isPassed: false, finding: finding)
         }
-        let isInForce = status?.signs == .byRules
+        let isInForce = status.signs == .byRules
         return Check(
             name: "rules", isPassed: isInForce, finding: "version \(version) \(isInForce ? "is in force" : "has ended")"
         )

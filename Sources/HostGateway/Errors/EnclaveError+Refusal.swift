@@ -11,6 +11,7 @@ extension EnclaveError {
     fileprivate func sentence(aboutField field: String?) -> String {
         let subject = field.map { "The field \"\($0)\"" } ?? "A field"
         return switch code {
+        case .wrongState where isOfLockedEnclave: "The enclave is locked: it does not hold the quorum key."
         case .wrongState:
             "The enclave is in the state \((state ?? .unrecoverableError).rawValue), which does not permit this "
                 + "call."
@@ -29,6 +30,11 @@ extension EnclaveError {
         case .badApproval: "\(subject) is not this member's signature of this operation."
         default: Self.sentences[code] ?? "The enclave refused this request."
         }
+    }
+
+    private var isOfLockedEnclave: Bool {
+        let locked: [Phase?] = [.waitingForBootInstruction, .waitingForQuorumShards, .waitingForForwardedKey]
+        return locked.contains(state) && allowedStates.contains(.applicationReady)
     }
 
     fileprivate var hint: String? {
@@ -84,7 +90,8 @@ extension EnclaveError {
             + "DEV_ATTESTATION_ROOT_FILE",
         .badCommitments: "send \"share_commitments\" from the answer of the genesis",
         .noManifest:
-            "load a manifest with POST /enclave/boot-standard, or create a key with POST /enclave/genesis-boot",
+            "members run renclave unlock; or load a manifest with POST /enclave/boot-standard, or create a key with "
+            + "POST /enclave/genesis-boot",
         .noGenesis: "the answer of a genesis is kept until the enclave holds the key",
         .sealedSeedRequired:
             "send your public key in \"recipient\"; or use renclave seed derive, or renclave seed generate "
@@ -130,12 +137,13 @@ extension Phase {
         case .waitingForQuorumShards:
             "GET /enclave/genesis repeats the answer of a genesis; to start over, restart the enclave"
         case .waitingForForwardedKey where allowed.contains(.applicationReady):
-            "load the key first, with renclave forward"
+            "load the key first, with renclave forward; if no other enclave has it, restart this one, and members run "
+                + "renclave unlock"
         case .waitingForForwardedKey: "the enclave waits for the key of another enclave; to start over, restart it"
         case .genesisBooted, .quorumKeyProvisioned, .applicationReady:
             "the enclave holds a key: compare it with GET /enclave/info. For another key, use an empty enclave, "
                 + "because a restart erases this one"
-        case .unrecoverableError: "the enclave has erased its secrets: restart it, and load the key again"
+        case .unrecoverableError: "the enclave has erased its secrets: restart it, and run renclave unlock"
         }
     }
 }

@@ -79,7 +79,7 @@ struct SignerError: Error, Sendable {
         }
         self.init(
             answer.status == 400 ? .badParameters : .failed, status: answer.status, reason: refusal.reason,
-            refusal.sentence, [])
+            refusal.sentenceWithWayOut, [])
         body = WrittenJSON(node)
         self.refusal = refusal
     }

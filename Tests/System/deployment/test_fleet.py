@@ -126,6 +126,7 @@ def test_after_all_end_members_restore_the_key_on_one_instance_and_the_others_ge
         wait_for_peers(instance)
     wait_until("HAProxy has no instance", lambda: fleet.balancer.statistics()["status"] == "DOWN")
     expect_answer(fleet.balancer, "POST", "/generate-seed", None, 503, "enclave_unavailable")
+    assert "renclave unlock" in json.loads(ask(fleet.balancer.port, "POST", "/sign")[2])["hint"]
     fleet.quorum.restore_key(fleet.instances[1].url)
     for instance in fleet.instances:
         fleet.wait_for(instance)
