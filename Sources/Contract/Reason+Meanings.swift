@@ -118,7 +118,7 @@ extension Reason {
         .headersTooLarge: "The header block is too large, or has too many fields.",
         .internal: "An unexpected failure of the gateway or the enclave.",
         .enclaveUnavailable: "The enclave cannot be reached, or the connection broke before the answer.",
-        .busy: "Too many requests are waiting; try again after `Retry-After`.",
+        .busy: "Too many requests are waiting, or the instance that must sign is away; try again after `Retry-After`.",
         .entropyFailed: "The random source failed its test. Nothing was created; the next request tests it again.",
         .outOfSecureMemory: "The enclave has no free locked memory; try again after `Retry-After`.",
         .enclaveTimeout: "The enclave did not answer in time.",

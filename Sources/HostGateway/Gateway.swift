@@ -42,8 +42,7 @@ package enum Gateway {
         let lock = try GatewayLock(settings.lock, logger: logger)
         let audit = file.map { AuditWriter($0, enclave: own, registry: registry, logger: logger) }
         let peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
-        let budgets = BudgetServices(
-            enclave: own, peers: peers, file: file?.freeze, settings: settings)
+        let budgets = BudgetServices(enclave: own, peers: peers, file: file?.freeze, audit: audit, settings: settings)
         let approvals = try ApprovalServices(
             settings, file: file, enclave: own, peers: peers, on: eventLoopGroup, registry: registry, logger: logger)
         let table = routes(
@@ -61,9 +60,12 @@ package enum Gateway {
                 address: settings.address, port: port, url: "\(scheme)://\(settings.shownAddress):\(port)",
                 gateway: gateway, eventLoopGroup: eventLoopGroup)
         }
+        let needs = NeedWatcher(
+            telling: approvals.webhook, enclave: own, peers: peers, audit: audit, expectedKey: settings.expectedKey)
+        let watches: [any Service] = approvals.services + (needs.map { [$0] } ?? [])
         let services: [any Service] =
             [network, reports, lock, enclave] + (audit.map { [$0] } ?? []) + budgets.behindListeners
-            + approvals.services + listeners
+            + watches + listeners
         guard let joining, let peers else { return services + [drain] }
         return services + fleetServices(settings, own, peers, registry, joining, budgets.freeze) + [drain]
             + budgets.first

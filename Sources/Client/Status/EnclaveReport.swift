@@ -30,10 +30,14 @@ package struct EnclaveReport: Sendable {
     package let memberChanges: UInt32
     /// What it signs, in words.
     package let rules: String?
+    /// When its rules end, in milliseconds since 1970.
+    package let rulesValidUntil: Int64?
     /// Whether it has budgets, a grant or a freeze to tell of.
     let hasRunToTell: Bool
     package let holdsGrant: Bool
     package let isFrozen: Bool
+    /// Whether it has the key, but its rules are missing, frozen or ended.
+    package let lacksRules: Bool
 
     init(_ body: JSONBody) throws(RequestError) {
         let keys = EnclaveInformation.keys
@@ -53,8 +57,10 @@ package struct EnclaveReport: Sendable {
         sharesReceived = try body[keys.received]
         memberChanges = try body[keys.memberChanges] ?? 0
         rules = try body[keys.rules].map(Self.rules)
+        rulesValidUntil = try body[keys.rules]?[RulesCalls.Status.keys.validUntil]
         let custody = try body[keys.rules]?[RulesCalls.Status.keys.grant]
         isFrozen = try body[keys.rules]?[RulesCalls.Status.keys.isFrozen] == true
+        lacksRules = try body[keys.rules]?[RulesCalls.Status.keys.signs] == "nothing"
         holdsGrant = custody == RunStatus.Custody.held.rawValue
         hasRunToTell = custody != nil || isFrozen
         let entry = EnclaveInformation.Entry.keys

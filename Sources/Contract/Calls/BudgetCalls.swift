@@ -72,7 +72,7 @@ package enum BudgetCalls {
         .post, "/budgets/challenge",
         "Lets the enclave expect the grant from a peer for 60 seconds, and gives its status.",
         body: .optional(.none), answer: .object(Fields(Fields(SignedText.Keys.keys).all + [mostBytes])),
-        reasons: [.wrongState, .grantInForce], roles: [.peer], needsEntry: false
+        reasons: [.wrongState, .grantInForce, .auditUnavailable], roles: [.peer], needsEntry: false
     )
 
     /// `POST /budgets/handover`.

@@ -43,9 +43,7 @@ final class BudgetRoutes: Sendable {
             },
             Route(BudgetCalls.offered) { [self] _ in .answer(list(adding: [])) },
             route(BudgetCalls.challenge) { [self] received in
-                guard handover?.isStopping != true else {
-                    throw RequestError(.busy, message: "This gateway is stopping.")
-                }
+                try await handover?.requireFitToHold()
                 let status = try await ask(.challenge, received)
                 return .json { object in
                     status.write(to: &object)

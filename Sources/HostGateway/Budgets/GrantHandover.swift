@@ -8,7 +8,8 @@ import Protocol
 import ServiceLifecycle
 import Synchronization
 
-/// Gives the enclave's grant to a peer when the gateway stops, so that a rolling update needs no member.
+/// Gives the enclave's grant to a peer when the gateway stops, or cannot write its audit log. So neither a rolling
+/// update nor one full disk needs a member.
 final class GrantHandover: Sendable {
     /// How long peers get to catch up with the rules, and to take a grant that is already dropped. Both
     /// waits fit into the five seconds that a gateway has to stop.
@@ -18,36 +19,77 @@ final class GrantHandover: Sendable {
 
     private let peers: Peers
     private let enclave: any JoiningEnclave
+    private let audit: AuditWriter?
     private let stops = Atomic(false)
 
-    init(peers: Peers, enclave: any JoiningEnclave) {
+    init(peers: Peers, enclave: any JoiningEnclave, audit: AuditWriter?) {
         self.peers = peers
         self.enclave = enclave
+        self.audit = audit
     }
 
-    /// A gateway that stops takes no grant.
-    var isStopping: Bool { stops.load(ordering: .relaxed) }
+    /// Refuses a grant that this instance could not spend.
+    func requireFitToHold() async throws {
+        guard !stops.load(ordering: .relaxed) else { throw RequestError(.busy, message: "This gateway is stopping.") }
+        guard await !lacksAuditLog() else { throw AuditWriter.unavailable }
+    }
 
-    /// Hands over when its turn to stop comes. It runs twice: at the signal, and after the ports have closed, for a
-    /// grant that was already on its way here.
-    struct AtShutdown: ServiceLifecycle.Service {
+    /// Only development signs without `AUDIT_FILE`.
+    private func lacksAuditLog() async -> Bool {
+        if let audit { return !audit.isWritable }
+        return (try? await information(within: .seconds(1)))?.mode == .production
+    }
+
+    /// Hands over whenever the audit log fails, and at the signal to stop. One task does both, so that the signal
+    /// cannot interrupt a grant on its way.
+    struct WhileServing: ServiceLifecycle.Service {
         let handover: GrantHandover
-        let isLastChance: Bool
+
+        func run() async {
+            while (try? await cancelWhenGracefulShutdown({ try await Task.sleep(for: .seconds(1)) })) != nil {
+                guard await handover.lacksAuditLog(), let own = try? await handover.information(within: .seconds(1))
+                else { continue }
+                _ = await handover.handOver(from: own)
+            }
+            guard !Task.isCancelled else { return }
+            handover.stops.store(true, ordering: .relaxed)
+            // A stalled enclave gets all but the last of the five seconds.
+            await handover.handOverAtStop(waiting: .seconds(4))
+        }
+    }
+
+    /// Tries again after the ports have closed, also for a grant that was already on its way here.
+    struct AfterServing: ServiceLifecycle.Service {
+        let handover: GrantHandover
 
         func run() async {
             guard (try? await gracefulShutdown()) != nil else { return }
-            handover.stops.store(true, ordering: .relaxed)
-            guard await !handover.handOver(), isLastChance else { return }
-            handover.peers.logger.warning("no peer can take the grant for the budgets; it ends with this enclave")
+            await handover.handOverAtStop(waiting: .seconds(1))
         }
     }
 
-    /// - Returns: false if the enclave still holds a grant.
-    private func handOver() async -> Bool {
-        let own = try? await withTimeLimit(.seconds(1)) { [enclave] in
+    private func information(within limit: Duration) async throws -> EnclaveInfo {
+        try await withTimeLimit(limit) { [enclave] in
             try await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier)
         }
-        guard let own, own.run?.grant != nil else { return true }
+    }
+
+    /// Each try warns, because the time to stop may end before the next one.
+    private func handOverAtStop(waiting limit: Duration) async {
+        let hint: Logger.Metadata = [
+            "hint": "leave the enclave running, and start its gateway again; or members run renclave budget grant"
+        ]
+        guard let own = try? await information(within: limit) else {
+            return peers.logger.warning(
+                "the enclave does not answer, so a grant that it may hold is not handed over", metadata: hint)
+        }
+        guard await !handOver(from: own) else { return }
+        peers.logger.warning("no peer can take the grant for the budgets; it ends with this enclave", metadata: hint)
+    }
+
+    /// - Returns: false if the enclave still holds a grant.
+    private func handOver(from own: EnclaveInfo) async -> Bool {
+        guard own.run?.grant != nil else { return true }
         return await peers.withClients(requestIdentifier: Self.identifier) { clients in
             for peer in await receivers(among: clients, for: own) {
                 guard let challenge = try? await peer.ask(BudgetCalls.challenge),
@@ -80,7 +122,7 @@ final class GrantHandover: Sendable {
 
     /// The grant now exists only in this message.
     private func deliver(_ handover: SignedText, to peer: PeerClient) async {
-        let end = ContinuousClock.now + Self.patience
+        let start = ContinuousClock.now
         var metadata: Logger.Metadata = ["peer": "\(peer.endpoint)"]
         repeat {
             do throws(JoinFailure.Cause) {
@@ -93,13 +135,15 @@ final class GrantHandover: Sendable {
             }
             return peers.logger.notice(
                 "handed the grant for the budgets to a peer", metadata: ["peer": "\(peer.endpoint)"])
-        } while await Self.pauses(before: end)
+        } while await Self.pauses(since: start)
         peers.logger.error(
             "the grant for the budgets was lost on its way; members run renclave budget grant", metadata: metadata)
     }
 
-    private static func pauses(before end: ContinuousClock.Instant) async -> Bool {
-        guard ContinuousClock.now < end else { return false }
+    /// A gateway that goes on serving tries for as long as the message is valid.
+    private static func pauses(since start: ContinuousClock.Instant) async -> Bool {
+        let limit = Task.isShuttingDownGracefully ? patience : .milliseconds(Limits.handoverMilliseconds)
+        guard ContinuousClock.now < start + limit else { return false }
         return (try? await Task.sleep(for: pause)) != nil
     }
 }

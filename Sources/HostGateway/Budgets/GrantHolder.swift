@@ -17,22 +17,15 @@ final class GrantHolder: ServiceLifecycle.Service {
         case answered(Answer)
         /// The grant has come to this instance meanwhile.
         case isHere
-        case nowhere
+        /// The grant probably exists, so the caller must ask again, and no approver is called.
+        case unavailable(RequestError)
+        case missing(MissingGrant)
     }
 
-    private typealias Report = (endpoint: PeerEndpoint, information: PeerInformation)
-
-    private enum Finding {
-        case peer(PeerEndpoint)
-        case here
-        /// An enclave waits for a handover.
-        case moving
-        case none
-    }
-
-    /// The longest wait for a handover, and the pause between two looks.
+    /// The longest wait for a handover or a silent peer.
     private static let patience = Duration.seconds(4)
-    private static let pause = Duration.milliseconds(20)
+    /// The pause between two looks doubles.
+    private static let pauses = Duration.milliseconds(20)...Duration.milliseconds(320)
 
     private let peers: Peers
     private let enclave: any JoiningEnclave
@@ -57,28 +50,51 @@ final class GrantHolder: ServiceLifecycle.Service {
     ///
     /// - Parameter mayReturn: whether this instance's enclave may get the call again.
     func pass(_ received: Received, _ call: Call, mayReturn: Bool) async -> Outcome {
-        if let holder = known.withLock({ $0 }), let answer = await answer(of: holder, to: received, call) {
+        if let holder = known.withLock({ $0 }), let answer = await answer(ofHolder: holder, to: received, call) {
             return .answered(answer)
         }
         known.withLock { $0 = nil }
         // The time begins here, because a holder that hangs may have taken longer than all of it.
         let end = ContinuousClock.now + Self.patience
+        var pause = Self.pauses.lowerBound
         var misses = 0
+        var outcome = Outcome.missing(.lost)
         repeat {
-            switch await find(received.requestIdentifier) {
+            let identifier = received.requestIdentifier
+            guard let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: identifier) else {
+                return .unavailable(RequestError(.enclaveUnavailable, message: "The enclave does not answer."))
+            }
+            let survey = await survey(from: own, identifier)
+            let place = survey.grantPlace(seenFrom: own)
+            switch place {
+            case .here: return mayReturn ? .isHere : .unavailable(.grantMoves)
             case .peer(let holder):
-                if let answer = await answer(of: holder, to: received, call) {
+                if let answer = await answer(ofHolder: holder, to: received, call) {
                     known.withLock { $0 = holder }
                     return .answered(answer)
                 }
-                try? await Task.sleep(for: Self.pause)
-            case .here: return mayReturn ? .isHere : .nowhere
-            case .moving: try? await Task.sleep(for: Self.pause)
-            // The peers are not asked at the same instant, so one round can miss a grant that moves.
-            case .none: misses += 1
+                outcome = .unavailable(.cannotSign(holder: holder))
+            case .moving: outcome = .unavailable(.grantMoves)
+            case .perhapsAway(let peer): outcome = .unavailable(.grantMayBe(at: peer))
+            case .perhapsGone, .ended, .nowhere:
+                let missing: MissingGrant =
+                    if case .perhapsGone(let peer) = place { .perhapsAt(silentPeer: peer) } else { .lost }
+                // The peers are not asked at the same instant, so one round can miss a grant that moves.
+                misses += 1
+                if misses >= 2, !survey.missesEnclave { return .missing(missing) }
+                if case .missing = outcome { outcome = .missing(missing) }
             }
-        } while misses < 2 && ContinuousClock.now < end
-        return .nowhere
+            try? await Task.sleep(for: pause)
+            pause = min(pause * 2, Self.pauses.upperBound)
+        } while ContinuousClock.now < end
+        return outcome
+    }
+
+    /// A holder that cannot write its audit log is about to hand the grant over.
+    private func answer(ofHolder holder: PeerEndpoint, to received: Received, _ call: Call) async -> Answer? {
+        guard let answer = await answer(of: holder, to: received, call) else { return nil }
+        guard answer.status == .serviceUnavailable else { return answer }
+        return PeerAnswer.reason(Array(buffer: answer.body)) == Reason.auditUnavailable.rawValue ? nil : answer
     }
 
     private func client(_ endpoint: PeerEndpoint, _ requestIdentifier: String) -> PeerClient {
@@ -104,20 +120,9 @@ final class GrantHolder: ServiceLifecycle.Service {
         return answer
     }
 
-    private func find(_ requestIdentifier: String) async -> Finding {
-        guard let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: requestIdentifier) else {
-            return .none
-        }
-        guard own.run?.custody != .held else { return .here }
+    private func survey(from own: EnclaveInfo, _ requestIdentifier: String) async -> FleetSurvey {
+        guard own.run?.custody != .held else { return FleetSurvey() }
         let clients = await peers.endpoints().map { client($0, requestIdentifier) }
-        let found: [Report] = await clients.collect(until: { $0.information.custody == .held }) { peer -> Report? in
-            guard let information = try? await peer.information(), information.fingerprint == own.quorum?.fingerprint
-            else { return nil }
-            return (peer.endpoint, information)
-        }
-        if let holder = found.first(where: { $0.information.custody == .held }) {
-            return holder.information.enclaveIdentifier == own.enclaveIdentifier ? .here : .peer(holder.endpoint)
-        }
-        return own.run?.custody == .expected || found.contains { $0.information.custody == .expected } ? .moving : .none
+        return await FleetSurvey(asking: clients, peers.attendance, key: own.quorum?.fingerprint, endsAtHolder: true)
     }
 }

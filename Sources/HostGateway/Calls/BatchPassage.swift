@@ -33,19 +33,19 @@ struct BatchPassage: Sendable {
 
     private let passage: WalletPassage
     private let received: Received
+    /// Set once no peer can be asked for the grant.
+    private var missing: MissingGrant?
 
     init(_ passage: WalletPassage, _ received: Received) {
         self.passage = passage
         self.received = received
-    }
-
-    func step() throws -> Step {
-        try step(seeksGrant: passage.holder != nil || received.isPassed, isRepeat: false)
+        missing = passage.holder == nil && !received.isPassed ? .lost : nil
     }
 
     /// - Parameter isRepeat: whether the grant has come here since the enclave had this batch.
-    private func step(seeksGrant: Bool, isRepeat: Bool) throws -> Step {
-        try ask(stopsWithoutGrant: seeksGrant, repeats: nil) { outcome in
+    func step(isRepeat: Bool = false) throws -> Step {
+        let seeksGrant = missing == nil
+        return try ask(stopsWithoutGrant: seeksGrant, repeats: nil) { outcome in
             let result = try outcome.get()
             if let refusal = result.refusal {
                 guard seeksGrant, result.decision?.lacksGrant == true else { throw Refusal(refusal, result.decision) }
@@ -59,14 +59,29 @@ struct BatchPassage: Sendable {
         }
     }
 
-    private func answer(_ batch: BatchAnswer) -> Answer { batch.answer(requestIdentifier: received.requestIdentifier) }
+    private func answer(_ batch: BatchAnswer) -> Answer {
+        var batch = batch
+        for case (let place, .refused(let refusal)) in batch.parts.enumerated() {
+            if let missing {
+                batch.parts[place] = .refused(missing.explain(refusal))
+            } else if refusal.reason == Reason.noGrant.rawValue {
+                // The grant has left in the middle of the batch.
+                batch.parts[place] = .refused(Refusal(RequestError.grantMoves))
+            }
+        }
+        return batch.answer(requestIdentifier: received.requestIdentifier)
+    }
 
     private func stepToGrant(isRepeat: Bool) async -> Step {
         do {
-            switch await passage.holder?.pass(received, SignBatch.call, mayReturn: !isRepeat) {
+            switch await passage.holder?.pass(received, SignBatch.call, mayReturn: !isRepeat) ?? .missing(.lost) {
             case .answered(let answer): return .answer(answer)
-            case .isHere: return try step(seeksGrant: true, isRepeat: true)
-            case .nowhere, nil: return try step(seeksGrant: false, isRepeat: true)
+            case .isHere: return try step(isRepeat: true)
+            case .unavailable(let error): throw error
+            case .missing(let missing):
+                var withoutGrant = self
+                withoutGrant.missing = missing
+                return try withoutGrant.step()
             }
         } catch {
             return .outcome(.failure(error))

@@ -49,23 +49,27 @@ struct WalletPassage: Sendable {
     ) async -> Step {
         let (request, lacksGrant) = (result.refusal?.wanted?.request, result.decision?.lacksGrant == true)
         let isInInbox = !inbox.own.entries { $0.key == request?.key }.isEmpty
-        if lacksGrant, !isInInbox, let step = await stepToGrant(received, call, isRepeat: isRepeat) { return step }
-        guard let refusal = result.refusal, let request else { return .outcome(Result { try Answer(result) }) }
+        var missing = MissingGrant.lost
+        /// nil if no instance holds the grant.
+        func stepToGrant() async -> Step? {
+            guard !received.isPassed else { return .outcome(.failure(RequestError.notTheHolder)) }
+            switch await holder?.pass(received, call.declaration, mayReturn: !isRepeat) {
+            case .answered(let answer): return .answer(answer)
+            case .isHere: return try? step(received, call, isRepeat: true)
+            case .unavailable(let error): return .outcome(.failure(error))
+            case .missing(let found): missing = found
+            case nil: break
+            }
+            return nil
+        }
+        if lacksGrant, !isInInbox, let step = await stepToGrant() { return step }
+        guard let refusal = result.refusal else { return .outcome(Result { try Answer(result) }) }
+        guard let request else { return .outcome(.failure(missing.explain(Refusal(refusal, result.decision)))) }
         let view = await inbox.view(key: request.key, requestIdentifier: received.requestIdentifier)
         let waiting = WaitingCall(Refusal(refusal, result.decision), request, in: inbox, as: view, webhook: webhook)
         if let entry = waiting.approved { return await step(with: entry, of: waiting, received, call) }
-        if lacksGrant, isInInbox, let step = await stepToGrant(received, call, isRepeat: isRepeat) { return step }
-        return .outcome(.failure(await waiting.wait()))
-    }
-
-    /// nil if no instance holds the grant.
-    private func stepToGrant(_ received: Received, _ call: WalletRequest.Call, isRepeat: Bool) async -> Step? {
-        guard !received.isPassed else { return .outcome(.failure(RequestError.notTheHolder)) }
-        switch await holder?.pass(received, call.declaration, mayReturn: !isRepeat) {
-        case .answered(let answer): return .answer(answer)
-        case .isHere: return try? step(received, call, isRepeat: true)
-        case .nowhere, nil: return nil
-        }
+        if lacksGrant, isInInbox, let step = await stepToGrant() { return step }
+        return .outcome(.failure(missing.explain(await waiting.wait())))
     }
 
     /// Repeats a call with its approvals: here, or at the peer whose run they name.

@@ -64,6 +64,7 @@ final class FleetFollower: ServiceLifecycle.Service {
     /// The members come first, because they may have approved the rules.
     private func take(from peer: PeerClient, beyond own: EnclaveInfo) async throws {
         let theirs = try await peer.information()
+        peers.attendance.noteAnswer(of: peer.endpoint)
         guard theirs.phase == .applicationReady, theirs.fingerprint == own.quorum?.fingerprint else { return }
         if theirs.memberChanges > own.memberChanges ?? 0 { try await takeMembers(from: peer) }
         if theirs.isFrozen, own.run?.isFrozen != true || own.run?.rulesVersion ?? 0 < theirs.rulesVersion ?? 0 {

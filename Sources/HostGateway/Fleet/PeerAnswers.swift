@@ -18,6 +18,7 @@ struct PeerInformation: Equatable, Sendable {
     /// How often the members have changed, as far as the peer knows.
     let memberChanges: UInt32
     let rulesVersion: Int64?
+    private(set) var hasRulesInForce = false
     private(set) var isFrozen = false
     private(set) var custody: RunStatus.Custody?
 
@@ -38,6 +39,8 @@ struct PeerInformation: Equatable, Sendable {
                 enclaveIdentifier: try body[keys.identifier], phase: phase, fingerprint: try body[keys.fingerprint],
                 memberChanges: try body[keys.memberChanges] ?? 0,
                 rulesVersion: try rules?[RulesCalls.Status.keys.version])
+            information.hasRulesInForce =
+                try rules?[RulesCalls.Status.keys.signs] == RulesStatus.Signing.byRules.rawValue
             information.isFrozen = try rules?[RulesCalls.Status.keys.isFrozen] == true
             information.custody = try rules?[RulesCalls.Status.keys.grant].flatMap(RunStatus.Custody.init)
             return information
@@ -49,6 +52,7 @@ struct PeerInformation: Equatable, Sendable {
         self.init(
             enclaveIdentifier: info.enclaveIdentifier, phase: info.phase, fingerprint: info.quorum?.fingerprint,
             memberChanges: info.memberChanges ?? 0, rulesVersion: info.rules?.version.map { Int64(clamping: $0) })
+        hasRulesInForce = info.rules?.signs == .byRules
         isFrozen = info.run?.isFrozen == true
         custody = info.run?.custody
     }

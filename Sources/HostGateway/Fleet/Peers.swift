@@ -13,6 +13,7 @@ struct Peers: Sendable {
     let patience: PeerClient.Patience
     let eventLoopGroup: any EventLoopGroup
     let logger: Logger
+    let attendance = PeerAttendance()
 
     init(_ settings: GatewaySettings, eventLoopGroup: any EventLoopGroup, logger: Logger) {
         directory = PeerDirectory(peers: settings.peers, resolver: SystemResolver())

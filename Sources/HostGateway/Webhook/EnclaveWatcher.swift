@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Glibc
 import Protocol
 import ServiceLifecycle
 import Synchronization
@@ -20,7 +19,6 @@ final class EnclaveWatcher: ServiceLifecycle.Service {
     private let webhook: Webhook?
     private let pages: PinnedOrigins
     private let seen: Mutex<Seen>
-    private let host = EnclaveWatcher.hostName()
 
     /// - Parameter hadKey: whether an enclave had the key before this gateway started.
     init(enclave: any JoiningEnclave, webhook: Webhook?, pages: PinnedOrigins, hadKey: Bool) {
@@ -40,12 +38,12 @@ final class EnclaveWatcher: ServiceLifecycle.Service {
         let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: "watcher")
         if let origins = info?.rules?.approving?.origins { pages.replace(with: origins) }
         guard let webhook, !Task.isCancelled else { return }
-        if hasLostKey(info) { webhook.send(.lostKey(on: host)) }
+        if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }
         let run = info.run
         let isFrozen = run?.isFrozen == true
         let wasFrozen = seen.withLock { exchange(&$0.isFrozen, with: isFrozen) }
-        if let run, isFrozen, !wasFrozen { webhook.send(.frozen(version: run.rulesVersion, on: host)) }
+        if let run, isFrozen, !wasFrozen { webhook.send(.frozen(version: run.rulesVersion, on: webhook.host)) }
         for budget in run?.budgets ?? [] {
             guard let left = budget.left, let share = budget.spentShare else { continue }
             webhook.note(budget: budget.name, left: left, share >= 1 ? .spent : share > 0.8 ? .low : .plenty)
@@ -65,12 +63,5 @@ final class EnclaveWatcher: ServiceLifecycle.Service {
             guard let before = exchange(&seen.withKey, with: now) else { return false }
             return before.isEmpty ? now == nil : before != now
         }
-    }
-
-    private static func hostName() -> String {
-        var name = [CChar](repeating: 0, count: 256)
-        // The buffer has room for the count.
-        _ = unsafe gethostname(&name, name.count - 1)
-        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import CTokenHash
+import Glibc
 import HTTPClient
 import Logging
 import NIOCore
@@ -33,6 +34,8 @@ final class Webhook: ServiceLifecycle.Service {
         var due = ContinuousClock.now
     }
 
+    /// This machine's name, for events about its instance.
+    let host = Webhook.hostName()
     private let settings: WebhookSettings
     private let target: WebhookSettings.Target
     private let http: HTTPClient
@@ -72,6 +75,13 @@ final class Webhook: ServiceLifecycle.Service {
         wake.continuation.yield()
     }
 
+    private static func hostName() -> String {
+        var name = [CChar](repeating: 0, count: 256)
+        // The buffer has room for the count.
+        _ = unsafe gethostname(&name, name.count - 1)
+        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    }
+
     // MARK: Budgets
 
     /// Tells of a budget that has become shorter. One that hovers around a level is told once in ten minutes.
@@ -109,6 +119,10 @@ final class Webhook: ServiceLifecycle.Service {
             }
         }
         http.closeIdleConnections()
+        let dropped = waiting.withLock { $0.count }
+        if dropped > 0 {
+            logger.warning("stopped with events that WEBHOOK_URL has not taken", metadata: ["count": "\(dropped)"])
+        }
     }
 
     private func attempt(_ event: WebhookEvent) async {

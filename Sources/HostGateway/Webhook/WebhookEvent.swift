@@ -112,7 +112,29 @@ extension WebhookEvent {
             "enclave.lost_key",
             lines: [
                 "The enclave on \(host) has lost its key.",
-                "Unless a peer gives it back, members must run renclave unlock.",
+                "If it runs again and no peer has the key, another event says what to do.",
+            ],
+            data: ["host": .string(host)])
+    }
+
+    static func membersNeeded(_ need: MembersNeed, on host: String) -> WebhookEvent {
+        WebhookEvent(
+            "members.needed", lines: ["On \(host), members are needed.", need.words],
+            data: ["host": .string(host), "cause": .string(need.rawValue), "command": .string(need.command)])
+    }
+
+    static func rulesEnding(_ ending: RulesEnding, on host: String) -> WebhookEvent {
+        WebhookEvent(
+            "rules.ending", lines: [ending.warning],
+            data: ["host": .string(host), "valid_until_ms": .number(ending.end.milliseconds)])
+    }
+
+    static func auditUnwritable(on host: String) -> WebhookEvent {
+        WebhookEvent(
+            "audit.unwritable",
+            lines: [
+                "The gateway on \(host) cannot write its audit log, so this instance signs nothing.",
+                "Its log has the cause, such as a full disk.",
             ],
             data: ["host": .string(host)])
     }

@@ -55,7 +55,7 @@ package struct WebhookSettings: Sendable {
     /// `WEBHOOK_URL`.
     package static let url = Setting<String>(
         name: "WEBHOOK_URL",
-        summary: "Where to post events: approvals, budgets that run out, a freeze, and a lost key",
+        summary: "Where to post events: approvals, budgets that run out, and whatever needs members",
         allowed: "a URL with http or https, without a user name", parse: { $0 })
     /// `WEBHOOK_SECRET_FILE`.
     package static let secret = Setting<String>(

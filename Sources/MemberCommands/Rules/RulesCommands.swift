@@ -6,6 +6,7 @@ import Chains
 import Client
 import Contract
 import Intent
+import Protocol
 import Quorum
 import Rules
 import TextFormats
@@ -112,6 +113,7 @@ struct RulesLoadCommand: MemberCommand {
         try json
             ? session.output.json(answer.json ?? "")
             : session.output.lines(["Version \(version) of the rules is in force."])
+        session.warnIfRulesEnd(at: file.rules.validUntil)
         if manifest != nil {
             try RulesMemory(quorumKey: file.rules.quorumKey, in: session).rememberInForce(approved, in: session)
         }
@@ -146,12 +148,20 @@ struct RulesShowCommand: MemberCommand {
             )
         }
         guard let document else {
+            let standing = try await GatewayClient.withClient(of: address, in: session) {
+                try await EnclaveStanding.ask($0)
+            }
+            guard standing.phase == .applicationReady else {
+                throw CommandFailure.failed(
+                    "The enclave is locked, so it holds no rules.", hint: "Members run renclave unlock FILE.quorum.")
+            }
             throw CommandFailure.failed("The enclave holds no rules.", hint: "Run renclave rules load FILE.")
         }
         let rules = try CommandFailure.explaining { try SigningRules(Array(document.utf8)) }
         let valid = manifest.map { rules.valid(approvals, under: $0) } ?? approvals
         let rows = rules.words + [("Approved by", valid.map(\.memberAlias).joined(separator: ", "))]
         try json ? session.output.json(answer.json ?? "") : session.output.lines(LabelledLines(rows).lines)
+        session.warnIfRulesEnd(at: rules.validUntil)
         guard let manifest else {
             session.output.remark("Not verified: the approvals. Use --quorum.")
             return .done
@@ -175,6 +185,15 @@ struct RulesShowCommand: MemberCommand {
         }
         try memory.rememberInForce(ApprovedRules(rules, approvals: valid), in: session)
         return .done
+    }
+}
+
+extension CommandSession {
+    /// Warns of rules that end soon.
+    ///
+    /// - Parameter end: milliseconds since 1970.
+    func warnIfRulesEnd(at end: Int64) {
+        if let ending = RulesEnding(validUntil: end, now: clock()) { output.remark("Warning: \(ending.warning)") }
     }
 }
 

@@ -95,6 +95,8 @@ struct StatusCommand: MemberCommand {
         } else {
             try session.output.lines(FleetTable(fleet).lines)
         }
+        let ends = fleet.members.compactMap { $0.status?.enclave?.rulesValidUntil }
+        if let end = ends.max() { session.warnIfRulesEnd(at: end) }
         return fleet.isSound ? .done : .failed
     }
 

@@ -60,7 +60,7 @@ struct StatusPage {
         return rows.lines
     }
 
-    /// What brings the enclave to its key; nil if it has the key.
+    /// What brings the enclave to its key and its rules; nil if it has both.
     private static func next(_ enclave: EnclaveReport) -> String? {
         switch Phase(rawValue: enclave.state) {
         case .waitingForBootInstruction:
@@ -68,6 +68,8 @@ struct StatusPage {
         case .waitingForQuorumShards: "members run renclave unlock FILE.quorum"
         case .waitingForForwardedKey: "renclave forward copies the key from another enclave"
         case .unrecoverableError: "restart the enclave, then load the key again"
+        case .applicationReady where enclave.lacksRules:
+            "members run renclave rules approve FILE, then renclave rules load FILE"
         case .genesisBooted, .quorumKeyProvisioned, .applicationReady, nil: nil
         }
     }

@@ -31,6 +31,8 @@ class Receiver(JSONServer):
     def answer(self, _method, path, headers, body):
         assert path == "/hooks/secret-path?a=1"
         event = Webhook(SECRET).verify(body, dict(headers))
+        if event["type"] == "members.needed":  # it comes if a test is slow to load its rules
+            return 200, b""
         self.attempts.append((headers["webhook-id"], event["type"]))
         self.is_open.wait(PATIENCE)
         if self.statuses:

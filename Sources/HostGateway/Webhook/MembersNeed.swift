@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+
+/// A state that stops payments, and that only members can end. The raw value is the `cause` in the event.
+enum MembersNeed: String, Sendable {
+    case locked
+    case noRules = "no_rules"
+    case rulesEnded = "rules_ended"
+    case frozen
+    case noGrant = "no_grant"
+    case grantEnded = "grant_ended"
+
+    /// What one look at the fleet shows.
+    enum Finding: Equatable, Sendable {
+        case needed(MembersNeed)
+        case notNeeded
+        /// It depends on a process that does not answer, or on a handover.
+        case unknown
+    }
+
+    /// What an instance lacks, unless a peer makes up for it.
+    static func find(at own: EnclaveInfo, in fleet: FleetSurvey) -> Finding {
+        guard own.phase == .applicationReady else {
+            guard fleet.ready.isEmpty else { return .notNeeded }
+            return fleet.away.isEmpty ? .needed(.locked) : .unknown
+        }
+        guard let rules = own.rules else { return .notNeeded }
+        let run = own.run
+        if rules.signs == .nothing {
+            let versions = fleet.ready.values.filter(\.hasRulesInForce).compactMap(\.rulesVersion)
+            if versions.contains(where: { $0 >= rules.lowestVersion ?? 0 }) { return .notNeeded }
+            if run?.isFrozen == true { return .needed(.frozen) }
+            return .needed(rules.version == nil ? .noRules : .rulesEnded)
+        }
+        guard let run, !run.budgets.isEmpty else { return .notNeeded }
+        return switch fleet.grantPlace(seenFrom: own) {
+        case .here, .peer: .notNeeded
+        case .moving, .perhapsAway: .unknown
+        case .ended: .needed(.grantEnded)
+        case .nowhere, .perhapsGone: .needed(.noGrant)
+        }
+    }
+
+    /// What each member runs.
+    var command: String {
+        switch self {
+        case .locked: "renclave unlock"
+        case .noRules, .rulesEnded, .frozen: "renclave rules approve"
+        case .noGrant, .grantEnded: "renclave budget grant"
+        }
+    }
+
+    /// The cause and the way out.
+    var words: String {
+        let load = "\(command) and renclave rules load"
+        return switch self {
+        case .locked: "The enclave is locked, and no peer has the key. Run \(command)."
+        case .noRules: "The enclave holds no rules. Run \(load)."
+        case .rulesEnded: "The rules have ended. Give them a higher version and a later end, then run \(load)."
+        case .frozen: "The rules are frozen. Remove the cause, raise their version, then run \(load)."
+        case .noGrant:
+            "No enclave that answers holds the grant for the budgets. Unless its holder comes back, run \(command)."
+        case .grantEnded: "The grant for the budgets has ended. Run \(command)."
+        }
+    }
+}

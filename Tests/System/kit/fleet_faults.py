@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Instances that share a budget and post their events, and faults for them."""
+
+import contextlib
+import datetime
+import json
+import resource
+import signal
+from collections.abc import Iterator
+
+from budget_trial import PAYOUTS, load
+from instances import Instance, wait_until
+from json_servers import JSONServer
+from rules_trial import Members, information
+from wallet_trial import Trial
+
+
+class Events(JSONServer):
+    """Keeps each event once, with the name of the instance that posted it."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._events: dict[str, dict] = {}
+
+    def answer(self, _method: str, path: str, headers: dict, body: bytes) -> tuple[int, bytes]:
+        self._events[headers["webhook-id"]] = json.loads(body) | {"from": path[1:]}
+        return 200, b""
+
+    def of(self, kind: str) -> list[dict]:
+        return [event for event in [*self._events.values()] if event["type"] == kind]
+
+    def wait(self, kind: str, **data: str) -> dict:
+        """The first event of this type with these data."""
+        def found() -> list[dict]:
+            return [event for event in self.of(kind) if data.items() <= event["data"].items()]
+
+        wait_until(f"the event {kind} {data}", found, 0.05)
+        return found()[0]
+
+
+class BudgetFleet:
+    """The first instance holds the grant. It and the rules last `seconds`. Events begin when the fleet can pay."""
+
+    def __init__(self, trial: Trial, stack: contextlib.ExitStack, count: int, *more_rules: dict,
+                 seconds: int = 10**8) -> None:
+        self.events = stack.enter_context(Events().running())
+        self.instances = [trial.instance(f"tee{place}", AUDIT_FILE=str(trial.folder / f"tee{place}.jsonl"))
+                          for place in range(count)]
+        first = stack.enter_context(self.instances[0].running())
+        trial.unlock(first)
+        self.members = Members(trial, first)
+        load(self.members, first, PAYOUTS, *more_rules, valid_until=after(seconds=seconds))
+        for each in self.instances:
+            each.settings |= {"PEERS": ",".join(peer.url for peer in self.instances),
+                              "EXPECTED_QUORUM_KEY": self.members.quorum_key,
+                              "WEBHOOK_URL": f"{self.events.url}/{each.name}"}
+        first.restart("gateway")
+        for each in self.instances[1:]:
+            stack.enter_context(each.running())
+
+
+def after(**span: float) -> str:
+    return f"{datetime.datetime.now(datetime.UTC) + datetime.timedelta(**span):%Y-%m-%dT%H:%M:%SZ}"
+
+
+def custody(instance: Instance) -> str | None:
+    return information(instance).get("rules", {}).get("grant")
+
+
+def fill_disk(instance: Instance) -> None:
+    """Its gateway can write to no file, until it restarts. It notices that at its next entry."""
+    resource.prlimit(instance.processes["gateway"].pid, resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
+
+
+@contextlib.contextmanager
+def stalled(instance: Instance, name: str) -> Iterator[None]:
+    process = instance.processes[name]
+    process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        process.send_signal(signal.SIGCONT)
