@@ -15,6 +15,7 @@ struct AptosTransaction: AccountTransaction {
     ]
 
     let owner: Address?
+    let chainID: ChainID?
     let fee: Fee
     private(set) var effects: Effects
     let order: [Detail]
@@ -22,7 +23,6 @@ struct AptosTransaction: AccountTransaction {
     let fixedBytes: [UInt8]?
 
     var publicKey: [UInt8]? { nil }
-    var chainID: ChainID? { nil }
 
     init(bytes: [UInt8]) throws {
         var reader = TransactionReader(bytes)
@@ -35,7 +35,8 @@ struct AptosTransaction: AccountTransaction {
             Detail("Sequence", "\(sequence)"), Detail("Expires", "\(try reader.number(UInt64.self)) s after 1970"),
         ]
         let network = try reader.byte()
-        effects.details += [Detail(ofFee: "Gas", "\(gas) at \(price) octas"), Detail("Network id", "\(network)")]
+        chainID = .number(Amount(UInt64(network)))
+        effects.details.append(Detail(ofFee: "Gas", "\(gas) at \(price) octas"))
         fixedBytes = bytes.prefix(32) + content + [network]
         // A key and a signature of Ed25519, with their lengths.
         guard reader.rest.count != 99 || !reader.rest.starts(with: [0, 32]) else { throw RequestError.alreadySigned() }

@@ -16,8 +16,10 @@ struct StellarContent {
     init(_ reader: inout TransactionReader, source: Address) throws {
         let sequence = try reader.bigEndian(UInt64.self)
         let hasFurtherConditions = reader.rest.starts(with: [0, 0, 0, 2])
-        order = [Detail("Sequence", "\(sequence)")] + (try Self.conditions(&reader))
+        let conditions = try Self.conditions(&reader)
+        order = [Detail("Sequence", "\(sequence)")] + conditions.details
         afterOrder = hasFurtherConditions ? nil : reader.rest
+        if let lowest = conditions.lowestSequence { addJump(from: lowest, to: sequence) }
         let memo = try reader.part("the memo", Self.memo)
         let count = try reader.bigEndian(UInt32.self)
         guard (1...100).contains(count) else {
@@ -53,6 +55,16 @@ struct StellarContent {
         _ = try reader.choice("extension", among: 0...0)
     }
 
+    /// With `minSeqNum`, any higher sequence is valid and becomes the account's, as by BumpSequence. None follows
+    /// 2^63 - 1, and such an account cannot be merged either.
+    private mutating func addJump(from lowest: UInt64, to sequence: UInt64) {
+        let isNext = sequence > lowest && sequence - lowest == 1
+        guard !isNext else { return }
+        effects.unread(
+            Detail("minSeqNum", "\(lowest)"),
+            why: "with minSeqNum, the account's sequence jumps to \(sequence); a high one locks the account for good")
+    }
+
     private mutating func add(_ operation: StellarOperation, place: String, bytes: [UInt8]) throws {
         switch operation {
         case .pay(let money, let receiver, let remark):
@@ -61,28 +73,33 @@ struct StellarContent {
             effects.trades = true
             try effects.pay(most, to: receiver, place: place, remark: ", at most, for at least \(least)")
         case .trust(let limit): effects.actions.append(.trust(limit, warning: nil))
-        case .handOver(let target, let words):
+        case .handOver(let target, let words, let hasOtherSettings):
             effects.details.append(Detail(place, data: bytes))
             effects.handOver(to: target, words)
+            if hasOtherSettings { effects.unreadSettings(in: place) }
         case .unread(let type): effects.unread("\(place), of type \(type),", bytes)
         }
     }
 
-    private static func conditions(_ reader: inout TransactionReader) throws -> [Detail] {
+    private static func conditions(
+        _ reader: inout TransactionReader
+    ) throws -> (details: [Detail], lowestSequence: UInt64?) {
         func times(_ reader: inout TransactionReader) throws -> Detail {
             let (start, end) = (try reader.bigEndian(UInt64.self), try reader.bigEndian(UInt64.self))
             return Detail(
                 "Valid", end == 0 ? "from \(start) s after 1970, without end" : "from \(start) to \(end) s after 1970")
         }
         let kind = try reader.choice("kind of preconditions", among: 0...2)
-        guard kind == 2 else { return kind == 0 ? [] : [try times(&reader)] }
+        guard kind == 2 else { return (kind == 0 ? [] : [try times(&reader)], nil) }
         let valid = try reader.optional(times)
         // Bounds of ledgers, the lowest sequence, its age in seconds and in ledgers, and further signers.
-        let (_, others) = try reader.recording { reader in
-            _ = try (reader.optional { try $0.take(8) }, reader.optional { try $0.take(8) }, reader.take(12))
-            _ = try reader.array(atMost: 2) { try $0.signerKey() }
+        let (lowest, others) = try reader.recording { reader -> UInt64? in
+            _ = try reader.optional { try $0.take(8) }
+            let lowest = try reader.optional { try $0.bigEndian(UInt64.self) }
+            _ = try (reader.take(12), reader.array(atMost: 2) { try $0.signerKey() })
+            return lowest
         }
-        return [valid, Detail("Conditions", data: others)].compactMap(\.self)
+        return ([valid, Detail("Conditions", data: others)].compactMap(\.self), lowest)
     }
 
     /// A hash stands in hexadecimal digits, which are more than a text can have.

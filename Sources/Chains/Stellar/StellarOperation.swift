@@ -9,7 +9,7 @@ enum StellarOperation {
     case pay(Money, to: Address, remark: Wording)
     case trade(most: Money, to: Address, least: Money)
     case trust(limit: Money)
-    case handOver(to: Address?, Wording)
+    case handOver(to: Address?, Wording, hasOtherSettings: Bool)
     case unread(type: UInt32)
 
     /// Such an operation is the only one of its transaction.
@@ -43,7 +43,7 @@ enum StellarOperation {
             self = .unread(type: type)
         case 8: // AccountMerge
             let heir = try reader.muxedAccount()
-            self = .handOver(to: heir, "deletes the account, and gives its XLM to \(heir)")
+            self = .handOver(to: heir, "deletes the account, and gives its XLM to \(heir)", hasOtherSettings: false)
         default:
             try reader.skipOperation(type: type)
             self = .unread(type: type)
@@ -55,16 +55,19 @@ enum StellarOperation {
         func numbers(_ count: Int) throws -> [[UInt8]?] {
             try reader.list(count) { try $0.optional { try $0.take(4) } }
         }
-        _ = try (reader.optional { try $0.stellarAccount() }, numbers(2))
+        let inflationReceiver = try reader.optional { try $0.stellarAccount() }
+        let changesFlags = try numbers(2).contains { $0 != nil }
         // The master key's weight, and the three thresholds.
         let changesWeights = try numbers(4).contains { $0 != nil }
-        _ = try reader.optional { try $0.opaque(atMost: 32) }
+        let homeDomain = try reader.optional { try $0.opaque(atMost: 32) }
+        let hasOthers = inflationReceiver != nil || changesFlags || homeDomain != nil
         let signer = try reader.optional { (key: try $0.signerKey(), weight: try $0.bigEndian(UInt32.self)) }
         if !changesWeights, let signer, let key = signer.key {
-            return .handOver(to: key, "makes \(key) a signer of the account, with the weight \(signer.weight)")
+            let words: Wording = "makes \(key) a signer of the account, with the weight \(signer.weight)"
+            return .handOver(to: key, words, hasOtherSettings: hasOthers)
         }
-        return changesWeights || signer != nil
-            ? .handOver(to: nil, "changes the account's signers or their weights") : nil
+        guard changesWeights || signer != nil else { return nil }
+        return .handOver(to: nil, "changes the account's signers or their weights", hasOtherSettings: hasOthers)
     }
 }
 

@@ -9,6 +9,7 @@ import Wallets
 
 /// An envelope without signatures.
 struct StellarTransaction: AccountTransaction {
+    private static let versionZero: UInt32 = 0
     private static let plain: UInt32 = 2
     private static let feeBump: UInt32 = 5
     /// The length of an empty list.
@@ -30,6 +31,11 @@ struct StellarTransaction: AccountTransaction {
     init(bytes: [UInt8], passphrase: String) throws {
         var reader = TransactionReader(bytes)
         let type = try reader.bigEndian(UInt32.self)
+        guard type != Self.versionZero else {
+            throw RequestError.malformed(
+                "is an envelope of version 0",
+                hint: "put the bytes 00 00 00 02 before it: that is the same transaction in version 1")
+        }
         guard type == Self.plain || type == Self.feeBump else { throw RequestError.unknown("type of envelope", type) }
         let sender: [UInt8]
         (source, sender) = try reader.recording { try $0.sourceAccount() }

@@ -36,12 +36,17 @@ struct SuiProgram {
     func effects(bytes: [UInt8]) throws -> Effects {
         if let payments = try payments() { return payments }
         var effects = Effects()
-        var changesAliases = false
+        var callsOfAliases = 0
         for case .call(let function) in commands {
             effects.details.append(Detail("Function", text: Array(function.text.utf8)))
-            if function.package == .move(system: 2), function.module == "address_alias" { changesAliases = true }
+            if function.package == .move(system: 2), function.module == "address_alias" { callsOfAliases += 1 }
         }
-        effects.unread("a program with more than plain payments of SUI", bytes, handsOver: changesAliases)
+        if callsOfAliases == commands.count {
+            effects.details.append(Detail("Program", data: bytes))
+            effects.handOver(to: nil, "changes the aliases that can sign for the address")
+            return effects
+        }
+        effects.unread("a program with more than plain payments of SUI", bytes, handsOver: callsOfAliases > 0)
         return effects
     }
 

@@ -28,10 +28,18 @@ struct TronContract {
             case .unDelegateResource: "UnDelegateResource"
             }
         }
-
-        /// In sun, beyond bandwidth and energy. A payment can create its receiver's account.
-        var price: UInt64 { [.transfer: 1_100_000, .accountPermissionUpdate: 100_000_000][self] ?? 0 }
     }
+
+    /// What a type burns beyond bandwidth and energy, in sun, whether it is read or not.
+    private static let prices: [UInt64: UInt64] = [
+        0: 1_100_000, // AccountCreate
+        1: 1_100_000, // Transfer, which can create its receiver's account
+        2: 1_100_000, // TransferAsset, which can too
+        5: 9_999_000_000, // WitnessCreate
+        6: 1_024_000_000, // AssetIssue
+        41: 1_024_000_000, // ExchangeCreate
+        46: 100_000_000, // AccountPermissionUpdate
+    ]
 
     /// TransferAsset, AccountUpdate and SetAccountId. All others begin with their owner.
     private static let typesWithOwnerSecond: Set<UInt64> = [2, 10, 19]
@@ -54,7 +62,7 @@ struct TronContract {
         var message = try ProtobufMessage(value, name: kind.map { "\($0.name)Contract" } ?? "its contract")
         owner = try message.address(Self.typesWithOwnerSecond.contains(type) ? 2 : 1, "owner_address")
         self.permission = permission
-        price = kind?.price ?? 0
+        price = Self.prices[type, default: 0]
         if let kind {
             try read(kind, &message, value)
             try message.requireNoOther()

@@ -13,7 +13,7 @@ struct XRPEffects {
     }
 
     /// The flags that change nothing of what is counted.
-    private enum Harmless {
+    enum Harmless {
         static let always: UInt64 = 0x8000_0000
         /// No direct path, partial payment, and a limit of quality.
         static let ofPayment: UInt64 = 0x7_0000
@@ -34,7 +34,7 @@ struct XRPEffects {
         let flags = (object.number(2) ?? 0) & ~Harmless.always
         let attachments = try attachments(object.take(15, 9)?.inner ?? [])
         var tag: UInt64?
-        effects.details += object.details(ofNumbers: [1: "Network id", 3: "Source tag"])
+        effects.details += object.details(ofNumbers: [3: "Source tag"])
         if flags != 0 { effects.details.append(Detail("Flags", "0x\(String(flags, radix: 16))")) }
         switch Kind(rawValue: type) {
         case .payment:
@@ -46,6 +46,7 @@ struct XRPEffects {
             if let handOver = try XRPHandOver(fields) {
                 effects.details.append(Detail("Transaction", data: bytes))
                 effects.handOver(to: handOver.target, handOver.words)
+                if handOver.hasOtherSettings { effects.unreadSettings(in: "the AccountSet") }
             } else {
                 let batch = object.take(15, 30)?.inner ?? []
                 let handOvers = try batch.compactMap { try XRPHandOver(XRPObject($0.inner)) }

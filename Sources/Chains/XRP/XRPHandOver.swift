@@ -48,11 +48,14 @@ struct XRPHandOver {
 
     /// Disabling the master key, and naming who may mint for the account.
     private static let settingsOfPower: Set<UInt64> = [4, 10]
+    private static let minter = Key(8, 9)
 
     /// Who gets the account, if that is a single address.
     let target: Address?
     /// Completes "It …".
     let words: Wording
+    /// Whether an AccountSet also changes what has nothing to do with signing.
+    private(set) var hasOtherSettings = false
 
     /// nil if the transaction does not hand over the account.
     init?(_ fields: XRPObject) throws {
@@ -86,6 +89,11 @@ struct XRPHandOver {
             guard !Self.settingsOfPower.isDisjoint(with: settings) else { return nil }
             target = nil
             words = "changes whether the master key signs, or who may mint for the account"
+            let otherFields = kind.format.fields.map { Key($0.0, $0.1) }.filter { $0 != Self.minter }
+            let flags = (object.number(2) ?? 0) & ~XRPEffects.Harmless.always
+            hasOtherSettings =
+                flags != 0 || !Self.settingsOfPower.isSuperset(of: settings)
+                || object.rest.contains { otherFields.contains($0.key) }
         }
         try fields.requireOnly(Self.commonFields + kind.format.fields, in: kind.format.name)
     }

@@ -17,6 +17,8 @@ struct XRPTransaction: AccountTransaction {
 
     let owner: Address?
     let publicKey: [UInt8]?
+    /// The `NetworkID`. Networks with an id up to 1024, such as the main one, reject that field.
+    let chainID: ChainID?
     let fee: Fee
     let effects: Effects
     let order: [Detail]
@@ -24,7 +26,6 @@ struct XRPTransaction: AccountTransaction {
     /// Without `SigningPubKey`, which clients leave empty, and the signer fills in.
     private let fields: [XRPField]
 
-    var chainID: ChainID? { nil }
     var payload: [UInt8] { fields.flatMap(\.encoded) }
 
     init(bytes: [UInt8]) throws {
@@ -50,6 +51,7 @@ struct XRPTransaction: AccountTransaction {
             + object.details(ofNumbers: [41: "Ticket", 27: "Last ledger"])
             + [object.take(5, 9)].compactMap { $0.map { Detail("Follows", data: $0.value) } }
         let fixed = object.rest.flatMap(\.encoded)
+        chainID = object.number(1).map { .number(Amount($0)) }
         effects = try XRPEffects(object, of: account, bytes: fixed).effects
         fixedBytes = account.bytes + fixed
     }

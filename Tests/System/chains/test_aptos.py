@@ -13,7 +13,6 @@ from chain_trial import (
     UNREAD,
     action,
     compare_random,
-    if_known,
     number,
     refuses,
     refuses_every_part,
@@ -95,7 +94,7 @@ def decode(_account, transaction):
     call = raw.payload.value
     name = isinstance(call, EntryFunction) and f"{call.module}::{call.function}".removeprefix("0x1::")
     actions = payments(name, call) if name in TRANSFERS else [action("delegate") if name in HANDOVERS else UNREAD]
-    return {"from": long_form(raw.sender), "chain_id": if_known(raw.chain_id), "actions": actions,
+    return {"from": long_form(raw.sender), "chain_id": raw.chain_id, "actions": actions,
             "fee": raw.max_gas_amount * raw.gas_unit_price}
 
 
@@ -129,7 +128,7 @@ NEWER = {
     "higher limits by a named pool": ("040001" + TRANSFER + "0100000102" + USDC[2:] + FACTORS, ["pay", "unread"]),
     "the second configuration of a multisig account": ("040001" + TRANSFER + "0101" + USDC[2:] + "0000", ["unread"]),
     "a script of a multisig account": ("03" + USDC[2:] + "0101" + "01aa0000", ["unread"]),
-    "a new owner of a multisig account": ("03" + USDC[2:] + "0100" + ADD_OWNER, ["delegate"]),
+    "a new owner of a multisig account": ("03" + USDC[2:] + "0100" + ADD_OWNER, ["delegate", "unread"]),
     "arguments with a sign": ("00" + "01aa00" + SIGNED, ["unread"]),
     "types with a sign": ("02" + SWAP + "060c0d0e0f1011" + "00", ["unread"]),
     "the type of a function": ("02" + SWAP + "01" + "0b" + "0200020104" + "01020c" + "03" + "00", ["unread"])}

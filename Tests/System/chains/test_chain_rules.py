@@ -11,16 +11,18 @@ import aptos_account
 import cosmos_account
 import pytest
 import stellar_account
+import stellar_sdk
+import sui_account
 import tron_account
 import xrp_account
 from chain_trial import PHRASE
+from cosmpy.protos.cosmwasm.wasm.v1.tx_pb2 import MsgExecuteContract
 from instances import ROOT
 from rules_trial import entries
-from sui_account import SuiAccount
 
 ACCOUNTS = {account.chain: account for account in (
     tron_account.TronAccount(), xrp_account.XRPAccount(), stellar_account.StellarAccount(),
-    cosmos_account.CosmosAccount(), aptos_account.AptosAccount(), SuiAccount())}
+    cosmos_account.CosmosAccount(), aptos_account.AptosAccount(), sui_account.SuiAccount())}
 ANN, EXCHANGE, THIEF = ({chain: account.stranger(random.Random(seed)) for chain, account in ACCOUNTS.items()}
                         for seed in range(3))
 # The name and the decimals of the token with the symbol USD, and another token.
@@ -68,6 +70,7 @@ RULES = {
     "unread": [{"chain": chain, "allows": ["unread"], "approvals": 2}
                for chain in (*ACCOUNTS, "ethereum", "solana", "bitcoin_regtest")],
     "delegate": [{"chain": chain, "allows": ["delegate"], "approvals": 2} for chain in ACCOUNTS],
+    "both": [{"chain": chain, "allows": ["delegate", "unread"], "approvals": 2} for chain in ACCOUNTS],
     "method": [{"chain": "tron", "contract": EXCHANGE["tron"], "method": "deposit(address to,uint256 amount)",
                 "arguments": {"to": {"in": ["self"]}, "amount": {"max": "50 USD", "spends": "USD"}},
                 "max_fee": "20 TRX"}],
@@ -149,6 +152,48 @@ def test_a_payment_to_an_exchange_needs_its_memo(company, chain):
     company.sign(chain, account.payment(EXCHANGE[chain], 5, TOKENS[chain][0], memo="104577"))
     for to, memo in (EXCHANGE, "104578"), (EXCHANGE, ""), (ANN, "104577"):
         company.refuses(chain, account.payment(to[chain], 5, **{"memo": memo} if memo else {}))
+
+
+def test_a_payment_on_stellar_cannot_make_the_sequence_jump(company):
+    def payment(sequence, lowest):
+        builder = ACCOUNTS["stellar"].builder().set_min_sequence_number(lowest).set_min_sequence_age(1)
+        envelope = builder.append_payment_op(ANN["stellar"], stellar_account.XLM, "0.0000001").build()
+        envelope.transaction.sequence = sequence
+        return envelope.to_xdr()
+
+    company.load("named")
+    company.sign("stellar", payment(8, 7))
+    for sequence, lowest in (2**63 - 1, 0), (9, 7), (0, -1):
+        assert "locks the account for good" in company.refuses("stellar", payment(sequence, lowest))["error"]
+    company.load("unread")
+    company.sign_approved("stellar", payment(9, 7))
+
+
+def hand_overs_with_unread_parts():
+    xrp, stellar, cosmos, sui = (ACCOUNTS[chain] for chain in ("xrp", "stellar", "cosmos", "sui"))
+    inner = {"Account": xrp.address, "Fee": "0", "Flags": 2**30, "SigningPubKey": "", "Sequence": 8}
+    yield "xrp", xrp.transaction("Batch", Flags=0x10000, RawTransactions=[
+        {"RawTransaction": inner | {"TransactionType": "Payment", "Destination": THIEF["xrp"], "Amount": str(10**12)}},
+        {"RawTransaction": inner | {"TransactionType": "SetRegularKey"}}])
+    for more in {"SetFlag": 6}, {"Domain": "ab"}, {"Flags": 0x10000}:
+        yield "xrp", xrp.transaction("AccountSet", ClearFlag=10, **more)
+    signer = stellar_sdk.Signer.ed25519_public_key(ANN["stellar"], 1)
+    immutable = stellar_sdk.AuthorizationFlag.AUTHORIZATION_IMMUTABLE
+    for more in ({"set_flags": immutable}, {"clear_flags": immutable}, {"home_domain": "example.org"},
+                 {"inflation_dest": THIEF["stellar"]}, {"source": THIEF["stellar"]}):
+        yield "stellar", stellar.builder().append_set_options_op(signer=signer, **more).build().to_xdr()
+    yield "cosmos", cosmos.transaction(MsgExecuteContract(
+        sender=cosmos.address, msg=b"/cosmos.authz.v1beta1.MsgGrant", funds=[cosmos.coins(10**12)]))
+    program = sui_account.move_call(sui_account.ProgrammableTransactionBuilder(), "0x5::pool::drain")
+    yield "sui", sui.transaction(sui_account.move_call(program, "0x2::address_alias::enable"))
+
+
+@pytest.mark.parametrize("rules,says", [("delegate", "under unread"), ("unread", "needs delegate"), ("both", "approv")])
+def test_a_hand_over_with_unread_parts_needs_both_words(company, rules, says):
+    company.load(rules)
+    for chain, transaction in hand_overs_with_unread_parts():
+        reason = "approval_required" if rules == "both" else "not_permitted"
+        assert says in company.refuses(chain, transaction, reason)["error"]
 
 
 def test_the_memos_of_xrp_do_not_stand_for_the_tag(company):

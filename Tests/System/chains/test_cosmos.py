@@ -136,7 +136,7 @@ def actions_of(account, message):
         case authz.MsgGrant() | feegrant.MsgGrantAllowance():
             return [action("delegate", if_known(fields.grantee))]
         case authz.MsgExec(msgs=[inner]) | gov.MsgSubmitProposal(messages=[inner]):
-            return [each for each in actions_of(account, inner) if each["action"] == "delegate"] or [UNREAD]
+            return [each for each in actions_of(account, inner) if each["action"] == "delegate"] + [UNREAD]
     return [UNREAD]
 
 

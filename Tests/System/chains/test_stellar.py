@@ -178,6 +178,8 @@ def decode(account, transaction):
     if isinstance(parts, sdk.FeeBumpTransaction):
         return {"from": parts.fee_source.account_id, "fee": parts.fee, "actions": [UNREAD]}
     actions = [action_of(operation, parts.source.account_id) for operation in parts.operations]
+    if parts.preconditions and parts.preconditions.min_sequence_number not in (None, parts.sequence - 1):
+        actions.insert(0, UNREAD)
     return {"from": parts.source.account_id, "fee": parts.fee, "actions": actions + memos_of(parts.memo)}
 
 
@@ -233,6 +235,16 @@ BAD = bad_transactions()
 @pytest.mark.parametrize("name", BAD)
 def test_bad_input_is_refused_by_name(wallet, name):
     refuses(wallet, STELLAR, *BAD[name])
+
+
+def test_an_envelope_of_version_0_is_refused_with_a_hint_that_gives_the_same_transaction(wallet):
+    envelope = STELLAR.envelope(STELLAR.payment(FRIEND, 5))
+    envelope.transaction.v1 = False
+    old = envelope.to_xdr()
+    refusal = wallet.refuses("bad_transaction", "/sign", chain="stellar", transaction=old)
+    assert "version 0" in refusal["error"] and "00 00 00 02" in refusal["hint"]
+    signed = wallet.call("/sign", chain="stellar", transaction=to_base64(b"\0\0\0\2" + base64.b64decode(old)))
+    assert signed["transaction_id"] == envelope.hash_hex()
 
 
 def test_a_transaction_that_is_cut_anywhere_is_refused(wallet):

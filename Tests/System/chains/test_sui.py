@@ -88,9 +88,10 @@ def actions_of(program):
     def constant(argument):
         return bytes(program.Inputs[argument.value].value)
 
-    if any(command.enum_name == "MoveCall" and (command.value.Package, command.value.Module) == (
-            FRAMEWORK, "address_alias") for command in program.Command):
-        return [action("delegate")]
+    of_aliases = [command.enum_name == "MoveCall" and (command.value.Package, command.value.Module) == (
+        FRAMEWORK, "address_alias") for command in program.Command]
+    if any(of_aliases):
+        return [action("delegate")] + [UNREAD] * (not all(of_aliases))
     parts, actions = {}, []
     for place, command in enumerate(program.Command):
         if command.enum_name == "SplitCoin" and command.value.FromCoin.enum_name == "GasCoin":

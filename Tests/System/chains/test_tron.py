@@ -25,6 +25,8 @@ TRON, TRX = TronAccount(), 10**6
 FRIEND = TRON.stranger(random.Random(0))
 TOKEN_METHODS = {"transfer(address,uint256)": "pay", "approve(address,uint256)": "allow",
                  "transferFrom(address,address,uint256)": "pay"}
+PRICES = {"Transfer": 1_100_000, "TransferAsset": 1_100_000, "AccountCreate": 1_100_000, "WitnessCreate": 9999 * TRX,
+          "AssetIssue": 1024 * TRX, "ExchangeCreate": 1024 * TRX, "AccountPermissionUpdate": 100 * TRX}
 SELECTORS = {keccak256(method.encode())[:4]: method for method in TOKEN_METHODS}
 
 
@@ -121,7 +123,7 @@ def decode(account, transaction):
     fields = MESSAGES[kind].FromString(contract.parameter.value)
     owner = to_base58check_address(fields.owner_address)
     fee = (raw.fee_limit + 1000 * (len(account.whole(transaction, bytes(68))) + 64)
-           + {"TransferContract": 1_100_000, "AccountPermissionUpdateContract": 100 * TRX}.get(kind, 0)
+           + PRICES.get(kind.removesuffix("Contract"), 0)
            + TRX * bool(raw.data) + TRX * bool(contract.Permission_id))
     return {"from": owner, "fee": fee, "actions": actions_of(kind, fields, owner) + [memo(raw.data)] * bool(raw.data)}
 
@@ -130,6 +132,13 @@ def test_random_transactions_are_read_as_tronpy_reads_them_and_it_accepts_their_
     kinds = {transfer: 4, token_call: 5, other_call: 3, staking: 5, permissions: 1, other_contract: 2}
     assert compare_random(wallet, [TRON], kinds, decode) == {
         "pay", "allow", "call", "stake", "unstake", "delegate", "unread", "memo"}
+
+
+@pytest.mark.parametrize("kind", ["AccountCreate", "TransferAsset", "WitnessCreate", "AssetIssue", "ExchangeCreate"])
+def test_the_fee_of_an_unread_contract_has_the_price_of_its_type(wallet, kind):
+    transaction = TRON.transaction(TRON.contract(f"{kind}Contract"), fee_limit=0)
+    fee = wallet.call("/sign", chain="tron", transaction=transaction, dry_run=True)["intent"]["fee"]
+    assert PRICES[kind] < int(fee["amount"]) < PRICES[kind] + TRX
 
 
 def test_the_json_of_a_node_is_signed_by_its_bytes_whatever_else_it_says(wallet):

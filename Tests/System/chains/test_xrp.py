@@ -162,11 +162,26 @@ def action_of(fields):
     return UNREAD
 
 
+def does_more_than_hand_over(fields):
+    if fields["TransactionType"] != "AccountSet":
+        return fields["TransactionType"] == "Batch"
+    settings = {field["name"] for field in DEFINITIONS["TRANSACTION_FORMATS"]["AccountSet"]}
+    return bool(fields.keys() & settings - {"SetFlag", "ClearFlag", "NFTokenMinter"} or fields.get("Flags", 0) % 2**31
+                or {fields.get("SetFlag"), fields.get("ClearFlag")} - {DISABLE_MASTER, MINTER, None})
+
+
 def decode(_account, transaction):
     fields = binarycodec.decode(transaction)
     memos = [bytes.fromhex(each["Memo"]["MemoData"]) for each in fields.get("Memos", [])]
     memos += [str(fields["DestinationTag"])] if "DestinationTag" in fields else []
-    return {"from": fields["Account"], "fee": fields["Fee"], "actions": [action_of(fields), *map(memo, memos)]}
+    rest = [UNREAD] * (hands_over(fields) and does_more_than_hand_over(fields))
+    return {"from": fields["Account"], "fee": fields["Fee"], "chain_id": fields.get("NetworkID"),
+            "actions": [action_of(fields), *rest, *map(memo, memos)]}
+
+
+def test_the_intent_names_another_network(wallet):
+    transaction = XRP.payment(FRIEND, 5, NetworkID=21337)
+    compare(wallet, XRP, transaction, decode(XRP, transaction) | {"chain_id": 21337})
 
 
 def test_random_transactions_are_read_as_xrpl_py_reads_them_and_it_accepts_their_signatures(wallet):

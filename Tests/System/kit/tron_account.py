@@ -27,6 +27,8 @@ MORE_MESSAGES = {
     "Vote": "bytes vote_address, int64 vote_count",
     "VoteWitnessContract": "bytes owner_address, Vote votes",
     "WitnessCreateContract": "bytes owner_address, bytes url",
+    "AssetIssueContract": "bytes owner_address, bytes name",
+    "ExchangeCreateContract": "bytes owner_address, bytes first_token_id",
     "ExchangeTransactionContract":
         "bytes owner_address, int64 exchange_id, bytes token_id, int64 quant, int64 expected"}
 
