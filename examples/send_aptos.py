@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Have a payment of APT signed: python send_aptos.py WALLET. Needs aptos-sdk, and no node."""
+"""Have a payment of APT signed: python send_aptos.py WALLET.
+
+Needs aptos-sdk and cryptography, but no node.
+"""
 
 import sys
 import time

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Spend a made-up coin of the test network: python send_bitcoin.py WALLET. Needs embit."""
+"""Spend a made-up coin of the test network: python send_bitcoin.py WALLET.
+
+Needs embit and cryptography.
+"""
 
 import sys
 

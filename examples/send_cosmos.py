@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Have a payment of ATOM signed: python send_cosmos.py WALLET. Needs cosmpy, and no node."""
+"""Have a payment of ATOM signed: python send_cosmos.py WALLET.
+
+Needs cosmpy and cryptography, but no node.
+"""
 
 import base64
 import sys

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Receive and send SOL on a chain in memory: python send_sol.py WALLET. Needs solders."""
+"""Receive and send SOL on a chain in memory: python send_sol.py WALLET.
+
+Needs solders and cryptography.
+"""
 
 import base64
 import sys

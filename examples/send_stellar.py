@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Have a payment of XLM signed: python send_stellar.py WALLET. Needs stellar-sdk, and no node."""
+"""Have a payment of XLM signed: python send_stellar.py WALLET.
+
+Needs stellar-sdk and cryptography, but no node.
+"""
 
 import sys
 

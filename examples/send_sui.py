@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Have a payment of SUI signed: python send_sui.py WALLET. Needs pysui, and no node."""
+"""Have a payment of SUI signed: python send_sui.py WALLET.
+
+Needs pysui and cryptography, but no node.
+"""
 
 import base64
 import sys

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Have a payment of USDT on Tron signed: python send_tron.py WALLET. Needs tronpy and protobuf, and no node."""
+"""Have a payment of USDT on Tron signed: python send_tron.py WALLET.
+
+Needs tronpy, protobuf and cryptography, but no node.
+"""
 
 import sys
 

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Have a payment of XRP signed: python send_xrp.py WALLET. Needs xrpl-py, and no node."""
+"""Have a payment of XRP signed: python send_xrp.py WALLET.
+
+Needs xrpl-py and cryptography, but no node.
+"""
 
 import sys
 

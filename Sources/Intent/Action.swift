@@ -31,12 +31,21 @@ package struct Transfer: Sendable {
     package let place: String?
     /// Follows the receiver on a screen, such as `, from …`.
     package let remark: Wording
+    /// Set if the receiver is the token account of an address that the rules name.
+    package private(set) var owner: Address?
 
     package init(_ money: Money, to receiver: Receiver, place: String?, remark: Wording) {
         self.money = money
         self.receiver = receiver
         self.place = place
         self.remark = remark
+    }
+
+    /// The same transfer, with the owner of the token account that gets it.
+    package func naming(owner: Address) -> Transfer {
+        var named = Transfer(money, to: receiver, place: place, remark: "\(remark); the receiver is \(owner)")
+        named.owner = owner
+        return named
     }
 }
 

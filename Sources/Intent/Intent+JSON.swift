@@ -96,14 +96,15 @@ private struct Members {
         if let number { list.append(JSONMember(name: name, value: .number(number))) }
     }
 
-    mutating func add(action: String, to address: Address? = nil) {
+    mutating func add(action: String, to address: Address? = nil, owner: Address? = nil) {
         add("action", text: action)
         add("to", text: address?.description)
-        add("name", text: address.flatMap(speller.name))
+        add("owner", text: owner?.description)
+        add("name", text: address.flatMap(speller.name) ?? owner.flatMap(speller.name))
     }
 
     mutating func add(_ action: String, _ transfer: Transfer) {
-        add(action: action, to: transfer.receiver.address)
+        add(action: action, to: transfer.receiver.address, owner: transfer.owner)
         add(transfer.money)
     }
 

@@ -85,7 +85,7 @@ package enum Family: Sendable {
     /// What its transactions can have that a rule must name in `also`.
     package var features: [Feature] {
         switch self {
-        case .evm: [.blobs, .authorizations]
+        case .evm: [.blobs, .authorizations, .largeAccessLists]
         case .solana: [.accounts]
         case .bitcoin: [.foreignInputs]
         case .tron, .cosmos: [.staking]
@@ -110,6 +110,11 @@ package enum Family: Sendable {
         return [SolanaProgram.system, .token, .token2022].map(\.rawValue)
     }
 
+    /// The instruction to use in place of a transfer that does not name its token.
+    package var transferThatNamesToken: String? {
+        if case .solana = self { "TransferChecked" } else { nil }
+    }
+
     /// Whether one network stands for many chains, each with its own coin.
     package var hasManyCoins: Bool {
         if case .evm = self { true } else { false }
@@ -126,12 +131,14 @@ package enum Family: Sendable {
     }
 }
 
-/// Something that a transaction has beyond payments. Rules that do not name it never permit it.
+/// Something that a transaction has beyond payments. A rule permits it by its word.
 package enum Feature: String, CaseIterable, Sendable {
     /// Ethereum's type 3.
     case blobs
     /// Ethereum's type 4.
     case authorizations
+    /// On Ethereum. A rollup charges for its bytes, beyond the stated fee. Every rule with approvals permits it.
+    case largeAccessLists = "large_access_lists"
     /// Solana's creation and closing of accounts, and wrapping of SOL.
     case accounts
     /// Bitcoin's inputs that another wallet signs.

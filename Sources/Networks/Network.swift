@@ -58,6 +58,10 @@ package struct Network: Hashable, Sendable {
     }
 }
 
+extension Network: CustomStringConvertible {
+    package var description: String { name }
+}
+
 /// A network's own money.
 package struct Coin: Hashable, Sendable {
     package let symbol: String

@@ -3,6 +3,7 @@
 
 import Contract
 package import Intent
+import Networks
 import TextFormats
 
 /// One thing that must hold for a rule to match. Each one reads its fields, judges, and describes itself.
@@ -74,6 +75,15 @@ extension JSONNode {
             throw refusal(.badRules, "must have 1 to 64 visible characters")
         }
         return name
+    }
+}
+
+extension RuleScope {
+    /// Ends an objection to a transfer that does not name its token; empty for all others.
+    func advice(for transfer: Transfer) -> String {
+        guard case .token(contract: nil, _) = transfer.money.asset, let better = network?.family.transferThatNamesToken
+        else { return "" }
+        return ". Use \(better): only that tells the token, and with it the owner of the account"
     }
 }
 

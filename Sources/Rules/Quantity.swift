@@ -38,14 +38,7 @@ package enum Quantity: Hashable, Sendable {
         let assets = try scope.requireAssets(named: String(text[space...].dropFirst()), in: node)
         self = .named(
             try assets.map { asset in
-                guard let amount = Amount(String(text[..<space]), decimals: asset.decimals), amount.bitCount <= 256
-                else {
-                    throw node.refusal(
-                        .badRules,
-                        "must be a number with at most \(asset.decimals) digits after its point, as \(asset.symbol) has"
-                    )
-                }
-                return Entry(amount, of: asset)
+                Entry(try node.amount(text[..<space], of: asset.symbol, decimals: asset.decimals), of: asset)
             })
     }
 
@@ -84,6 +77,25 @@ package enum Quantity: Hashable, Sendable {
     func objection(toCoins coins: Amount, of intent: Intent, _ verb: String) -> Wording? {
         guard let most = amount(on: intent.chainID) else { return "Its limit of \(text) is for other chains" }
         return coins <= most ? nil : "\(verb) \(Money(coins, .coin)); the limit is \(Money(most, .coin))"
+    }
+}
+
+extension JSONNode {
+    /// Reads the number before a symbol, and gives it in the smallest unit.
+    func amount(_ number: Substring, of symbol: String, decimals: Int) throws -> Amount {
+        guard !number.contains(",") else {
+            throw refusal(
+                .badRules, "must not have a comma",
+                hint: "write thousands without a separator, and decimals after a point, such as 20000.5")
+        }
+        guard number.allSatisfy({ "0123456789.".contains($0) }) else {
+            throw refusal(.badRules, "must have only digits and a point before its symbol")
+        }
+        guard let amount = Amount(String(number), decimals: decimals), amount.bitCount <= 256 else {
+            throw refusal(
+                .badRules, "must be a number with at most \(decimals) digits after its point, as \(symbol) has")
+        }
+        return amount
     }
 }
 

@@ -28,6 +28,7 @@ package final class SigningRules: Sendable {
     package let rules: [Rule]
     private let vocabulary: Vocabulary
     private let index: RuleIndex
+    private let owners: TokenOwners
     /// Those that any rule permits.
     private let features: Set<Feature>
 
@@ -81,6 +82,7 @@ package final class SigningRules: Sendable {
             try Rule.read($0, callers: names, approvers: approvers, vocabulary)
         }
         index = RuleIndex(rules)
+        owners = TokenOwners(rules, names: vocabulary.names)
         features = Set(rules.flatMap(\.conditions).flatMap { ($0 as? Features)?.permitted ?? [] })
         self.approvers = approvers
         self.vocabulary = vocabulary
@@ -138,7 +140,7 @@ package final class SigningRules: Sendable {
         for place in index.candidates(for: use, by: caller) where place > short?.place ?? -1 {
             guard short == nil || rules[place].approvals > 0 || !rules[place].budgets.isEmpty else { continue }
             if let read = rules[place].match(use, by: caller) {
-                return Match(rule: rules[place], use: read, place: place)
+                return Match(rule: rules[place], use: owners.named(in: read), place: place)
             }
         }
         return nil
@@ -169,10 +171,12 @@ package final class SigningRules: Sendable {
         return nearest
     }
 
-    /// An operation with the arguments of its method, if a rule names that method of that contract; or with its
-    /// change, if a rule names its multisig wallet.
+    /// An operation with the arguments of its method, if a rule names that method of that contract; with its
+    /// change, if a rule names its multisig wallet; or with the owners of the token accounts that it pays.
     package func explained(_ use: WalletUse) -> WalletUse {
-        guard let intent = use.intent, !intent.calls.isEmpty || intent.sharedSpending != nil else { return use }
+        guard let intent = use.intent, !intent.calls.isEmpty || intent.sharedSpending != nil else {
+            return owners.named(in: use)
+        }
         return rules.lazy.compactMap { $0.explanation(of: use) }.first ?? use
     }
 
@@ -190,7 +194,7 @@ package final class SigningRules: Sendable {
             return 0
         }
         return rules.filter { $0.scope.network == intent.network }.flatMap(\.conditions).map { $0.cost(of: intent) }
-            .reduce(0, +)
+            .reduce(owners.cost(of: intent), +)
     }
 
     /// What members must know before they approve.

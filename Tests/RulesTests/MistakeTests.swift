@@ -48,7 +48,7 @@ struct MistakeTests {
         (safe + #","allows":["delegate"],"approvals":2,"method":"changeThreshold(uint256)""#, "would not hold"),
         (safe + #","allows":["typed_data"],"to":["USD"],"max_amount":"1 USD""#, "lists who gets it"),
         (#""allows":["delegate"]"#, #"rules[0].approvals" is required"#),
-        (#""approvals":2,"also":["accounts"]"#, "must be one of blobs, authorizations"),
+        (#""approvals":2,"also":["accounts"]"#, "must be one of blobs, authorizations, large_access_lists"),
         (#""approvals":2,"programs":["*"]"#, #"programs" does not apply"#),
         (
             #""allows":["typed_data"],"primary_type":"PermitSingle","chain_ids":[1],"contract":"Ann","max_amount":"5""#,

@@ -81,7 +81,7 @@ function amountOf({ amount, decimals, symbol, asset }) {
 }
 
 function actionLine(action) {
-  const [verb, name, to] = [asText(action.action), asText(action.name), asText(action.to)];
+  const [verb, name, to] = [asText(action.action), asText(action.name), asText(action.owner ?? action.to)];
   const what = verb === "call" ? asText(action.method) : amountOf(action);
   return el("p", el("strong", verb.charAt(0).toUpperCase() + verb.slice(1), " ", foreign(what)),
     to && [verb === "call" ? " of " : " to ", name && [foreign(name), " "], el("code", to)]);

@@ -56,6 +56,13 @@ struct SignableEthereumTransaction: Signable {
 
 extension EthereumTransaction {
     private static let gasPerBlob: UInt64 = 131_072
+    /// Addresses and storage keys together, which is about a kilobyte.
+    private static let mostPlainAccesses = 32
+
+    /// A rollup charges for each byte, whatever the price of gas. A deployment may have code of any size anyway.
+    private var hasLargeAccessList: Bool {
+        to != nil && accessList.reduce(0) { $0 + 1 + $1.keys.count } > Self.mostPlainAccesses
+    }
 
     fileprivate var actions: [Action] {
         guard let to else { return [.deploy(code: data, value: value)] }
@@ -64,17 +71,19 @@ extension EthereumTransaction {
 
     fileprivate var fee: Fee {
         let forGas = price.times(gas.low)
-        guard case .blobs(let price, let hashes) = extra else { return Fee(forGas, isExact: false, remark: "") }
+        let remark: Wording = hasLargeAccessList ? "; a rollup adds a fee for the LARGE access list" : ""
+        guard case .blobs(let price, let hashes) = extra else { return Fee(forGas, isExact: false, remark: remark) }
         return Fee(
             forGas + price.times(Self.gasPerBlob * UInt64(hashes.count)), isExact: false, remark: ", with its blobs")
     }
 
     /// The authorizations in a transaction are signed already, so sending them hands over nothing more.
     fileprivate var features: Set<Feature> {
-        switch extra {
-        case .none: []
-        case .blobs: [.blobs]
-        case .authorizations: [.authorizations]
+        let ofList: Set<Feature> = hasLargeAccessList ? [.largeAccessLists] : []
+        return switch extra {
+        case .none: ofList
+        case .blobs: ofList.union([.blobs])
+        case .authorizations: ofList.union([.authorizations])
         }
     }
 

@@ -57,15 +57,23 @@ struct SolanaEffects {
             }
         case .handOver(let account):
             addDetails(of: steps[index].instruction)
-            let words: Wording = "gives \(account) to another program or authority"
-            actions.append(.delegate(Delegation(to: nil, instruction: place, words)))
+            handOver(account, place)
         case .memo(let text): actions.append(.memo(Memo(text, in: .instruction)))
         case .advanceNonce(let account): details.append(Detail("Durable nonce", "\(account)"))
         case .unitLimit(let units): details.append(Detail(ofFee: "Compute units", "\(units)"))
         case .unitPrice(let price): details.append(Detail(ofFee: "Unit price", "\(price) micro-lamports"))
         case .memoryLimit(let bytes): details.append(Detail("Memory limit", "\(bytes) bytes"))
-        case .unknown: addUnread(index, place, why: "an unknown instruction can move all that its signers own")
+        case .unknown:
+            let instruction = steps[index].instruction
+            if let account = instruction.accountHandedOver { handOver(account, place) }
+            if let account = instruction.accountCreated { created.append((account.neutral, place)) }
+            addUnread(index, place, why: "an unknown instruction can move all that its signers own")
         }
+    }
+
+    private mutating func handOver(_ account: SolanaAccount, _ place: Instruction) {
+        let words: Wording = "gives \(account) to another program or authority"
+        actions.append(.delegate(Delegation(to: nil, instruction: place, words)))
     }
 
     // MARK: Payments

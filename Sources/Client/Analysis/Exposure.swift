@@ -35,6 +35,8 @@ package struct Exposure: Sendable {
     package let method: String?
     /// The budgets that count it; empty if requests can be repeated without limit.
     package let budgets: [Budget]
+    /// Whether the coin can be lost only as fees.
+    package fileprivate(set) var isOnlyFee: Bool
 }
 
 extension SigningRules {
@@ -58,7 +60,7 @@ extension SigningRules {
                             network: whole.subject == .export ? nil : rule.scope.network, chainID: whole.chainID,
                             stake: stake, most: most,
                             rule: rule.name, request: request, method: whole.unknownMethod,
-                            budgets: whole.budgets(counting: stake)))
+                            budgets: whole.budgets(counting: stake), isOnlyFee: stake == .coin && whole.coins == .zero))
                 }
             }
         }
@@ -84,8 +86,9 @@ extension [Exposure] {
                 && $0.budgets.map(\.name) == new.budgets.map(\.name)
         }
         guard let same else { return append(new) }
-        guard let known = self[same].most else { return }
-        if new.most.map({ $0 > known }) ?? true { self[same] = new }
+        let isOnlyFee = self[same].isOnlyFee && new.isOnlyFee
+        if let known = self[same].most, new.most.map({ $0 > known }) ?? true { self[same] = new }
+        self[same].isOnlyFee = isOnlyFee
     }
 }
 

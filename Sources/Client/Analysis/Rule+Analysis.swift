@@ -45,6 +45,11 @@ extension Rule {
         if scope.network?.family.memos == .nowhere, shape.payees?.contains(where: { $0.memo != nil }) == true {
             warnings.append("names an address with a memo, which no transaction can carry on this chain")
         }
+        if approvals > 0, approvalTerms.mostPasskeys >= approvals {
+            warnings.append(
+                "can be approved by passkeys alone. The server of the console's page can then have them approve "
+                    + "anything that the rule permits. Keep \"passkeys\" below \"approvals\"")
+        }
         return warnings + (approvals == 0 ? risks(of: shape, isKnownType: isKnownType) : [])
     }
 
@@ -57,6 +62,14 @@ extension Rule {
         }
         if shape.features.contains(.trades), shape.payees != nil {
             warnings.append("allows trades without approvals. A trade can give the money to anyone, despite \"to\"")
+        }
+        if shape.features.contains(.largeAccessLists) {
+            warnings.append("allows large access lists without approvals. No limit counts a rollup's fee for them")
+        }
+        if shape.payees != nil, shape.leavesWitnessOpen {
+            warnings.append(
+                "names only the spender in \"to\". The witness is unread, and can make the spender pay anyone. "
+                    + "List the witness's receivers in \"arguments\"")
         }
         if isTyped, !scope.judgesEffectsOfTypedData, shape.arguments.isEmpty {
             warnings.append("allows typed_data without approvals. A permit can give away all tokens")
@@ -78,6 +91,28 @@ extension Rule {
             warnings.append("lets programs pass unread without approvals. A program can move all that the wallet owns")
         }
         return warnings
+    }
+}
+
+extension RuleShape {
+    /// Whether it is for Permit2 with a witness, and lists the addresses for none of the witness's fields.
+    fileprivate var leavesWitnessOpen: Bool {
+        guard ["PermitWitnessTransferFrom", "PermitBatchWitnessTransferFrom"].contains(scope.primaryType) else {
+            return false
+        }
+        let fieldsOfPermit2 = ["permitted", "spender", "nonce", "deadline"].map(ArgumentStep.field)
+        let ofWitness = arguments.filter { !$0.path.prefix(1).contains(where: fieldsOfPermit2.contains) }
+        return !ofWitness.compactMap(\.choices).joined().contains(where: \.isAddress)
+    }
+}
+
+extension ArgumentBound.Choice {
+    fileprivate var isAddress: Bool {
+        switch self {
+        case .value(let value): value.asAddress != nil
+        case .payer: true
+        case .amount: false
+        }
     }
 }
 

@@ -147,7 +147,7 @@ extension RuleShape {
     /// With approvals, trust lines may be for any token.
     private func coversFeatures(of other: RuleShape) -> Bool {
         if other.features.contains(.trustLines), other.scope.approvals > 0, scope.approvals == 0 { return false }
-        return features.isSuperset(of: other.features)
+        return features.union(scope.featuresWithoutWord).isSuperset(of: other.features)
     }
 
     private func coversCoins(of other: RuleShape) -> Bool {

@@ -14,7 +14,9 @@ package struct Movement: Sendable {
     package let chainID: String?
     package let payer: String?
     package let receiver: String?
-    /// The receiver's name in the rules.
+    /// Set if the receiver is the token account of an address that the rules name.
+    package let owner: String?
+    /// The name that the rules give the receiver, or its owner.
     package let name: String?
     package let method: String?
     /// `coin`, a token's contract, or `token` if the transaction does not name it.
@@ -30,6 +32,7 @@ package struct Movement: Sendable {
         chainID = intent.text("chain_id")
         payer = intent.text("from")
         receiver = json.text("to")
+        owner = json.text("owner")
         name = json.text("name")
         method = json.text("method") ?? json.text("selector")
         asset = json.text("asset")
@@ -57,7 +60,8 @@ package struct Movement: Sendable {
 
     /// For people.
     package var words: String {
-        let target = receiver.map { $0 + (name.map { " (\"\($0)\")" } ?? "") }
+        let ofOwner = owner.map { " of \($0)" } ?? ""
+        let target = receiver.map { $0 + ofOwner + (name.map { " (\"\($0)\")" } ?? "") }
         switch action {
         case "fee": return "fee of at most \(money ?? "")"
         case "call": return "call \(method ?? "") of \(target ?? "")" + (money.map { ", with \($0)" } ?? "")

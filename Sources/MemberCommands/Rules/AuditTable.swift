@@ -11,7 +11,7 @@ import TextFormats
 struct AuditTable {
     static let head =
         "time,entry,caller,rule,wallet_id,chain,chain_id,transaction_id,from,action,method,to,name,asset,symbol,amount,"
-        + "smallest_units,note"
+        + "smallest_units,note,owner"
 
     /// The first parts of a signature, which wait for the entry that has the id of its transaction.
     private var waiting: [(entry: AuditEntry, movement: Movement?)] = []
@@ -34,6 +34,7 @@ struct AuditTable {
             event.facts.wallet.map(Hex.encode), movement?.chain, movement?.chainID, transaction, movement?.payer,
             movement?.action, text(movement?.method), movement?.receiver, text(movement?.name), movement?.asset,
             text(movement?.symbol), movement?.wholeUnits, movement?.amount?.description, text(event.facts.note),
+            movement?.owner,
         ]
         return cells.map { quoted($0 ?? "") }.joined(separator: ",")
     }

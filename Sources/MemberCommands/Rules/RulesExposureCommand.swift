@@ -50,6 +50,19 @@ struct RulesExposureCommand: MemberCommand {
         return "at most " + Set(limits).sorted().joined(separator: ", plus ")
     }
 
+    /// Where budgets count only some assets, each of the others is named.
+    private static func totals(_ exposures: [Exposure], names: Names) -> [String] {
+        if let total = total(of: exposures) { return [total] }
+        let counted = exposures.filter { !$0.budgets.isEmpty }
+        guard !counted.isEmpty, let limit = total(of: counted) else {
+            return ["no limit, because a request can be repeated"]
+        }
+        let open = exposures.filter(\.budgets.isEmpty).map {
+            "no limit for \($0.subject(names)), which no budget counts under the rule \($0.rule.quoted)"
+        }
+        return open + ["for all else, \(limit)"]
+    }
+
     private static func rows(_ exposures: [Exposure], names: Names) -> [Statement] {
         guard !exposures.isEmpty else { return [("  In total", "nothing: all that costs money needs approvals")] }
         var rows: [Statement] = []
@@ -57,16 +70,7 @@ struct RulesExposureCommand: MemberCommand {
             rows.append(
                 (rows.isEmpty ? "  One request" : "", "\(exposure.words(names)), by the rule \(exposure.rule.quoted)"))
         }
-        let open = exposures.first { $0.budgets.isEmpty }.map { " under the rule \($0.rule.quoted)" }
-        let hasBudgets = exposures.contains { !$0.budgets.isEmpty }
-        rows.append(
-            (
-                "  In total",
-                total(of: exposures) ?? "no limit, because a request can be repeated\(hasBudgets ? open ?? "" : "")"
-            ))
-        if open != nil, let counted = total(of: exposures.filter { !$0.budgets.isEmpty }), hasBudgets {
-            rows.append(("", "under the rules with budgets, \(counted)"))
-        }
+        rows += totals(exposures, names: names).enumerated().map { ($0.offset == 0 ? "  In total" : "", $0.element) }
         var shown: Set<String> = []
         for exposure in exposures where shown.insert(exposure.rule).inserted {
             let request = exposure.request?.line ?? "none was found, so the amounts are only upper bounds"
@@ -80,11 +84,27 @@ struct RulesExposureCommand: MemberCommand {
 }
 
 extension Exposure {
+    private func chain(of network: Network) -> String {
+        if let chainID { return "\(network.name) \(chainID)" }
+        return network.family.hasManyCoins ? "every chain of \(network.name)" : network.name
+    }
+
+    /// Such as `fees in ETH on ethereum 1`.
+    fileprivate func subject(_ names: Names) -> String {
+        guard let network else { return "the export of the phrase" }
+        let speller = Speller(network, chainID: chainID, names: names)
+        let asset: String =
+            switch stake {
+            case .everything: "any asset"
+            case .token(let token): token.map(speller.text) ?? "any token"
+            case .coin: speller.unit(of: .coin)?.symbol ?? "the coin"
+            }
+        return "\(isOnlyFee ? "fees in " : "")\(asset) on \(chain(of: network))"
+    }
+
     fileprivate func words(_ names: Names) -> String {
         guard let network else { return "no limit, through the export of the phrase" }
-        let chain =
-            chainID.map { "\(network.name) \($0)" }
-            ?? (network.family.hasManyCoins ? "every chain of \(network.name)" : network.name)
+        let chain = chain(of: network)
         let speller = Speller(network, chainID: chainID, names: names)
         switch (stake, most) {
         case (.everything(let way), _): return "no limit on \(chain), through \(way)"

@@ -60,11 +60,7 @@ package struct Budget: Sendable {
                 .badRules, "has the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which no asset has",
                 hint: #"add it to "assets", such as {"symbol":"ETH","chain":"ethereum","chain_id":1}"#)
         }
-        guard let amount = Amount(String(parts[0]), decimals: decimals), amount.bitCount <= 256 else {
-            throw written.refusal(
-                .badRules, "must be a number with at most \(decimals) digits after its point, as \(symbol) has")
-        }
-        limit = WholeUnits(amount, decimals: decimals)
+        limit = WholeUnits(try written.amount(parts[0], of: symbol, decimals: decimals), decimals: decimals)
         window = try object.required("window").string()
         guard let milliseconds = Self.milliseconds(of: window), Identity.windows.contains(milliseconds) else {
             throw try object.required("window").refusal(

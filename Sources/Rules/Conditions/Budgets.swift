@@ -73,8 +73,10 @@ package struct Budgets: ContentCondition {
         guard !scope.budgets.isEmpty, let intent = use.intent else { return nil }
         var costs = intent.spending
         if let fee = intent.fee, !scope.has(FeeLimit.self) { costs.append(Money(fee.amount, .coin)) }
-        let uncounted = costs.first {
-            $0.amount != .zero && !scope.budgets.cover($0.asset, on: intent.network, chainID: intent.chainID)
+        let uncounted = costs.first { cost in
+            // Zero of a token can be worth much: ERC-721 has the selectors of ERC-20, with an id for the amount.
+            let isNothing = cost.asset == .coin && cost.amount == .zero
+            return !isNothing && !scope.budgets.cover(cost.asset, on: intent.network, chainID: intent.chainID)
         }
         return uncounted.map { "None of its budgets counts \($0)" }
     }

@@ -25,9 +25,8 @@ package struct Features: ContentCondition {
 
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, !intent.features.isEmpty else { return nil }
-        guard intent.features.isSubset(of: permitted) else {
-            return "It does not permit \(intent.features.subtracting(permitted).map(\.rawValue).listed)"
-        }
+        let unnamed = intent.features.subtracting(permitted).subtracting(scope.featuresWithoutWord)
+        guard unnamed.isEmpty else { return "It does not permit \(unnamed.map(\.rawValue).listed)" }
         // On XRP, the issuer of a false token could swap it for the true one of the same name.
         guard scope.approvals == 0, let stranger = intent.trusted.first(where: { !isListed($0, in: intent) }) else {
             return nil
@@ -41,13 +40,19 @@ package struct Features: ContentCondition {
     }
 
     package var statements: [Statement] {
-        let words = permitted.map { feature in
+        let words = permitted.subtracting(scope.featuresWithoutWord).map { feature in
             switch feature {
             case .staking: "staking (ANY amount)"
             case .trades: "trades (ANYONE can get what is paid)"
+            case .largeAccessLists: "large_access_lists (no limit counts what a rollup charges for them)"
             case .blobs, .authorizations, .accounts, .foreignInputs, .trustLines: feature.rawValue
             }
         }
-        return permitted.isEmpty ? [] : [("also", words.listed)]
+        return words.isEmpty ? [] : [("also", words.listed)]
     }
+}
+
+extension RuleScope {
+    /// What the rule permits without a word in `also`, because its approvers see it.
+    package var featuresWithoutWord: Set<Feature> { approvals > 0 ? [.largeAccessLists] : [] }
 }

@@ -32,17 +32,12 @@ package struct Programs: ContentCondition {
     }
 
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let permitted, let intent = use.intent else { return nil }
-        for unread in intent.unread where !scope.permitsUnread {
+        guard let permitted, !scope.permitsUnread, let intent = use.intent else { return nil }
+        for unread in intent.unread {
             guard case .instruction(let instruction) = unread.reach, !permitted.contains(instruction.program) else {
                 continue
             }
             return "The enclave cannot read \(instruction.place), of the program \(instruction.program): \(unread.why)"
-        }
-        guard !scope.kinds.contains(.delegate) else { return nil }
-        for delegation in intent.delegations {
-            guard let instruction = delegation.instruction, !permitted.contains(instruction.program) else { continue }
-            return "\(instruction.place) \(delegation.words), which needs delegate in \"allows\""
         }
         return nil
     }

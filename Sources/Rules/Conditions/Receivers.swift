@@ -4,7 +4,6 @@
 import Contract
 package import Intent
 import Networks
-import Synchronization
 
 /// An entry of `to`.
 package struct Payee: Hashable, Sendable, CustomStringConvertible {
@@ -75,8 +74,9 @@ package struct Receivers: ContentCondition {
             guard !names(owner, memos) else { continue }
             let flaw =
                 addresses.contains(owner) ? "without the memo that the rule demands" : "which the rule does not name"
+            let advice = addresses.contains(owner) ? "" : scope.advice(for: transfer)
             let place = transfer.place.map { " in \($0)" } ?? ""
-            return "\(transfer.money)\(place) goes to \(transfer.receiver.address), \(flaw)"
+            return "\(transfer.money)\(place) goes to \(transfer.receiver.address), \(flaw)\(advice)"
         }
         return nil
     }
@@ -105,28 +105,5 @@ package struct Receivers: ContentCondition {
         if let payees { return [(label, payees.map(scope.text).listed)] }
         let pays = scope.subjects.contains(.sign(.transaction)) && scope.method?.isOfToken != false
         return pays || scope.allowsTypedData && scope.judgesEffectsOfTypedData ? [(label, "ANYONE")] : []
-    }
-}
-
-/// The accounts of a rule's receivers, derived once for each token.
-private final class DerivedAccounts: Sendable {
-    /// A rule for any token could otherwise fill the memory.
-    private static let mostTokens = 8
-
-    private let byToken = Mutex<[[UInt8]: [[UInt8]: Address]]>([:])
-
-    func has(_ name: [UInt8]) -> Bool { byToken.withLock { $0[name] != nil } }
-
-    /// The owners, by the bytes of their accounts.
-    func owners(_ accounts: OwnedAccounts, among owners: Set<Address>) -> [[UInt8]: Address] {
-        if let known = byToken.withLock({ $0[accounts.name] }) { return known }
-        // Outside the lock, so that other calls do not wait for it.
-        let pairs = owners.compactMap { owner in accounts.account(owner).map { ($0, owner) } }
-        let all = Dictionary(pairs) { first, _ in first }
-        byToken.withLock { byToken in
-            if byToken.count >= Self.mostTokens { byToken.removeAll() }
-            byToken[accounts.name] = all
-        }
-        return all
     }
 }

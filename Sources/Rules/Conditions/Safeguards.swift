@@ -23,7 +23,7 @@ extension Safeguard {
     package var statements: [Statement] { [] }
 }
 
-/// Handing over an account passes every limit, so a rule must allow it by name. ``Programs`` judges instructions.
+/// Handing over an account passes every limit, so a rule must allow it by name.
 package struct Delegations: Safeguard {
     package static let name = "delegate"
 
@@ -34,14 +34,11 @@ package struct Delegations: Safeguard {
     }
 
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let intent = use.intent, let delegation = intent.delegations.first(where: { $0.instruction == nil })
-        else {
-            return nil
-        }
+        guard let intent = use.intent, let delegation = intent.delegations.first else { return nil }
         guard !scope.kinds.contains(.delegate), intent.kind != .typedData || !scope.permitsAnyTypedData else {
             return nil
         }
-        return "This \(delegation.words), which needs delegate in \"allows\""
+        return "\(delegation.instruction?.place ?? "This") \(delegation.words), which needs delegate in \"allows\""
     }
 }
 

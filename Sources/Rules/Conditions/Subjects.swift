@@ -37,7 +37,16 @@ package struct NamedWallets: Condition {
 
     init(seedTypes: JSONNode?, identifiers: JSONNode?) throws {
         self.seedTypes = try seedTypes?.set { try $0.utf8() } ?? []
-        self.identifiers = try identifiers?.set { try $0.hex(count: 32) } ?? []
+        self.identifiers = try identifiers?.set(Self.identifier) ?? []
+    }
+
+    private static func identifier(_ node: JSONNode) throws -> [UInt8] {
+        guard Hex.decode(try node.string()) != nil else {
+            throw node.refusal(
+                .badRules, "is not the id of a wallet",
+                hint: "use its wallet_id: the 64 hexadecimal digits in the wallet's file")
+        }
+        return try node.hex(count: 32)
     }
 
     package func objection(to use: WalletUse, by caller: String) -> Wording? {

@@ -12,6 +12,8 @@ package struct TargetContract: ContentCondition {
 
     /// nil for any.
     package let address: Address?
+    /// The symbol in `max_amount`, which names the token too.
+    private let symbol: String?
     private let scope: RuleScope
 
     static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
@@ -29,6 +31,7 @@ package struct TargetContract: ContentCondition {
 
     init(_ node: JSONNode?, in scope: RuleScope) throws {
         address = try scope.contract()
+        symbol = try scope.tokenLimit()?.entries.first?.asset.symbol
         self.scope = scope
     }
 
@@ -61,12 +64,14 @@ package struct TargetContract: ContentCondition {
     private func objection(toToken transfer: Transfer) -> Wording? {
         guard case .token(let contract, _) = transfer.money.asset else { return nil }
         guard !scope.movesTokens || address != nil && contract != address else { return nil }
-        return "It does not permit the token in \(transfer.place ?? "this"): \(transfer.money)"
+        let advice = scope.movesTokens ? scope.advice(for: transfer) : ""
+        return "It does not permit the token in \(transfer.place ?? "this"): \(transfer.money)\(advice)"
     }
 
     package var statements: [Statement] {
         if let address { return [("contract", scope.text(address))] }
         guard scope.subjects.contains(.sign(.transaction)), scope.movesTokens else { return [] }
-        return [("contract", scope.method == nil ? "ANY token" : "ANY")]
+        guard scope.method == nil else { return [("contract", "ANY")] }
+        return [("contract", symbol.map { "\($0) only" } ?? "ANY token")]
     }
 }

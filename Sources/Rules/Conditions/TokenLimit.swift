@@ -63,7 +63,8 @@ package struct TokenLimit: ContentCondition {
             return "Its limit of \(limit.text) is for other chains"
         }
         if let other = tokens.first(where: { !isFor($0.money.asset, limit, in: intent) }) {
-            return "It does not permit the token of \(other.money)\(other.place.map { " in \($0)" } ?? "")"
+            let place = other.place.map { " in \($0)" } ?? ""
+            return "It does not permit the token of \(other.money)\(place)\(scope.advice(for: other))"
         }
         guard intent.tokens > most else { return nil }
         return "This moves \(Money(intent.tokens, first.money.asset)); the limit is \(Money(most, first.money.asset))"

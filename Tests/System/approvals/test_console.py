@@ -214,6 +214,14 @@ def test_a_text_with_a_part_that_would_stay_unseen_cannot_be_approved(browser, o
     assert browser.text("#view", "5 requests that this page cannot read") and not browser.texts(".entry")
 
 
+def test_activity_shows_the_owner_of_a_token_account(browser, console, gateway):
+    entry = {"time_ms": 1, "intent": {"actions": [{"action": "pay", "to": "AccounT", "owner": "OwneR", "name": "Ann"}]}}
+    gateway.changes["/activity"] = lambda answer: answer | {"signatures": [entry]}
+    browser.open(console.url)
+    browser.view("activity")
+    assert browser.text(".signature", "Ann OwneR")
+
+
 @pytest.mark.parametrize("junk", ["__proto__", 1e300, {"constructor": [], "toString": 1}])
 def test_bad_answers_do_not_break_the_page(browser, office, console, gateway, junk):
     def spoil(value, name=""):

@@ -181,3 +181,20 @@ def test_a_dry_run_signs_and_records_nothing(treasury):
                              "--data 1 --chain ethereum --transaction large.json --dry-run", 1)
     assert "would refuse this: not_permitted" in ran.stdout and "3 ETH" in ran.stderr
     assert log.read_text() == before
+
+
+def test_a_large_access_list_needs_its_word_or_approvals(treasury):
+    def payment(addresses, keys):
+        entry = {"address": treasury.ANN, "storageKeys": [f"0x{key:064x}" for key in range(keys)]}
+        return {"type": 1, "chainId": treasury.chain.id, "nonce": 0, "to": treasury.ANN, "value": 1, "gas": 200_000,
+                "gasPrice": 1000, "accessList": [entry] * addresses}
+
+    limits = {"max_value": "1", "max_fee": str(10**12)}
+    treasury.load(limits)
+    treasury.sign(transaction=payment(1, 31))
+    for large in payment(1, 32), payment(33, 0):
+        assert "does not permit large_access_lists" in treasury.refusal(transaction=large)
+    treasury.load(limits | {"also": ["large_access_lists"]})
+    treasury.sign(transaction=payment(1, 32))
+    treasury.load(limits, {"approvals": 2})
+    assert "a rollup adds a fee for the LARGE access list" in treasury.screen(transaction=payment(1, 32))

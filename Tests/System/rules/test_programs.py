@@ -3,6 +3,8 @@
 """Rules for Solana's accounts and programs. Each signature is executed in LiteSVM, and costs no more than it said."""
 
 import base64
+import csv
+import struct
 
 import pytest
 from solders import system_program as system
@@ -12,6 +14,9 @@ from solders.instruction import AccountMeta, Instruction
 from solders.litesvm import LiteSVM
 from solders.message import Message
 from solders.pubkey import Pubkey
+from solders.signature import Signature
+from solders.sysvar import CLOCK, RENT
+from solders.token.associated import get_associated_token_address
 from solders.transaction import VersionedTransaction
 from solders.transaction_metadata import TransactionMetadata
 
@@ -19,6 +24,9 @@ SOL = 10**9
 TOKEN = Pubkey.from_string("TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA")
 ACCOUNTS = Pubkey.from_string("ATokenGPvbdGVxr1b2hvZbsiqW5xWH25efTNsLJA8knL")
 WRAPPED = Pubkey.from_string("So11111111111111111111111111111111111111112")
+STAKE = Pubkey.from_string("Stake11111111111111111111111111111111111111")
+VOTE = Pubkey.from_string("Vote111111111111111111111111111111111111111")
+LOADER = Pubkey.from_string("BPFLoaderUpgradeab1e11111111111111111111111")
 ANN, THIEF = Pubkey(b"\5" * 32), Pubkey(b"\6" * 32)
 LIMITS = {"max_value": "1 SOL", "max_fee": "0.01 SOL", "to": ["Ann"]}
 OWN_ACCOUNTS = LIMITS | {"also": ["accounts"]}
@@ -44,6 +52,7 @@ class Cluster:
         subjects = {"callers": ["payouts"], "seed_types": ["hot"], "chain": "solana"}
         self.shared.members.load(
             self.shared.instance, *({"name": f"rule {number}"} | subjects | rule for number, rule in enumerate(rules)),
+            assets=[{"symbol": "WSOL", "chain": "solana", "contract": str(WRAPPED), "decimals": 9}],
             addresses=[{"name": "Ann", "chain": "solana", "address": str(ANN)}])
 
     def request(self, instructions, blockhash=None):
@@ -175,3 +184,112 @@ def test_the_wallets_own_address_does_not_become_the_nonce_account_of_another(cl
     cluster.load(OWN_ACCOUNTS)
     assert "the wallet's own address" in cluster.refusal(
         *system.create_nonce_account(THIEF, cluster.payer, THIEF, 1_447_680))
+
+
+def hand_overs(wallet):
+    """Instructions that give an account to the thief, each with that account and its state before."""
+    target, thief, signer = Pubkey(b"\7" * 32), bytes(THIEF), readable(wallet, True)
+    seed = struct.pack("<Q", 1) + b"s"
+    derived = Pubkey.create_with_seed(wallet, "s", THIEF)
+
+    def case(program, before, tag, data, *accounts):
+        instruction = Instruction(program, struct.pack("<I", tag) + data, [writable(target), *accounts])
+        return [instruction], target, Account(1000 * SOL, before, program)
+
+    def stake(authority, *call):
+        return case(STAKE, (struct.pack("<IQ", 1, 2_282_880) + bytes(authority) * 2).ljust(200, b"\0"), *call)
+
+    def vote(authority, *call):
+        instructions, *rest = case(VOTE, bytes(3762), *call)
+        initialize = Instruction(VOTE, bytes(4) + bytes(wallet) * 2 + bytes(authority) + b"\0",
+                                 [writable(target), readable(RENT), readable(CLOCK), signer])
+        return [initialize, *instructions], *rest
+
+    withdrawer, clock, heir = struct.pack("<I", 1), readable(CLOCK), readable(THIEF, True)
+    yield stake(wallet, 1, thief + withdrawer + b"ignored", clock, signer)
+    yield stake(derived, 8, thief + withdrawer + seed + thief, signer, clock)
+    yield stake(wallet, 10, withdrawer, clock, signer, heir)
+    yield stake(derived, 11, withdrawer + seed + thief, signer, clock, heir)
+    yield stake(wallet, 6, b"\0\0\1" + thief, signer)
+    yield stake(wallet, 12, b"\0\0", signer, heir)
+    yield vote(wallet, 1, thief + withdrawer, clock, signer)
+    yield vote(wallet, 7, withdrawer, clock, signer, heir)
+    yield vote(derived, 10, withdrawer + thief + seed + thief, clock, signer)
+    yield vote(derived, 11, withdrawer + thief + seed, clock, signer, heir)
+    for tag in 4, 7:
+        yield case(LOADER, b"\1\0\0\0\1" + bytes(wallet), tag, b"", signer, heir)
+    tokens = (bytes(WRAPPED) + bytes(wallet) + bytes(44) + b"\1").ljust(165, b"\0")
+    revoke, set_owner = b"\2\1\5", b"\2\x23\6\2\1" + thief
+    yield ([Instruction(TOKEN, b"\xff" + revoke + set_owner, [writable(target), signer] * 2)], target,
+           Account(SOL, tokens, TOKEN))
+    yield [system.allocate_with_seed(
+        {"address": derived, "base": wallet, "seed": "s", "space": 0, "owner": THIEF})], derived, Account(
+            SOL, b"", system.ID)
+    for instructions in (
+            [system.assign({"pubkey": wallet, "owner": THIEF})],
+            [Instruction(system.ID, struct.pack("<IQQ", 13, 0, 0) + thief, [writable(wallet, True)])],
+            [system.allocate({"pubkey": wallet, "space": 80}),
+             system.initialize_nonce_account({"nonce_pubkey": wallet, "authority": THIEF})]):
+        yield instructions, wallet, Account(SOL, b"", system.ID)
+    yield [Instruction(system.ID, struct.pack("<IQQ", 0, SOL, 0) + thief + b"ignored",
+                       [writable(ANN, True), writable(wallet, True)])], wallet, Account(0, b"", system.ID)
+
+
+def test_what_gives_an_account_away_in_the_runtime_is_a_hand_over_in_the_intent(cluster, subtests):
+    cluster.load({"allows": ["unread", "delegate"], "approvals": 2})
+    svm = cluster.svm.with_sigverify(False)
+    svm.airdrop(ANN, 100 * SOL)
+    for number, (instructions, target, before) in enumerate(hand_overs(cluster.payer)):
+        with subtests.test(number=number):
+            svm.set_account(target, before)
+            message = Message.new_with_blockhash(instructions, ANN, svm.latest_blockhash())
+            signatures = [Signature.new_unique()] * message.header.num_required_signatures
+            outcome = svm.send_transaction(VersionedTransaction.populate(message, signatures))
+            assert isinstance(outcome, TransactionMetadata), outcome
+            after = svm.get_account(target)
+            assert after.owner == THIEF or bytes(THIEF) in after.data
+            run = cluster.wallet.call("/sign", dry_run=True, **cluster.request(instructions))
+            assert run["decision"] == "approval_required" and {"action": "delegate"} in run["intent"]["actions"]
+
+
+@pytest.mark.parametrize("rule", [
+    LIMITS | {"programs": [str(STAKE), str(VOTE), str(LOADER)]}, {"allows": ["unread"], "approvals": 2},
+    {"programs": ["*"], "approvals": 2}, {"programs": [str(system.ID), str(TOKEN)], "approvals": 2}])
+def test_no_list_of_programs_and_no_unread_stands_for_delegate(cluster, rule):
+    cluster.load(rule)
+    for instructions, _, _ in hand_overs(cluster.payer):
+        assert "needs delegate" in cluster.refusal(*instructions)
+
+
+def test_other_instructions_of_those_programs_need_no_delegate(cluster):
+    cluster.load({"programs": ["*"], "approvals": 2})
+    deactivate, batch_that_pays_6 = (STAKE, b"\5\0\0\0"), (TOKEN, b"\xff\3\x09\3" + b"\6" * 8)
+    for program, data in deactivate, batch_that_pays_6, (TOKEN, b"\xff\xff\xff"), (TOKEN, b"\xff\1"):
+        request = cluster.request([Instruction(program, data, [writable(ANN)] * 4)])
+        assert cluster.wallet.call("/sign", dry_run=True, **request)["decision"] == "approval_required"
+
+
+def pay_tokens(cluster, owner, is_checked=True):
+    account, amount = get_associated_token_address(owner, WRAPPED), struct.pack("<Q", SOL)
+    return Instruction(TOKEN, b"\x0c" + amount + b"\x09" if is_checked else b"\3" + amount, [
+        writable(cluster.wrapped), *[readable(WRAPPED)] * is_checked, writable(account), readable(cluster.payer, True)])
+
+
+@pytest.mark.parametrize("receivers", [{"to": ["Ann"]}, {}])
+def test_the_screen_and_the_audit_log_name_the_owner_of_a_token_account(cluster, receivers):
+    cluster.load({"max_amount": "5 WSOL", "max_fee": "0.01 SOL"} | receivers)
+    request, stranger = (cluster.request([pay_tokens(cluster, owner)]) for owner in (ANN, THIEF))
+    assert "owner" not in cluster.wallet.call("/sign", dry_run=True, **stranger)["intent"]["actions"][0]
+    assert f'the receiver is {ANN} ("Ann")' in " ".join(cluster.wallet.call("/sign", dry_run=True, **request)["words"])
+    cluster.wallet.call("/sign", **request)
+    trial = cluster.shared.trial
+    rows = csv.DictReader(trial.run("", "renclave audit show first.jsonl --csv").stdout.splitlines())
+    row = [row for row in rows if row["action"] == "pay"][-1]
+    assert (row["to"], row["owner"], row["name"]) == (str(get_associated_token_address(ANN, WRAPPED)), str(ANN), "Ann")
+    assert f'of {ANN} ("Ann")' in " ".join(trial.run("", "renclave audit show first.jsonl").stdout.split())
+
+
+@pytest.mark.parametrize("fields", [{"to": ["Ann"]}, {"contract": "WSOL"}, {}])
+def test_the_refusal_of_a_plain_transfer_names_the_checked_one(cluster, fields):
+    cluster.load({"max_amount": "5 WSOL", "max_fee": "0.01 SOL"} | fields)
+    assert "Use TransferChecked" in cluster.refusal(pay_tokens(cluster, ANN, is_checked=False))

@@ -18,24 +18,45 @@ def exposure(trial, file):
     return json.loads(trial.run("", f"renclave rules exposure {file} --json").stdout)["callers"][0]
 
 
+def load_example(members, instance, example):
+    """With the grant for its budgets. Return the caller."""
+    members.trial.write("rules.json", members.document(
+        *(rule | {"callers": ["payouts"]} for rule in example["rules"]), version=1,
+        **{field: example.get(field, []) for field in ("assets", "addresses", "budgets")}))
+    members.trial.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
+                      "done; renclave rules load rules.json")
+    return members.caller(instance)
+
+
 @pytest.mark.parametrize("name,costs", [
     ("payment-service", ["510000000000000000", "2000000000", "2050000", "5000000", "2000000000"]),
     ("safe-treasury", ["5000000000000000000", "50000000000", "100000000000"]), ("x402-agent", ["250000"]),
-    ("rollup-batcher", ["200000000000000000", "no limit"])])
-def test_an_example_loads_and_the_enclave_signs_the_requests_of_its_exposure(ruled, name, costs):
-    example, members, trial = EXAMPLES[name], ruled.members, ruled.trial
-    jsonschema.validate(example, SCHEMA)
+    ("rollup-batcher", ["200000000000000000"])])
+def test_an_example_has_budgets_for_all_and_the_enclave_signs_its_exposure(trial, instance, members, name, costs):
+    jsonschema.validate(EXAMPLES[name], SCHEMA)
     trial.run("", f"renclave rules exposure '{ROOT}/examples/rules/{name}.json'")
-    members.load(ruled.instance, *(rule | {"callers": ["payouts"]} for rule in example["rules"]),
-                 **{field: example[field] for field in ("assets", "addresses") if field in example})
-    trial.run("", "renclave rules check rules.json")
+    wallet = load_example(members, instance, EXAMPLES[name])
+    assert "no budget counts" not in trial.run("", "renclave rules check rules.json").stderr
     found = exposure(trial, "rules.json")
-    assert [each["most"] for each in found["requests"]] == costs and found["total"] == "no limit"
+    assert [each["most"] for each in found["requests"]] == costs and found["total"].startswith("at most")
     for each in found["requests"]:
         trial.write("request.json", each["request"])
-        assert "payouts: permitted\n" in trial.run("", "renclave rules check rules.json request.json").stdout
+        assert "payouts: permitted" in trial.run("", "renclave rules check rules.json request.json").stdout
         if each["chain"] == "ethereum":  # the coins and signers of the other samples are made up
-            assert ruled.wallet.call("/sign", **each["request"])["signature"]
+            assert wallet.call("/sign", **each["request"])["signature"]
+
+
+def test_a_safe_with_budgets_moves_no_other_token_not_even_the_one_with_the_id_zero(trial, instance, members):
+    example = EXAMPLES["safe-treasury"]
+    rule = {name: value for name, value in example["rules"][0].items() if name not in ("to", "max_amount")}
+    wallet = load_example(members, instance, example | {"rules": [rule]})
+    request = exposure(trial, "rules.json")["requests"][0]["request"]
+    message, safe, thief = request["typed_data"]["message"], ("11" * 20).zfill(64), ("66" * 20).zfill(64)
+    for call in "0x23b872dd" + safe + thief, "0x095ea7b3" + thief:  # transferFrom and approve
+        message |= {"to": example["assets"][1]["contract"], "value": 0, "data": call + "00" * 32}
+        assert wallet.call("/sign", **request)["signature"]
+        message["to"] = "0x" + "77" * 20
+        assert "None of its budgets counts 0" in wallet.refuses("not_permitted", "/sign", **request)["error"]
 
 
 def test_the_schema_has_the_fields_that_the_enclave_reads(ruled):
@@ -138,3 +159,63 @@ def test_a_refusal_names_only_the_nearest_rule_of_the_caller(ruled):
     said = ruled.wallet.refuses("not_permitted", "/sign", **payment(101))["error"]
     assert re.findall('"(.*?)"', said) == ["small"] and "(101 wei); the limit is" in said and "(100 wei)" in said
     assert "no rule for solana" in ruled.wallet.refuses("not_permitted", "/sign", chain="solana", message="hi")["error"]
+
+
+SUBJECTS = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")}
+ASSETS = EXAMPLES["payment-service"]["assets"]
+DAILY = {"name": "daily", "limit": "20000 USDC", "window": "24h"}
+USDC = {"chain_ids": [1], "contract": "USDC", "method": "transfer(address,uint256)", "max_fee": "0.01 ETH"}
+PROXY = "0x" + "33" * 20
+WITNESS = {"allows": ["typed_data"], "chain_ids": [1], "contract": "0x" + "22" * 20, "to": [PROXY],
+           "primary_type": "PermitWitnessTransferFrom", "max_amount": "100 USDC"}
+PERMIT2 = {"permitted": "any", "spender": {"in": [PROXY]}, "nonce": "any", "deadline": "any"}
+
+
+def said_of(ruled, command, rule, code=0, **fields):
+    """All that a command of `renclave rules` prints about a document with one rule."""
+    document = ruled.members.document(SUBJECTS | rule, assets=ASSETS, version=ruled.members.version + 1, **fields)
+    ruled.trial.write("one.json", document)
+    ran = ruled.trial.run("", f"renclave rules {command} one.json", code)
+    return " ".join((ran.stdout + ran.stderr).split())
+
+
+@pytest.mark.parametrize("warning,risky,safe", [
+    ("passkeys alone", {"approvals": 2, "passkeys": 2}, {"approvals": 2, "passkeys": 1}),
+    ("a rollup's fee", SMALL | {"also": ["large_access_lists"]}, {"allows": ["unread"], "approvals": 2}),
+    ("make the spender pay anyone", WITNESS, WITNESS | {"approvals": 2}),
+    ("make the spender pay anyone", WITNESS | {"arguments": PERMIT2 | {"witness": "any"}},
+     WITNESS | {"arguments": PERMIT2 | {"witness.to": {"in": ["0x" + "44" * 20]}}})])
+def test_authors_and_members_are_warned_of_a_rule_that_limits_less_than_it_seems(ruled, warning, risky, safe):
+    assert warning in said_of(ruled, "check", risky) and warning in said_of(ruled, "approve --as carol", risky, 2)
+    assert warning not in said_of(ruled, "check", safe)
+
+
+@pytest.mark.parametrize("most,shown", [("5000 USDC", "USDC only"), ("5000", "ANY token")])
+def test_members_see_whether_the_limit_names_the_token(ruled, most, shown):
+    rule = {"chain": "solana", "max_amount": most, "max_fee": "0.01 SOL"}
+    assert f"contract {shown}" in said_of(ruled, "approve --as carol", rule, 2)
+
+
+def test_exposure_names_the_asset_that_no_budget_counts(ruled):
+    assert ('In total no limit for fees in ETH on ethereum 1, which no budget counts under the rule "small" '
+            'for all else, at most 20000 USDC in any 24h ("daily")') in said_of(
+                ruled, "exposure", USDC | {"budgets": ["daily"]}, budgets=[DAILY])
+
+
+@pytest.mark.parametrize("rule,fields,says", [
+    (USDC | {"max_amount": "20,000 USDC"}, {}, "must not have a comma"),
+    (SMALL, {"budgets": [DAILY | {"limit": "20,000 USDC"}]}, "must not have a comma"),
+    (USDC | {"max_amount": "20k USDC"}, {}, "only digits and a point"),
+    (SMALL | {"wallets": ["hot.wallet"]}, {}, "its wallet_id")])
+def test_a_usual_mistake_is_called_by_its_name(ruled, rule, fields, says):
+    assert says in said_of(ruled, "check", rule, 1, **fields)
+
+
+def test_the_help_names_the_default_chain(ruled):
+    assert "default: ethereum" in " ".join(ruled.trial.run("", "renclave rules new --help").stdout.split())
+
+
+def test_each_example_that_uses_the_client_names_the_library_that_the_client_needs():
+    texts = [path.read_text() for path in (ROOT / "examples").glob("send_*.py")]
+    users = [text for text in texts if "from renclave import" in text]
+    assert users and all(re.search("Needs .*cryptography", text) for text in users)
