@@ -20,6 +20,8 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
+import time
 
 sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
@@ -62,7 +64,7 @@ def disk_of(executable, files=None):
 def open_port(guest: pathlib.Path, port: int, seconds: float = 1) -> socket.socket | None:
     """Connect to a vsock port of a machine, through its Unix socket. None if nothing listens there.
 
-    A machine that still boots never answers, so this waits only for some seconds.
+    A busy machine may be slow to answer, so this waits only for some seconds.
     """
     connection = socket.socket(socket.AF_UNIX)
     connection.settimeout(seconds)
@@ -74,6 +76,18 @@ def open_port(guest: pathlib.Path, port: int, seconds: float = 1) -> socket.sock
             return connection
     connection.close()
     return None
+
+
+def has_queues(backend: subprocess.Popen) -> bool:
+    """Whether this vhost-device-vsock has got both queues of the guest's driver.
+
+    It tells no one. But then it waits for them with epoll, under their numbers 0 and 1, which the kernel shows.
+    """
+    for descriptor in pathlib.Path(f"/proc/{backend.pid}/fdinfo").glob("*"):
+        with contextlib.suppress(OSError):
+            if {"0", "1"} <= set(re.findall(r"(?m)^tfd:.* data: +(\w+)", descriptor.read_text())):
+                return True
+    return False
 
 
 def processor(emulated):
@@ -106,16 +120,32 @@ class Machine:
         restart = [] if kernel else ["reboot=t"]
         self._command_line = " ".join([*words, command_line(program, SETTINGS | (settings or {})), *restart])
         self._processes = []
+        self._publisher = None
 
     def start(self):
-        """Boot it. Each boot has its own vhost-device-vsock, because a used one sometimes gives the guest no vsock."""
-        device = self.folder / "device"
-        for path in (self.guest, device, self.console):
+        """Boot it, with a vhost-device-vsock of its own. The socket `guest` appears once the guest has vsock."""
+        device, hidden = self.folder / "device", self.folder / "early"
+        for path in (self.guest, hidden, device, self.console):
             path.unlink(missing_ok=True)
-        self._run("vsock.log", PARTS / "vhost-device-vsock", "--guest-cid", 4, "--socket", device,
-                  "--uds-path", self.guest)
-        wait_until("vhost-device-vsock is ready", lambda: device.exists() or self._processes[0].poll() is not None)
+        self._run("vsock.log", PARTS / "vhost-device-vsock", "--guest-cid", 4, "--socket", device, "--uds-path", hidden)
+        backend = self._processes[0]
+        wait_until("vhost-device-vsock is ready", lambda: device.exists() or backend.poll() is not None)
+        self._publisher = threading.Thread(target=self._publish, args=(hidden, backend), daemon=True)
+        self._publisher.start()
         self.boot(device)
+
+    def _publish(self, hidden: pathlib.Path, backend: subprocess.Popen) -> None:
+        """Keep callers away while QEMU sets the device up.
+
+        If vhost-device-vsock 0.3.0 is called when it has the guest's memory and not yet its queues, its only worker
+        thread ends. The process stays, logs nothing, and never answers again.
+        """
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the machine is switched off
+            while backend.poll() is None:
+                if has_queues(backend):
+                    hidden.rename(self.guest)
+                    return
+                time.sleep(0.02)
 
     def boot(self, device: pathlib.Path) -> None:
         """Boot it with the vsock device at this Unix socket."""
@@ -169,6 +199,8 @@ class Machine:
         for process in reversed(self._processes):
             process.kill()
             process.wait()
+        if self._publisher:
+            self._publisher.join()
         self._processes = []
 
 

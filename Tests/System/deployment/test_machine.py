@@ -5,9 +5,11 @@
 import contextlib
 import itertools
 import json
+import os
+import pathlib
 import re
 import socket
-import warnings
+import struct
 
 import pytest
 from instances import Failure, Quorum, Server, ask, find_executables, wait_until
@@ -15,19 +17,6 @@ from machine import BOOT_SECONDS, PORT, Machine, disk_of, missing, open_port
 from needs import lacks_tool
 
 WALLET = json.dumps({"seed_type": "wallet", "seed_data": "1"})
-
-
-def wait_for_boot(machine, what, condition):
-    """On a busy host, a machine that was called while it booted sometimes never answers. It gets one more boot."""
-    try:
-        wait_until(what, condition, 0.1, BOOT_SECONDS / 2)
-    except Failure as failure:
-        if machine.has_ended():
-            raise
-        warnings.warn(f"the machine is booted again: {failure}", stacklevel=2)
-        machine.close()
-        machine.start()
-        wait_until(what, condition, 0.1, BOOT_SECONDS / 2)
 
 
 class Gateway(Server):
@@ -49,7 +38,7 @@ class Gateway(Server):
                 raise Failure(f"the machine ended: {machine.cause()}")
             return ask(self.port, "GET", "/readyz")[0] == 200
 
-        wait_for_boot(machine, "the enclave in the machine is ready", is_ready)
+        wait_until("the enclave in the machine is ready", is_ready, 0.1, BOOT_SECONDS)
 
     def phrase(self, request):
         status, _, body = ask(self.port, "POST", "/generate-seed", request)
@@ -100,6 +89,36 @@ def test_a_gateway_says_that_its_machine_does_not_answer_and_refuses_requests(fo
             assert ask(gateway.port, "POST", "/generate-seed", "{}")[0] == 503
 
 
+class HalfSetUp(Machine):
+    """Stands in for a QEMU that is held up when it has given the vsock device its memory, and not yet its queues."""
+
+    GET_FEATURES, SET_MEM_TABLE = 1, 5  # requests of vhost-user
+
+    def boot(self, device):
+        self.link = socket.socket(socket.AF_UNIX)
+        wait_until("the device listens", lambda: self.link.connect_ex(str(device)) == 0)
+        table = struct.pack("<5Q", 1, 0, 4096, 0, 0)  # one region of one page
+        with open(os.memfd_create("memory"), "wb") as memory:
+            memory.truncate(4096)
+            socket.send_fds(self.link, [struct.pack("<3I", self.SET_MEM_TABLE, 1, len(table)) + table],
+                            [memory.fileno()])
+        self.link.sendall(struct.pack("<3I", self.GET_FEATURES, 1, 0))
+        assert self.link.recv(20), "the device refused the memory"
+        wait_until("the device works", self.has_worker)
+
+    def has_worker(self):
+        threads = pathlib.Path(f"/proc/{self._processes[0].pid}/task").glob("*/comm")
+        return any(name.read_text() == "vring_worker\n" for name in threads)
+
+
+def test_a_call_while_the_vsock_device_is_set_up_does_not_end_its_worker(folder, disk):
+    with contextlib.closing(HalfSetUp(folder, disk, "renclave-enclave-dev")) as machine:
+        machine.start()
+        with machine.link:
+            assert open_port(machine.guest, PORT) is None
+            assert machine.has_worker()
+
+
 def test_a_machine_with_a_part_of_an_image_ends_and_says_why(folder, disk):
     cut = folder / "cut"
     cut.write_bytes(disk.read_bytes()[:disk.stat().st_size // 10])
@@ -128,7 +147,7 @@ def test_a_late_gateway_gets_the_log_from_the_start_and_the_next_one_continues_i
         return connection
 
     with booted(folder, disk, LOG_LEVEL="debug") as machine:
-        wait_for_boot(machine, "the enclave listens", listens)
+        wait_until("the enclave listens", listens, 0.1, BOOT_SECONDS)
         with Gateway("first-gateway", folder, machine.address).running() as first:
             first.wait_for_log("renclave-enclave-dev listening")
         with Gateway("gateway", folder, machine.address).running() as gateway:
