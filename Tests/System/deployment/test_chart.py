@@ -14,11 +14,12 @@ import chart_objects
 import jsonschema
 import pytest
 import yaml
-from chart_objects import CHART, ChartError, Release, helm, render
+from chart_objects import CHART, SETTINGS, ChartError, Release, helm, render
 
 FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
 DEFAULTS = yaml.load((CHART / "values.yaml").read_text(), chart_objects.Reader)
 VALUES = jsonschema.Draft7Validator(json.loads((CHART / "values.schema.json").read_text()))
+EGRESS = [{"to": [{"ipBlock": {"cidr": "192.0.2.7/32"}}], "ports": [{"protocol": "TCP", "port": 443}]}]
 
 SETS = {
     "default": {},
@@ -38,6 +39,12 @@ SETS = {
             "dns": [{"ipBlock": {"cidr": "169.254.20.10/32"}}],
         }
     },
+    "audit log and webhook": {
+        "audit": {"enabled": True, "storageClass": "fast"}, "webhook": {"existingSecret": "chat", "signed": True},
+        "networkPolicy": {"egress": EGRESS},
+    },
+    "a webhook without tokens": {"tokens": "none", "webhook": {"existingSecret": "chat"}},
+    "reused values, which lack these": {"audit": None, "webhook": None},
     "monitored": {"podMonitor": {"enabled": True}},
     "monitored under another name": {"podMonitor": {"enabled": True}, "nameOverride": "signer"},
     "private root": {"developmentRoot": {"existingSecret": "trial-root"}, "settings": {"MAX_IN_FLIGHT": "256"}},
@@ -72,6 +79,7 @@ REFUSED = {
     "an invalid digest": {"image": {"digest": "latest"}},
     "an unknown anti-affinity": {"antiAffinity": "hard"},
     "a client that is not a network policy peer": {"networkPolicy": {"clients": [{"cidr": "192.0.2.0/24"}]}},
+    "egress to anywhere by an empty list": {"networkPolicy": {"egress": [EGRESS[0] | {"to": []}]}},
     "an invalid name": {"fullnameOverride": "Renclave"},
     "an empty section": {"enclave": None},
 }
@@ -82,7 +90,7 @@ CANDIDATES = [
     "sha256:" + 64 * "0", 64 * "9", 64 * "e", 63 * "a", 0, 1, 2, 5, 1024, 65535, 999999, -1, True, False, None, [],
     ["a"], {"a": "b"}, {"a": "true"}, {"x/y": "on"}, [{"name": "s"}], "required", "none", "production",
     "LoadBalancer", "::", "DoNotSchedule", "trace", "text", "1h", {"MAX_IN_FLIGHT": "1 # 2"}, {"QUEUE_LENGTH": "it's"},
-    [{"ipBlock": {"cidr": "10.0.0.0/8"}}], [{"podSelector": {}}],
+    [{"ipBlock": {"cidr": "10.0.0.0/8"}}], [{"podSelector": {}}], EGRESS, "5Gi",
 ]
 RANDOM_SETS, SEED = 50, 1
 
@@ -131,7 +139,8 @@ def merged(base, over):
 def problems(values, name="tee", namespace="vault", chart=CHART):
     """A message for each problem of a release with these values."""
     try:
-        return chart_objects.problems(render(values, name, namespace, chart), namespace)
+        return chart_objects.problems(render(values, name, namespace, chart), namespace,
+                                      values.get("networkPolicy", {}).get("egress", []))
     except ChartError as error:
         return [str(error)]
 
@@ -169,6 +178,14 @@ def test_random_values_that_the_schema_accepts_give_correct_objects(random_sets,
 @pytest.mark.parametrize("name", REFUSED)
 def test_the_schema_refuses(name):
     assert any("specifications of the schema" in problem for problem in problems(REFUSED[name]))
+
+
+def test_values_give_every_setting_that_a_pod_can_use():
+    release = Release(render(SETS["audit log and webhook"] | SETS["private root"] | SETS["production"]))
+    given = {*release.settings, *(one["name"] for one in release.gateway["env"]),
+             *VALUES.schema["properties"]["settings"]["propertyNames"]["enum"]}
+    of_tls = {"TLS_CERT_FILE", "TLS_KEY_FILE", "TLS_CLIENT_CA_FILE", "PEER_CA_FILE", "PEER_CERT_FILE", "PEER_KEY_FILE"}
+    assert SETTINGS - given == of_tls | {"ENCLAVE_USER", "RUST_LOG"}
 
 
 def test_helm_lint_finds_nothing():

@@ -5,6 +5,7 @@
 import contextlib
 import signal
 import subprocess
+import sys
 
 import pytest
 from instances import ENVIRONMENT, Quorum, find_executables, wait_until
@@ -14,6 +15,14 @@ from pods import Cluster, Pod, address, end
 pytestmark = needs_root("only root can run the pods")
 VALUES = {"replicas": 3, "drainSeconds": 1}
 OWNED = 'test "$(stat -c "%u %a" /run/renclave /run/renclave/enclave.sock | xargs)" = "10001 750 10001 660"'
+# Prints the headers of each request to the node's address.
+RECEIVER = """
+import http.server
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        print(self.path, self.headers, flush=True)
+http.server.socketserver.TCPServer(("10.244.0.254", 80), Handler).serve_forever()
+"""
 
 
 def until(what, condition):
@@ -51,7 +60,11 @@ def keyless(shared_folder):
 @pytest.fixture
 def pods(cluster, monkeypatch):
     """Three pods after the genesis on the first one."""
-    pods, quorum = start_pods(cluster), Quorum("chart", cluster.folder, find_executables())
+    return with_key(start_pods(cluster), cluster, monkeypatch)
+
+
+def with_key(pods, cluster, monkeypatch):
+    quorum = Quorum("chart", cluster.folder, find_executables())
     quorum.launcher = cluster.node.launcher
     with monkeypatch.context() as patch:
         patch.setitem(ENVIRONMENT, "RENCLAVE_TOKEN", cluster.tokens["operator"])
@@ -102,7 +115,30 @@ def test_an_enclave_uses_a_private_root_from_a_secret_which_its_gateway_cannot_s
     """The enclave requires a file that no other user can read, which a mounted secret is not."""
     subprocess.run([find_executables() / "renclave-enclave-dev", "--attestation-root"], check=True,
                    capture_output=True, env={"DEV_ATTESTATION_ROOT_FILE": f"{cluster.folder}/root.pem"})
-    pod = Pod(cluster, {"replicas": 1, "developmentRoot": {"existingSecret": "trial"}}, 0)
+    pod = Pod(cluster, {"replicas": 1, "audit": {"enabled": True}, "developmentRoot": {"existingSecret": "trial"}}, 0)
     until("the gateway finds the enclave", pod.information)
     assert pod.information()["attestation_root"] not in ("", keyless[0].information()["attestation_root"])
     assert pod.launch(pod.release.gateway, ["ls", "/run/renclave-root"]).wait() != 0
+
+
+def test_a_pod_sends_signed_events_and_its_audit_log_outlives_it(cluster, stack, monkeypatch):
+    values = {"replicas": 1, "drainSeconds": 0, "audit": {"enabled": True},
+              "webhook": {"existingSecret": "chat", "signed": True}}
+    (cluster.folder / "url").write_text("http://10.244.0.254/events")
+    (cluster.folder / "secret").write_text("whsec_" + "A" * 32)
+    events = cluster.folder / "events"
+    receiver = stack.enter_context(subprocess.Popen([*cluster.node.launcher, sys.executable, "-c", RECEIVER],
+                                                    stdout=stack.enter_context(events.open("w"))))
+    stack.callback(receiver.kill)
+
+    def logs(pod):
+        return pod.launch(pod.release.gateway, ["sh", "-c", 'grep -q ApplicationReady "$AUDIT_FILE"']).wait() == 0
+
+    pod = Pod(cluster, values, 0)
+    until("the gateway finds the enclave", pod.information)
+    with_key([pod], cluster, monkeypatch)
+    until("the ceremony is in the audit log", lambda: logs(pod))
+    end(pod.enclave, signal.SIGKILL)
+    until("a signed event arrives", lambda: "webhook-signature: v1," in events.read_text())
+    pod.stop()
+    assert logs(Pod(cluster, values, 0))

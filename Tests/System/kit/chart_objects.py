@@ -73,14 +73,14 @@ def render(values: dict, name: str = "tee", namespace: str = "vault", chart: pat
         raise ChartError(str(error)) from error
 
 
-def problems(objects, namespace):
-    """A message for each problem of the objects."""
+def problems(objects, namespace, egress=()):
+    """A message for each problem of the objects. `egress` has the rules that their values ask for."""
     found = []
     for one in objects:
         schema = jsonschema.Draft7Validator(KINDS | {"$ref": f"#/definitions/{one['kind']}"})
         found += [f"{one['kind']}, {error.json_path}: {error.message}" for error in schema.iter_errors(one)]
     try:
-        return found or [f"not true: {rule}" for rule, holds in rules(Release(objects), namespace) if not holds]
+        return found or [f"not true: {rule}" for rule, holds in rules(Release(objects), namespace, egress) if not holds]
     except (KeyError, ValueError) as error:
         return [f"something is missing or too many: {error!r}"]
 
@@ -94,18 +94,19 @@ class Release:
         self.pod = self.set["spec"]["template"]["spec"]
         self.enclave, self.gateway = self.pod["containers"]
         self.settings = self.of("ConfigMap")[0]["data"]
+        self.claims = [one["metadata"]["name"] for one in self.set["spec"].get("volumeClaimTemplates", [])]
 
     def of(self, kind):
         return [one for one in self.objects if one["kind"] == kind]
 
 
-def rules(release, namespace):
+def rules(release, namespace, egress):
     """Sentences that must be true, and whether they are."""
     yield "all are in one namespace", all(one["metadata"]["namespace"] == namespace for one in release.objects)
     accounts = [one["metadata"]["name"] for one in release.of("ServiceAccount")]
     yield "the service account exists", release.pod["serviceAccountName"] in accounts or not accounts
     yield from rules_of_pods(release)
-    yield from rules_of_networks(release, namespace)
+    yield from rules_of_networks(release, namespace, egress)
     for monitor in release.of("PodMonitor"):
         yield "Prometheus gives the gateways the job that the alerts expect", job(release, monitor["spec"]) == JOB
 
@@ -126,7 +127,8 @@ def rules_of_pods(release):
     yield "all settings exist", settings.keys() <= SETTINGS
     yield "enclave and gateway have different users", (
         enclave["securityContext"]["runAsUser"] != gateway["securityContext"]["runAsUser"])
-    yield "the gateway writes to no volume", all(mount.get("readOnly") for mount in gateway["volumeMounts"])
+    yield "the gateway writes to no volume but its claim", release.claims == [
+        mount["name"] for mount in gateway["volumeMounts"] if not mount.get("readOnly")]
     yield "the gateway has all probes", gateway.keys() >= PROBES
     yield "the enclave has no probe, which could end the only one that holds the key", not enclave.keys() & PROBES
     program, seconds = enclave["lifecycle"]["preStop"]["exec"]["command"]
@@ -136,7 +138,7 @@ def rules_of_pods(release):
     yield "both have the time to stop", release.pod["terminationGracePeriodSeconds"] > int(seconds) + STOPPING
 
 
-def rules_of_networks(release, namespace):
+def rules_of_networks(release, namespace, egress):
     own = release.set["spec"]["selector"]["matchLabels"]
     services = {one["metadata"]["name"]: one["spec"] for one in release.of("Service")}
     policies = [one["spec"] for one in release.of("NetworkPolicy")]
@@ -164,9 +166,9 @@ def rules_of_networks(release, namespace):
         outgoing, *others = policy["egress"]
         yield "only the gateway's port can be reached, also by the peers", (
             peers in incoming["from"] and incoming["ports"] == ports)
-        yield "the instances reach only each other and name servers", (
-            outgoing == {"to": [peers], "ports": ports}
-            and all(target["port"] == 53 for rule in others for target in rule["ports"]))
+        yield "the instances reach only each other, name servers, and what the values name", (
+            outgoing == {"to": [peers], "ports": ports} and all(rule in others for rule in egress)
+            and all(target["port"] == 53 for rule in others if rule not in egress for target in rule["ports"]))
 
 
 def selectors(value):

@@ -76,22 +76,40 @@ class Pod:
         service = f"{self.release.set['spec']['serviceName']}.vault.svc"
         hosts = [f"{address(each)} {service}\n" for each in range(self.release.set["spec"]["replicas"])]
         (self.folder / "hosts").write_text("127.0.0.1 localhost\n" + "".join(hosts))
-        for volume in self.release.pod["volumes"]:
-            path = self.folder / volume["name"]
-            path.mkdir()
-            path.chmod(0o777)  # as an emptyDir
-            for item in volume.get("secret", {}).get("items", []):
-                (path / item["path"]).write_bytes((cluster.folder / item["key"]).read_bytes())
-                (path / item["path"]).chmod(volume["secret"]["defaultMode"])
+        self._make_volumes()
         for container in self.release.pod["initContainers"]:
             assert self.launch(container).wait(PATIENCE) == 0, f"pod {ordinal}: {container['name']} fails"
         self.enclave, self.gateway = self.launch(self.release.enclave), self.launch(self.release.gateway)
 
+    def _make_volumes(self):
+        group = self.release.pod["securityContext"].get("fsGroup")
+
+        def make(path, mode):
+            path.mkdir(exist_ok=True)
+            os.chown(path, 0, group or 0)
+            path.chmod(mode | (0o2770 if group else 0))
+
+        for name in self.release.claims:  # they outlive the pod
+            (self.folder / name).symlink_to(self.cluster.folder / f"{name}-{self.ordinal}")
+            make((self.folder / name).readlink(), 0o755)
+        for volume in self.release.pod["volumes"]:
+            path = self.folder / volume["name"]
+            make(path, 0o777)  # as an emptyDir
+            for item in volume.get("secret", {}).get("items", []):
+                (path / item["path"]).write_bytes((self.cluster.folder / item["key"]).read_bytes())
+                (path / item["path"]).chmod(volume["secret"]["defaultMode"])
+
+    def _value(self, variable):
+        if "value" in variable:
+            return variable["value"]
+        return (self.cluster.folder / variable["valueFrom"]["secretKeyRef"]["key"]).read_text()
+
     def launch(self, container, command=None):
         """Start a container, or another command in its place."""
         sandbox = [*self.cluster.networks[self.ordinal].launcher, "bwrap", "--unshare-pid", "--as-pid-1",
-                   "--die-with-parent", "--proc", "/proc", "--dev", "/dev", "--dir", "/app", "--dir", "/run"]
-        for name in set(os.listdir("/")) - {"app", "dev", "proc", "run", "sys", "tmp"}:  # Swift may be in any other
+                   "--die-with-parent", "--proc", "/proc", "--dev", "/dev", "--dir", "/app", "--dir", "/run",
+                   "--dir", "/var", "--dir", "/var/lib"]
+        for name in set(os.listdir("/")) - {"app", "dev", "proc", "run", "sys", "tmp", "var"}:  # one has Swift
             sandbox += ["--ro-bind-try", f"/{name}", f"/{name}"]
         sandbox += ["--ro-bind", find_executables(), "/app/bin", "--ro-bind", self.folder / "hosts", "/etc/hosts"]
         for mount in container["volumeMounts"]:
@@ -103,7 +121,7 @@ class Pod:
         with open(self.folder / f"{container['name']}.log", "a") as log:
             process = subprocess.Popen([*sandbox, *(command or container["command"])], stdout=log, stderr=log,
                                        env=IMAGE | self.release.settings
-                                       | {one["name"]: one["value"] for one in container.get("env", [])})
+                                       | {one["name"]: self._value(one) for one in container.get("env", [])})
         self.cluster.stack.callback(end, process, signal.SIGKILL)
         return process
 

@@ -59,6 +59,21 @@ logFormat: json
 # Write numbers as strings. Settings that the chart sets itself are refused.
 settings: {}
 
+# A volume for each gateway, with its audit log, its inbox and the last freeze. Without it, production's rules sign
+# nothing. To change this in a release that exists, see "The audit log" in docs/containers.md.
+audit:
+  enabled: false
+  size: 10Gi
+  # Empty: the cluster's default class.
+  storageClass: ""
+
+# Events for a chat or a program. Add their receiver to networkPolicy.egress.
+webhook:
+  # The name of a secret with the key "url".
+  existingSecret: ""
+  # Whether events are signed, with the key "secret" of the same secret.
+  signed: false
+
 # A private root for development attestation (docs/containers.md): the name of a secret, and the key in it that holds
 # the file.
 developmentRoot:
@@ -97,6 +112,8 @@ networkPolicy:
   enabled: true
   # Who may reach the gateways besides the instances: a list of network policy peers. Empty: no other client.
   clients: []
+  # What else the pods may reach, such as the receiver of webhooks: egress rules, each with "to" and "ports".
+  egress: []
   # The cluster's DNS servers. With a DNS cache on each node, use its address: - ipBlock: {cidr: 169.254.20.10/32}
   dns:
     - namespaceSelector:

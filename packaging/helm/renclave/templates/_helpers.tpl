@@ -96,6 +96,9 @@ EXPECTED_QUORUM_KEY: {{ . | quote }}
 {{- if .Values.developmentRoot.existingSecret }}
 DEV_ATTESTATION_ROOT_FILE: /run/renclave-root/root.pem
 {{- end }}
+{{- if (.Values.audit).enabled }}
+AUDIT_FILE: /var/lib/renclave/audit.jsonl
+{{- end }}
 LOG_LEVEL: {{ .Values.logLevel | quote }}
 LOG_FORMAT: {{ .Values.logFormat | quote }}
 {{- range $name, $value := .Values.settings }}

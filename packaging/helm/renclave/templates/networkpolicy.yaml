@@ -45,4 +45,7 @@ spec:
         - protocol: TCP
           port: 53
     {{- end }}
+    {{- with .Values.networkPolicy.egress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 {{- end }}

@@ -2,6 +2,10 @@
 SPDX-License-Identifier: MIT
 Copyright (c) the renclave authors
 */ -}}
+{{- /* After --reuse-values, these values can be missing. */ -}}
+{{- $audit := default dict .Values.audit -}}
+{{- $webhook := default dict .Values.webhook -}}
+{{- $signsEvents := and $webhook.existingSecret $webhook.signed -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -56,8 +60,12 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      # No fsGroup: it would let the group read the enclave's files.
       securityContext:
+        {{- if $audit.enabled }}
+        # A new volume belongs to root. The enclave's files are created later, with their own permissions.
+        fsGroup: 10000
+        fsGroupChangePolicy: OnRootMismatch
+        {{- end }}
         runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
@@ -164,12 +172,25 @@ spec:
           envFrom:
             - configMapRef:
                 name: {{ include "renclave.fullname" . | quote }}
-          {{- if include "renclave.locked" . }}
+          {{- if or (include "renclave.locked" .) $webhook.existingSecret }}
           env:
+            {{- if include "renclave.locked" . }}
             - name: API_TOKENS_FILE
               value: /run/renclave-tokens/tokens
             - name: PEER_TOKEN_FILE
               value: /run/renclave-tokens/peer
+            {{- end }}
+            {{- with $webhook.existingSecret }}
+            - name: WEBHOOK_URL
+              valueFrom:
+                secretKeyRef:
+                  name: {{ . | quote }}
+                  key: url
+            {{- end }}
+            {{- if $signsEvents }}
+            - name: WEBHOOK_SECRET_FILE
+              value: /run/renclave-webhook/secret
+            {{- end }}
           {{- end }}
           ports:
             - name: http
@@ -212,7 +233,24 @@ spec:
               mountPath: /run/renclave-tokens
               readOnly: true
             {{- end }}
+            {{- if $signsEvents }}
+            - name: webhook
+              mountPath: /run/renclave-webhook
+              readOnly: true
+            {{- end }}
+            {{- if $audit.enabled }}
+            - name: audit
+              mountPath: /var/lib/renclave
+            {{- end }}
       volumes:
+        {{- if $signsEvents }}
+        - name: webhook
+          secret:
+            secretName: {{ $webhook.existingSecret | quote }}
+            defaultMode: 292
+            items:
+              - {key: secret, path: secret}
+        {{- end }}
         {{- if include "renclave.locked" . }}
         - name: tokens
           secret:
@@ -236,3 +274,17 @@ spec:
               - key: {{ $.Values.developmentRoot.key | quote }}
                 path: root.pem
         {{- end }}
+  {{- if $audit.enabled }}
+  # No label with a version here: Kubernetes refuses every change of this list.
+  volumeClaimTemplates:
+    - metadata:
+        name: audit
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $audit.storageClass }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ $audit.size | quote }}
+  {{- end }}
