@@ -59,7 +59,7 @@ struct Connection<Handler: Responder> {
             let client = Request<Handler.Route>.Client { [channel = parts.channel] in channel.isActive }
             let response = await handler.answer(Request(route: route, body: body, client: client))
             deadline = closing(in: Self.timeForRequest)
-            let staysOpen = head.isKeepAlive && !route.isOpen
+            let staysOpen = head.isKeepAlive && !head.offersUpgrade && !route.isOpen
             try await write(response, keepAlive: staysOpen)
             return staysOpen
         } catch let error as RequestError {
@@ -113,5 +113,7 @@ struct Connection<Handler: Responder> {
 }
 
 extension HTTPRequestHead {
+    /// NIO's decoder reads nothing after such a request, even if the offer is ignored. Java's client always makes one.
+    fileprivate var offersUpgrade: Bool { headers.contains(name: "Upgrade") }
     fileprivate var expectsContinue: Bool { headers.first(name: "Expect")?.lowercased() == "100-continue" }
 }
