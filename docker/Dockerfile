@@ -17,9 +17,10 @@ ARG RUNTIME_IMAGE=debian:bookworm-slim
 
 FROM ${RUNTIME_IMAGE} AS system
 
-# The renclave tool needs the two libraries. If the base image has them, this step needs no network.
-RUN dpkg --status libsecp256k1-1 libsodium23 libssl3 >/dev/null 2>&1 \
-    || { apt-get update && apt-get install -y --no-install-recommends libsecp256k1-1 libsodium23 libssl3; }
+# The renclave tool needs the libraries; nodes and webhooks behind https need the certificate authorities. If the base
+# image has them all, this step needs no network.
+RUN needed='ca-certificates libsecp256k1-1 libsodium23 libssl3'; dpkg --status $needed >/dev/null 2>&1 \
+    || { apt-get update && apt-get install -y --no-install-recommends $needed; }
 
 # Fixed user ids, so that compose files, charts and volumes can use them.
 RUN groupadd --gid 10000 renclave \
@@ -28,10 +29,10 @@ RUN groupadd --gid 10000 renclave \
     && useradd --uid 10002 --gid renclave --no-create-home --home-dir /nonexistent \
         --shell /usr/sbin/nologin renclave-host
 
-# Removes the package manager, Perl, time zones and character sets. Nothing needs them from here on; they are a third of
-# the base image, and an attacker could use some of them.
+# Removes the package manager, Perl, the openssl command, time zones and character sets. Nothing needs them from here
+# on; they are a third of the base image, and an attacker could use some of them.
 RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^installed //p'; } \
-    && for packages in 'tzdata adduser' \
+    && for packages in 'tzdata adduser openssl' \
         'apt libapt-pkg6.0 gpgv debian-archive-keyring libgnutls30 libp11-kit0 libtasn1-6 libidn2-0 libunistring2' \
         'libhogweed6 libnettle8 libffi8 libseccomp2 e2fsprogs libext2fs2 libss2 logsave' perl-base; do \
         found=$(installed $packages); \
@@ -40,7 +41,8 @@ RUN installed() { dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/de
     done \
     && rm -rf /usr/lib/*/gconv /var/lib/apt /var/cache/apt /var/cache/debconf /var/log/* /etc/apt /usr/share/zoneinfo \
         /etc/group- /etc/gshadow- /etc/passwd- /etc/shadow- /var/lib/dpkg/*-old \
-    && find / -xdev -perm /6000 -type f -exec chmod a-s {} +
+    && find / -xdev -perm /6000 -type f -exec chmod a-s {} + \
+    && test -s /etc/ssl/certs/ca-certificates.crt
 
 # A single layer, so that removed files take no space.
 FROM scratch AS image

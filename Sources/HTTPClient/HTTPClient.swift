@@ -117,7 +117,7 @@ package final class HTTPClient: Sendable {
         configuration.shutdownTimeout = .milliseconds(100)
         return try lastContext.withLock { last in
             if let last, last.configuration.bestEffortEquals(configuration) { return last.context }
-            let context = try NIOSSLContext(configuration: configuration)
+            let context = try NIOSSLContext(configuration: SystemAuthorities.added(to: configuration))
             last = (configuration, context)
             return context
         }

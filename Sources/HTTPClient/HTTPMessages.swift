@@ -66,4 +66,6 @@ package enum HTTPClientError: Error {
     case closed
     /// The answer is longer than the client's limit.
     case tooLong
+    /// This machine has no certificate authorities, so it can trust no server.
+    case noAuthorities
 }

@@ -30,6 +30,8 @@ extension GatewayAddress {
             return "the connection attempt took too long"
         case HTTPClientError.closed:
             return "the connection was closed before the answer was complete"
+        case HTTPClientError.noAuthorities:
+            return "this machine has no certificate authorities (install ca-certificates, or set SSL_CERT_FILE)"
         case is HTTPParserError:
             return "the server there does not speak HTTP"
         default:

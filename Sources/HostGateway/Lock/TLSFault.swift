@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import HTTPClient
 import NIOSSL
 
 /// Why TLS with a peer failed. The words are the gateway's and its TLS library's, never the peer's.
@@ -23,6 +24,8 @@ enum TLSFault: Equatable, Sendable, CustomStringConvertible {
         switch error {
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
             self = .otherName
+        case HTTPClientError.noAuthorities:
+            self = .untrusted
         case NIOSSLError.handshakeFailed(let cause):
             self.init(cause)
         // With TLS 1.3, a client learns only after its handshake that its certificate was refused.
