@@ -35,16 +35,20 @@ package struct MemberKeyring: Sendable {
     /// The members whose keys are here, in their order. ``CheckedMembers/people`` lists those of a set.
     package func entries(of people: [(String, QuorumPublicKey)], in session: CommandSession) -> [Entry] {
         var found: [Int: Entry] = [:]
-        for folder in Directory.files(in: directory).map({ Directory.path(of: $0, in: directory) }) {
-            for name in Directory.files(in: folder) where name.hasSuffix(".pub") {
-                let path = Directory.path(of: name, in: folder)
-                guard let key = try? PublicKeyFile.read(path, "public key", in: session),
-                    let place = people.firstIndex(where: { $0.1 == key })
-                else { continue }
-                found[place] = Entry(alias: people[place].0, path: "\(path.dropLast(".pub".count)).secret")
-            }
+        for path in publicKeyFiles() {
+            guard let key = try? PublicKeyFile.read(path, "public key", in: session),
+                let place = people.firstIndex(where: { $0.1 == key })
+            else { continue }
+            found[place] = Entry(alias: people[place].0, path: "\(path.dropLast(".pub".count)).secret")
         }
         return found.sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    /// The paths of the public keys, for all quorums.
+    package func publicKeyFiles() -> [String] {
+        Directory.files(in: directory).map(folder).flatMap { folder in
+            Directory.files(in: folder).filter { $0.hasSuffix(".pub") }.map { Directory.path(of: $0, in: folder) }
+        }
     }
 }
 

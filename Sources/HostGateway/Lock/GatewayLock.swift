@@ -63,9 +63,10 @@ final class GatewayLock: ServiceLifecycle.Service {
                 .badToken, message: "The gateway does not know this token.", hint: "ask its operator for a new one")
         }
         guard roles.contains(holder.role) else {
+            let asCaller = route?.takesCaller == true ? ", or a caller's signature: add --caller FILE to renclave" : ""
             throw RequestError(
                 .wrongRole, message: "A token with the role \(holder.role.rawValue) may not make this call.",
-                hint: "it needs the role \(roles.map(\.rawValue).joined(separator: " or "))")
+                hint: "it needs the role \(roles.map(\.rawValue).joined(separator: " or "))\(asCaller)")
         }
         return .token(name: holder.name)
     }

@@ -122,6 +122,6 @@ struct JoinCommand: MemberCommand {
         rows.add("Words", words.text)
         try output.lines(rows.lines)
         output.remark("Send \(publicPath) to the person who starts the ceremony, and read the words to them.")
-        output.remark("Keep a copy of the secret key and its passphrase. If both are lost, so is your share.")
+        output.remark("Keep a copy of the secret key and its passphrase. If either is lost, so is your share.")
     }
 }

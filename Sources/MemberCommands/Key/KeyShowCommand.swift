@@ -18,8 +18,10 @@ struct KeyShowCommand: MemberCommand {
             """
     )
 
-    @Argument(help: "The key file, or - for standard input.", completion: .file())
-    var file: String
+    @Argument(
+        help: "The key file, or - for standard input. (default: the key that renclave join created)",
+        completion: .file())
+    var file: String?
 
     @Option(
         help: ArgumentHelp("Read the passphrase of the secret key from a file.", valueName: "file"),
@@ -41,7 +43,7 @@ struct KeyShowCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([file, passphraseFile])
-        let key = try publicKey(in: session)
+        let key = try publicKey(from: file ?? joinedKeyFile(in: session), in: session)
         let (encryption, signing) = (Hex.encode(key.encryptionPoint), Hex.encode(key.signingPoint))
         let (all, fingerprint) = (Hex.encode(key.bytes), Hex.encode(key.fingerprint))
         if json {
@@ -64,7 +66,21 @@ struct KeyShowCommand: MemberCommand {
         return .done
     }
 
-    private func publicKey(in session: CommandSession) throws(CommandFailure) -> QuorumPublicKey {
+    /// The public half, so that no passphrase is needed.
+    private func joinedKeyFile(in session: CommandSession) throws(CommandFailure) -> String {
+        let files = (try? MemberKeyring(in: session).publicKeyFiles()) ?? []
+        guard let only = files.first else {
+            throw .misuse("This machine has no key from renclave join.", hint: "Name a key: renclave key show FILE")
+        }
+        guard files.count == 1 else {
+            throw .misuse(
+                "This machine has several keys from renclave join.",
+                hint: "Add one of these files to the command: \(files.sorted().joined(separator: " "))")
+        }
+        return only
+    }
+
+    private func publicKey(from file: String, in session: CommandSession) throws(CommandFailure) -> QuorumPublicKey {
         let text = try MemberFiles.readSecret(file, "key", warning: false, in: session)
         let isPublic = text.withBytes { PublicKeyFile.isOne($0) }
         guard isPublic else {
