@@ -8,6 +8,9 @@
 #
 # Both processes get the environment unchanged (HOST_PORT, ENCLAVE_SOCKET and so on). With --machine, the enclave runs
 # alone in a virtual machine, which gets none of it.
+#
+# Without AUDIT_FILE and CONFIG_FILE, the audit log is in .build/trial, beside the key of "make trial-key". An empty
+# AUDIT_FILE means no log.
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
@@ -75,6 +78,17 @@ if [[ -n $machine ]]; then
     export ENCLAVE_SOCKET=vsock:$machine/guest:5000
     ready_seconds=300
 fi
+
+if [[ ! -v AUDIT_FILE && -z ${CONFIG_FILE:-} ]]; then
+    logs=$PWD/.build/trial/log-$port
+    # A log is verified with one quorum file, so that of a trial key must not begin with the entries of another key.
+    if [[ -s $logs/audit.jsonl && ! -e .build/trial/trial.quorum ]]; then
+        mv --backup=numbered --no-target-directory "$logs" "$logs.earlier" || exit 1
+    fi
+    mkdir -p "$logs" || exit 1
+    export AUDIT_FILE=$logs/audit.jsonl
+fi
+[[ -n ${AUDIT_FILE:-} ]] || unset AUDIT_FILE
 
 # "make trial-key" runs in another terminal, and takes what the budgets have spent from this log.
 last_log=$(dirname "$0")/../.build/last-audit-log

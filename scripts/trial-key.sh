@@ -19,7 +19,7 @@ export XDG_DATA_HOME=$PWD/keys XDG_STATE_HOME=$PWD/state
 run() {
     "$tool" "$@" 2>remarks && return
     cat remarks >&2
-    printf 'To start with a new key, restart make run, and remove %s\n' "$PWD" >&2
+    printf 'To start with a new key, remove %s, and restart make run\n' "$PWD" >&2
     exit 1
 }
 
@@ -34,5 +34,7 @@ grant=(--machines-gone)
 for name in alice bob; do run unlock trial.quorum --as "$name" "${grant[@]}" >/dev/null; done
 grep -i 'grant' remarks | tail -n 2 || true
 printf 'The trial key is loaded. To use the tool as its members in this terminal:\n'
-printf '  export PATH=%q:$PATH RENCLAVE_QUORUM=%q XDG_DATA_HOME=%q XDG_STATE_HOME=%q\n' \
+printf '  export PATH=%q:$PATH RENCLAVE_QUORUM=%q XDG_DATA_HOME=%q XDG_STATE_HOME=%q' \
     "$(dirname "$tool")" "$PWD/trial.quorum" "$XDG_DATA_HOME" "$XDG_STATE_HOME"
+[[ ! -e $log ]] || printf ' TRIAL_LOG=%q' "$log"
+printf '\n'

@@ -15,6 +15,12 @@ from instances import ENVIRONMENT, ROOT, Instance, ask, find_executables
 PRODUCTION = {"ENCLAVE_REHEARSE_PRODUCTION": "true"}
 
 
+def marked_commands(page: str, url: str) -> str:
+    """The commands of a page that tests run, for the gateway at this URL."""
+    blocks = re.findall(r"<!-- run -->\n```sh\n(.*?)```", (ROOT / page).read_text(), re.DOTALL)
+    return "".join(blocks).replace("http://localhost:3000", url).replace("/tmp/", "")
+
+
 class Trial:
     """The folder of a quorum key, whose members are alice, bob and carol."""
 
@@ -55,8 +61,7 @@ class Trial:
 
     def follow(self, url, page):
         """Run the marked commands of a page, and return what they print."""
-        blocks = re.findall(r"<!-- run -->\n```sh\n(.*?)```", (ROOT / page).read_text(), re.DOTALL)
-        return self.run(url, "".join(blocks).replace("http://localhost:3000", url).replace("/tmp/", "")).stdout
+        return self.run(url, marked_commands(page, url)).stdout
 
     def public_key(self, member):
         return (self.folder / f"{member}.pub").read_text().strip()

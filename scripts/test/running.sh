@@ -10,6 +10,7 @@ set -uo pipefail
 prepare
 forget_settings
 use 1
+export AUDIT_FILE=$folder/audit.jsonl
 # Like a terminal's job: a process group of its own, which does not ignore Ctrl-C.
 setsid env --default-signal=INT "$root/scripts/run.sh" "$bin_dir" >"$place/gateway.log" 2>&1 &
 running[1 gateway]=$!

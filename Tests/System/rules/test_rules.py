@@ -128,11 +128,3 @@ def test_a_gateway_that_forwards_the_key_cannot_replace_or_drop_its_rules(trial,
         members.caller(second).refuses("rules_required", "/sign", **payment())
         recipient = trial.public_key("alice")
         members.caller(second).refuses("rules_required", "/generate-seed", recipient=recipient)
-
-
-def test_the_commands_of_the_page_on_rules_work_and_no_phrase_is_derived_in_the_clear(folder, development_ceremony):
-    trial = development_ceremony.copy(folder / "t")
-    with trial.unlocked("page", AUDIT_FILE=str(trial.folder / "account.jsonl")) as instance:
-        shown = trial.follow(instance.url, "docs/rules.md")
-        assert shown.count("payouts: signed the transaction") == 2 and "permitted with 2 approvals" in shown, shown
-        Wallet(instance).refuses("sealed_seed_required", "/generate-seed", seed_type="hot", seed_data="1")

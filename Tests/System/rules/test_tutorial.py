@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A newcomer follows the README and then docs/rules.md, with only what make prints. The build is this suite's."""
+
+import re
+import shutil
+import subprocess
+
+from instances import ENVIRONMENT, ROOT, Quorum, Server, ask, find_executables
+from wallet_trial import Wallet, marked_commands
+
+
+def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_another_key(folder):
+    clone, empty = folder / "clone", folder / "empty"
+    shutil.copytree(ROOT / "scripts", clone / "scripts")
+    shutil.copy(ROOT / "Makefile", clone)
+    for each in clone / ".build", empty:
+        each.mkdir()
+    (clone / ".build/release").symlink_to(find_executables())
+    make = ["make", "-C", clone, "--assume-old=build-trial", "RELEASE_DIR=.build/release", "run"]
+    server = Server("run", folder, {"make": make}, {"ENCLAVE_SOCKET": str(folder / "enclave.sock")})
+    server.is_ready = lambda: ask(server.port, "GET", "/readyz")[0] == 200
+
+    def type_in(place, commands):
+        ran = subprocess.run(["bash", "-euo", "pipefail", "-c", commands], cwd=place, capture_output=True, text=True,
+                             env=ENVIRONMENT | {"HOME": str(folder), "RENCLAVE_URL": server.url}, check=False,
+                             stdin=subprocess.DEVNULL)
+        assert ran.returncode == 0, ran.stdout + ran.stderr
+        return ran.stdout
+
+    with server.running():
+        Quorum("earlier", folder, find_executables()).create_key(server.url)
+    with server.running():
+        export, = re.findall(r"export .*\n", type_in(clone, "make trial-key"))
+        type_in(clone, marked_commands("README.md", server.url))
+        shown = type_in(empty, export + marked_commands("docs/rules.md", server.url))
+        assert shown.count("payouts: signed the transaction") == 2 and "permitted with 2 approvals" in shown, shown
+        Wallet(server).refuses("sealed_seed_required", "/generate-seed", seed_type="hot", seed_data="1")
+    with server.running():
+        type_in(clone, "make trial-key")
+        assert "0.98937 ETH left" in type_in(empty, export + "renclave budget show")
