@@ -42,7 +42,7 @@ package enum GenerateSeed {
         )
         package let approvals = Field(
             "approvals", List(Object(SealedSeed.Approval.keys), 1...Limits.members).optional,
-            "Approvals of this operation by members of the manifest set, after `approval_required`.")
+            "Approvals by members, or by other approvers whom the rule names, after `approval_required`.")
         package let validUntil = Field(
             "valid_until_ms", Whole<Int64>().optional,
             "Until when the approvals are valid, in milliseconds since 1970. Required with `approvals`.")

@@ -27,8 +27,8 @@ package enum SealedSeed {
         package static let keys = Approval()
 
         let memberAlias = Field(
-            "member_alias", Text(Limits.aliasBytes), "Who approves: a member of the manifest set.")
-        let signature = Field("signature", Bytes("a signature", 64), "The signature by the member's key.")
+            "member_alias", Text(Limits.aliasBytes), "The name of the person who approves.")
+        let signature = Field("signature", Bytes("a signature", 64), "The signature by that person's key.")
     }
 
     /// What members approve for a derived phrase.
