@@ -138,7 +138,6 @@ def test_a_pod_sends_signed_events_and_its_audit_log_outlives_it(cluster, stack,
     until("the gateway finds the enclave", pod.information)
     with_key([pod], cluster, monkeypatch)
     until("the ceremony is in the audit log", lambda: logs(pod))
-    end(pod.enclave, signal.SIGKILL)
-    until("a signed event arrives", lambda: "webhook-signature: v1," in events.read_text())
     pod.stop()
     assert logs(Pod(cluster, values, 0))
+    until("a signed event tells of the lost key", lambda: "webhook-signature: v1," in events.read_text())
