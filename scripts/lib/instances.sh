@@ -71,6 +71,7 @@ use() {
     [[ -n ${ports[$1]:-} ]] || ports[$1]=$(free_port)
     base=$(url_of "$1")
     export HOST_ADDRESS=127.0.0.1 HOST_PORT=${ports[$1]} ENCLAVE_SOCKET=$place/enclave.sock RENCLAVE_URL=$base
+    [[ -z ${with_audit_logs:-} ]] || export AUDIT_FILE=$place/audit.jsonl
 }
 
 url_of() { printf 'http://localhost:%d' "${ports[$1]}"; }

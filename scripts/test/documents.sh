@@ -17,6 +17,7 @@
 # on. <!-- join 9002 NAME=VALUE --> restarts both processes of an instance, which must then get the key by itself.
 set -uEo pipefail
 
+with_audit_logs=yes # as "make run" has
 # shellcheck source=scripts/lib/instances.sh
 . "$(dirname "$0")/../lib/instances.sh"
 

@@ -9,8 +9,7 @@ set -uo pipefail
 . "$(dirname "$0")/../lib/instances.sh"
 prepare
 forget_settings
-use 1
-export AUDIT_FILE=$folder/audit.jsonl
+with_audit_logs=yes use 1
 # Like a terminal's job: a process group of its own, which does not ignore Ctrl-C.
 setsid env --default-signal=INT "$root/scripts/run.sh" "$bin_dir" >"$place/gateway.log" 2>&1 &
 running[1 gateway]=$!
