@@ -16,7 +16,7 @@ PREFIX ?= /usr/local
 .PHONY: run-enclave run-host docker-build docker-test setup-machine image archive test-nitro
 .PHONY: install uninstall deb test-deb
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
-.PHONY: test-swift test-system test-documents test-openapi
+.PHONY: test-long test-swift test-system test-documents test-openapi
 .PHONY: fuzz fmt lint clippy bench clean
 
 help: ## List the targets (default)
@@ -68,6 +68,9 @@ run-host: build-pair ## Run the gateway alone
 
 test: setup-to-test ## Build everything, then run all tests and checks
 	@scripts/test.sh
+
+test-long: setup-to-test ## Run the random tests with more cases, for about 20 minutes
+	@scripts/test.sh --long
 
 test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options of "swift test")
 	@scripts/build.sh --test $(ARGS)

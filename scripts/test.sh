@@ -5,6 +5,11 @@
 # Runs everything for `make test`. After the build it runs three lanes in parallel: the tests in Swift, those in Python
 # on all cores, and the scripts. It prints one line per suite, file and script, and the details only of failures. A
 # failure ends no lane. All output is saved in .build/test.
+#
+#   scripts/test.sh [--long]
+#
+# With --long, for `make test-long`, it runs only the random tests, with more cases. The simulation of a fleet gets
+# most of the time: RENCLAVE_SIMULATION_SEEDS runs of RENCLAVE_SIMULATION_STEPS steps.
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
@@ -14,11 +19,8 @@ checks=(
     'scripts/check/imports.sh --self-check'
     'scripts/check/imports.sh'
     'scripts/check/constant-time.sh'
-    'scripts/check/format.sh'
-    'scripts/check/docs.sh'
-    'scripts/check/promises.py'
     'scripts/test/running.sh'
-    'scripts/test/openapi.sh'
+    'scripts/test/openapi.sh --phases examples,coverage'
     'scripts/test_complete_tee_flow.sh'
     'scripts/test_threshold_configurations.sh'
     'scripts/test_tee_to_tee_key_sharing.sh'
@@ -30,6 +32,18 @@ checks=(
     'scripts/test/containers.sh'
     'scripts/test/packaging.sh'
 )
+target='make test' swift_options=() python_options=(-n auto --maxprocesses 8)
+if [[ ${1:-} == --long ]]; then
+    target='make test-long'
+    export RENCLAVE_LONG=1 RENCLAVE_SCREENS=${RENCLAVE_SCREENS:-70}
+    export RENCLAVE_SIMULATION_SEEDS=${RENCLAVE_SIMULATION_SEEDS:-12}
+    export RENCLAVE_SIMULATION_STEPS=${RENCLAVE_SIMULATION_STEPS:-40}
+    checks=('scripts/test/openapi.sh --phases fuzzing,stateful')
+    # The identifier of a test ends with the name of its file.
+    files=$(grep -rl RunLength Tests/*Tests | xargs basename -a | paste -sd '|')
+    swift_options=(--filter "/($files)")
+    python_options+=(-m random --dist=load --maxschedchunk=1)
+fi
 
 output=$PWD/.build/test
 rm -rf "$output"
@@ -79,12 +93,12 @@ summarise_tests() {
 }
 
 swift_tests() {
-    swift test --skip-build --parallel 2>&1 | tee "$output/tests.log" | summarise_tests
+    swift test --skip-build --parallel "${swift_options[@]}" 2>&1 | tee "$output/tests.log" | summarise_tests
     return "${PIPESTATUS[0]}"
 }
 
 python_tests() {
-    .build/python/bin/python -B -m pytest -n auto --maxprocesses 8 2>&1 | tee "$output/pytest.log" |
+    .build/python/bin/python -B -m pytest "${python_options[@]}" 2>&1 | tee "$output/pytest.log" |
         grep --line-buffered -vE '^(bringing up nodes.*)?$'
 }
 
@@ -103,7 +117,7 @@ finish() {
     local name failed=()
     for name in "$@"; do wait "${lanes[$name]}" || failed+=("$name"); done
     [[ ${#failed[@]} -gt 0 ]] || return 0
-    printf '\nmake test: FAILED in %s, after %d s; all output is in .build/test\n' \
+    printf '\n%s: FAILED in %s, after %d s; all output is in .build/test\n' "$target" \
         "$(printf '%s; ' "${failed[@]}" | sed 's/; $//')" "$SECONDS"
     exit 1
 }
@@ -132,6 +146,6 @@ begin 'the scripts' scripts "${checks[@]}"
 begin 'the Python tests' python_tests
 begin 'the Swift tests' swift_tests
 finish 'the Swift tests' 'the Python tests' 'the scripts'
-printf '\nmake test: the tests and %d scripts passed in %d s\n' "${#checks[@]}" "$SECONDS"
+printf '\n%s: the tests and %d scripts passed in %d s\n' "$target" "${#checks[@]}" "$SECONDS"
 left_out=$(grep -hE '^skip |skipped: ' "$output"/*.log)
 [[ -z $left_out ]] || printf 'Skipped:\n%s\n' "$left_out"

@@ -10,7 +10,7 @@ struct AmountTests {
     @Test("sums, products, order and digits are those of 128-bit integers")
     func arithmetic() {
         var random = SeededGenerator(seed: 31)
-        for _ in 0..<2000 {
+        for _ in 0..<RunLength.of(short: 1000, long: 10_000) {
             let (one, other) = (random.next() >> (random.next() % 64), random.next() >> (random.next() % 64))
             #expect("\(Amount(one) + Amount(other))" == "\(UInt128(one) + UInt128(other))")
             #expect("\(Amount(one).times(other, plus: one))" == "\(UInt128(one) * UInt128(other) + UInt128(one))")

@@ -33,7 +33,8 @@ struct LibraryAgreementTests {
         let order = try Samples.hex("fffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141")
         let edges: [[UInt8]] = [0x40, 0x41, 0x42].map { order.dropLast() + [$0] }
         let plain = [0, 0xFE, 0xFF].map { [UInt8](repeating: $0, count: 32) }
-        for digest in edges + plain + (0..<5000).map({ _ in random.bytes(count: 32, of: Self.anyByte) }) {
+        let count = RunLength.of(short: 1000, long: 10_000)
+        for digest in edges + plain + (0..<count).map({ _ in random.bytes(count: 32, of: Self.anyByte) }) {
             let scalar = random.bytes(count: 32, of: Self.anyByte)
             var expected = [UInt8](repeating: 0, count: 65)
             let status = unsafe reference_k256_sign(digest, scalar, &expected)

@@ -102,7 +102,7 @@ struct MessageTests {
     @Test("random bytes are refused, or decoded as exactly one message", arguments: Version.spoken)
     func noise(version: UInt16) throws {
         var generator = SeededGenerator(seed: 10)
-        for _ in 0..<5000 {
+        for _ in 0..<RunLength.of(short: 1000, long: 20_000) {
             var bytes = (0..<Int.random(in: 0...60, using: &generator)).map { _ in
                 UInt8.random(in: 0...255, using: &generator)
             }

@@ -30,13 +30,14 @@ struct RulesTests {
         return draft.tokens <= limit("max_amount") ?? Int.max && draft.fee <= limit("max_fee") ?? Int.max
     }
 
-    @Test("100,000 pairs of rules and operations are decided as by a simple model, and never by an unreachable rule")
+    @Test("random pairs of rules and operations are decided as by a simple model, and never by an unreachable rule")
     func model() throws {
         var random = SeededGenerator(seed: 18)
         let drafts = (0..<400).map { _ in random.operation() }
         let operations = try drafts.map { try WalletOperation(JSONNode(parsing: Array($0.json.utf8))).use }
         var permitted = 0
-        for _ in 0..<250 {
+        let documents = RunLength.of(short: 50, long: 500)
+        for _ in 0..<documents {
             let written = (0..<6).map { _ in random.rule() }
             let rules = try World.rules(written)
             let unreachable = written.indices.filter { index in
@@ -52,7 +53,7 @@ struct RulesTests {
                 if decided != nil { permitted += 1 }
             }
         }
-        #expect((5000...95_000).contains(permitted))
+        #expect((20...380).contains(permitted / documents))
     }
 
     private static let payout: RuleDraft = [

@@ -21,7 +21,7 @@ from people import Company, Person
 from rules_trial import Members
 from wallet_trial import PRODUCTION, Trial
 
-SLOWEST = "test_members.py", "test_wallets.py", "test_machine.py"
+SLOWEST = "test_simulation.py", "test_members.py", "test_machine.py"
 
 
 def pytest_configure():

@@ -54,7 +54,7 @@ struct QuickTextTests {
     func changed() {
         var random = SeededGenerator(seed: 16)
         let characters = Array("0019,, \t/:+".utf8) + [0x1F, 0xAC, 0xB1]
-        for _ in 0..<3000 {
+        for _ in 0..<RunLength.of(short: 1000, long: 20_000) {
             let numbers = (0..<Int.random(in: 4...20, using: &random)).map { _ in
                 String(Int.random(in: 0...255, using: &random) >> Int.random(in: 0...8, using: &random))
             }

@@ -111,7 +111,7 @@ class Server:
                 self.processes[name] = subprocess.Popen(self.commands[name], env=ENVIRONMENT | self.settings,
                                                         stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def wait(self, condition=None):
+    def wait(self, condition=None, interval=0.002):
         """Wait for a condition, by default until it is ready. No process may end."""
         def is_ready():
             for name, process in self.processes.items():
@@ -119,7 +119,7 @@ class Server:
                     raise Failure(f"the {name} of {self.name} ended with exit code {process.returncode}")
             return (condition or self.is_ready)()
 
-        wait_until(f"{self.name} is ready", is_ready)
+        wait_until(f"{self.name} is ready", is_ready, interval)
 
     def stop(self, *names):
         """Stop these processes, by default all, the last one first. Return their exit codes."""
@@ -152,7 +152,7 @@ class Server:
         """Start everything, and wait until it is ready. Stop it at the end of the context."""
         try:
             self.start()
-            self.wait()
+            self.wait(interval=0.02)
             yield self
         finally:
             self.stop()

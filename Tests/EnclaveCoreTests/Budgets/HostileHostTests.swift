@@ -172,16 +172,17 @@ private struct HostileHost {
 
 @Suite("budgets against a hostile host")
 struct HostileHostTests {
-    @Test("in 100,000 steps, the sum that was signed never passes the limit in any window")
+    @Test("in random steps, the sum that was signed never passes the limit in any window")
     func limitHolds() throws {
         var host = try HostileHost(seed: 33)
-        for step in 0..<100_000 {
+        let steps = RunLength.of(short: 20_000, long: 100_000)
+        for step in 0..<steps {
             host.step()
             try #require(!host.isOverLimit, "step \(step)")
         }
         let events = ["signed", "late", "handed over", "loaded", "unlocked", "cloned", "granted"]
-        #expect(events.allSatisfy { host.counts[$0, default: 0] >= 30 }, "\(host.counts)")
-        #expect(host.counts["signed", default: 0] > 3000, "\(host.counts)")
+        #expect(events.allSatisfy { host.counts[$0, default: 0] >= steps * 3 / 10_000 }, "\(host.counts)")
+        #expect(host.counts["signed", default: 0] > steps * 3 / 100, "\(host.counts)")
     }
 
     @Test("each planted fault is caught", arguments: 0..<4)

@@ -13,7 +13,8 @@ import VectorKit
 @Suite("random changes of members, restarts and forwarding")
 struct MemberChangeModelTests {
     /// `RENCLAVE_STEPS` runs more steps.
-    private static let steps = ProcessInfo.processInfo.environment["RENCLAVE_STEPS"].flatMap { Int($0) } ?? 60
+    private static let steps =
+        ProcessInfo.processInfo.environment["RENCLAVE_STEPS"].flatMap { Int($0) } ?? RunLength.of(short: 60, long: 120)
 
     private enum Step: CaseIterable {
         case change

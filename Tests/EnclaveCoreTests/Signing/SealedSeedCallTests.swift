@@ -132,7 +132,7 @@ struct SealedSeedCallTests {
         let pieces = ["\"", "\\", "{", "}", "[", "]", ",", ":", "null", "-", "1e999", "\\u0000", "\\ud800", " "].map {
             Array($0.utf8)
         }
-        for _ in 0..<2000 {
+        for _ in 0..<RunLength.of(short: 500, long: 5000) {
             var mutated = body
             for _ in 0..<Int.random(in: 1...3, using: &generator) {
                 let start = Int.random(in: 0..<mutated.count, using: &generator)

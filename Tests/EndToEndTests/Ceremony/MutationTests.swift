@@ -3,10 +3,13 @@
 
 import ProcessKit
 import Testing
+import VectorKit
 
 extension TwoProcesses {
     @Suite("mutated ceremony requests")
     struct MutatedRequests {
+        private static let count = RunLength.of(short: 50, long: 300)
+
         /// Sends mutations of a body. Each must either succeed, after which `succeeded` may reset the state, or get a
         /// listed refusal and change nothing.
         static func send(
@@ -46,7 +49,9 @@ extension TwoProcesses {
                 let order = GenesisOrder(2, of: try Member.group(of: 3))
                 for (seed, body) in [order.flat, order.envelope].enumerated() {
                     // Only the test itself ends this enclave, after a success.
-                    try Self.send(body, to: "/enclave/genesis-boot", pair.gateway, count: 150, seed: UInt64(seed)) {
+                    try Self.send(
+                        body, to: "/enclave/genesis-boot", pair.gateway, count: Self.count, seed: UInt64(seed)
+                    ) {
                         #expect(pair.enclave.isRunning)
                         try pair.restart()
                     }
@@ -67,7 +72,8 @@ extension TwoProcesses {
                 let ceremony = try Ceremony.begin(gateway, 3, of: 3)
                 let shares = try (0..<2).map { areSealed ? try ceremony.sealed($0) : try ceremony.plain($0) }
                 try Self.send(
-                    ceremony.body(shares), to: "/enclave/inject-shares", gateway, count: 150, seed: areSealed ? 3 : 4)
+                    ceremony.body(shares), to: "/enclave/inject-shares", gateway, count: Self.count,
+                    seed: areSealed ? 3 : 4)
                 #expect(enclave.isRunning && gateway.process.isRunning)
                 try ceremony.provision()
             }
@@ -81,7 +87,7 @@ extension TwoProcesses {
                 try gateway.waitUntilReady()
                 let ceremony = try Ceremony.begin(gateway, 2, of: 3)
                 let body = try ceremony.bootBody(approvedBy: [0, 1])
-                try Self.send(body, to: "/enclave/boot-standard", gateway, count: 300, seed: 5)
+                try Self.send(body, to: "/enclave/boot-standard", gateway, count: 2 * Self.count, seed: 5)
                 #expect(enclave.isRunning && gateway.process.isRunning)
                 _ = try expectSuccess(gateway.post("/enclave/boot-standard", body.text))
                 try ceremony.provision()

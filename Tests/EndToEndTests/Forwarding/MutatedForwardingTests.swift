@@ -3,6 +3,7 @@
 
 import ProcessKit
 import Testing
+import VectorKit
 
 extension TwoProcesses {
     @Suite("mutated forwarding requests")
@@ -40,7 +41,8 @@ extension TwoProcesses {
             _ body: JSON, to call: String, _ pair: RestartablePair, seed: UInt64, succeeded: () throws -> Void = {}
         ) throws {
             try MutatedRequests.send(
-                body, to: "/enclave/\(call)", pair.gateway, count: 120, seed: seed, succeeded: succeeded)
+                body, to: "/enclave/\(call)", pair.gateway, count: RunLength.of(short: 40, long: 120), seed: seed,
+                succeeded: succeeded)
         }
     }
 }

@@ -105,7 +105,7 @@ struct GenesisOutputTests {
     @Test("randomly changed output is refused, or read and written back unchanged", arguments: try GenesisVector.all())
     func mutations(vector: GenesisVector) {
         var source = MutationSource(seed: 3)
-        for _ in 0..<2_000 {
+        for _ in 0..<RunLength.of(short: 500, long: 5000) {
             let bytes = source.mutation(of: vector.borsh)
             guard let output = try? GenesisOutput.decode(bytes) else { continue }
             #expect(output.encoded() == bytes)

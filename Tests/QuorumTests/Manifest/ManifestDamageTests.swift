@@ -75,7 +75,7 @@ struct ManifestDamageTests {
         var documents = [manifest.encoded(), envelope.encoded()]
         if version != .v2 { documents += [manifest.borsh(), envelope.borsh] }
         for document in documents {
-            for _ in 0..<250 { try check(source.mutation(of: document)) }
+            for _ in 0..<RunLength.of(short: 50, long: 500) { try check(source.mutation(of: document)) }
         }
     }
 

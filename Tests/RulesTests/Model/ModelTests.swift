@@ -87,10 +87,11 @@ struct ModelTests {
         }
     }
 
-    @Test("60,000 pairs of documents and requests are decided as by a second model, and never by an unreachable rule")
+    @Test("random pairs of documents and requests are decided as by a second model, and never by an unreachable rule")
     func decisions() throws {
         var decided: [Deed.Form: Int] = [:]
-        for (sketches, rules) in try Self.documents(100, seed: 1) {
+        let count = RunLength.of(short: 100, long: 200)
+        for (sketches, rules) in try Self.documents(count, seed: 1) {
             let unreachable = sketches.indices.filter { index in
                 rules.rules.prefix(index).contains { $0.covers(rules.rules[index]) }
             }
@@ -110,7 +111,8 @@ struct ModelTests {
     @Test("no request that is signed at once costs more than the exposure, and its sample costs exactly that")
     func exposure() throws {
         var exact = 0
-        for (sketches, rules) in try Self.documents(60, seed: 2) {
+        let count = RunLength.of(short: 20, long: 60)
+        for (sketches, rules) in try Self.documents(count, seed: 2) {
             let exposures = rules.exposures(of: "app")
             for (deed, _) in deeds {
                 guard let rule = sketches.first(where: { $0.permits(deed) }), !rule.approvals else { continue }
@@ -135,7 +137,7 @@ struct ModelTests {
                 exact += 1
             }
         }
-        #expect(exact > 200)
+        #expect(exact > count * 10 / 3)
     }
 
     private static func allow(_ exposures: [Exposure], _ deed: Deed) -> Bool {
@@ -155,7 +157,8 @@ struct ModelTests {
     func changes() throws {
         var random = SeededGenerator(seed: 3)
         var (wider, unmarked) = (0, 0)
-        for (sketches, old) in try Self.documents(150, seed: 4) {
+        let count = RunLength.of(short: 50, long: 300)
+        for (sketches, old) in try Self.documents(count, seed: 4) {
             #expect(old.changes(from: old).isEmpty, "\(sketches)")
             var changed = sketches
             let place = Int(random.next() % 8)
@@ -173,6 +176,6 @@ struct ModelTests {
             wider += isWider ? 1 : 0
             unmarked += isMarked ? 0 : 1
         }
-        #expect(wider > 20 && unmarked > 20)
+        #expect(min(wider, unmarked) > count * 2 / 15)
     }
 }

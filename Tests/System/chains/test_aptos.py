@@ -98,6 +98,7 @@ def decode(_account, transaction):
             "fee": raw.max_gas_amount * raw.gas_unit_price}
 
 
+@pytest.mark.random
 def test_random_transactions_are_read_as_aptos_sdk_reads_them_and_it_accepts_their_signatures(wallet):
     kinds = {transfer: 14, handover: 2, other_function: 2, script: 2}
     assert compare_random(wallet, [APTOS], kinds, decode) == {"pay", "delegate", "unread"}

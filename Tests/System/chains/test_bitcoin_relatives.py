@@ -10,6 +10,7 @@ from embit.finalizer import finalize_psbt
 from embit.psbt import PSBT
 from embit.script import Script
 from psbts import COIN, PHRASE, PREFIXES, Lock, Multisig, cosigner, effects, single, spend
+from run_length import TRANSACTIONS
 from wallet_chains import holds, number
 from wallet_trial import Wallet
 
@@ -50,9 +51,10 @@ def random_psbt(wallet, random, chain):
 
 
 @pytest.mark.parametrize("chain", CHAINS)
+@pytest.mark.random
 def test_the_intent_of_random_psbts_is_what_embit_reads_and_their_signatures_hold(wallet, chain):
     largest = 0
-    for seed in range(250):
+    for seed in range(TRANSACTIONS // 4):
         text = random_psbt(wallet, randomness.Random(f"{chain} {seed}"), chain).to_string()
         psbt, judged = PSBT.from_string(text), wallet.call("/sign", chain=chain, transaction=text, dry_run=True)
         assert effects(judged) == [("change" if each.bip32_derivations else "pay",

@@ -150,6 +150,7 @@ def decode(account, transaction):
             "actions": actions + [memo(body.memo.encode())] * bool(body.memo)}
 
 
+@pytest.mark.random
 def test_random_transactions_are_read_as_cosmpy_reads_them_and_it_accepts_their_signatures(wallet):
     weights = {send: 8, multi_send: 2, stake: 4, grant: 2, nested: 2, other: 2}
     kinds = {with_first(build): weight for build, weight in weights.items()}

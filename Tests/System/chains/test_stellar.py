@@ -183,6 +183,7 @@ def decode(account, transaction):
     return {"from": parts.source.account_id, "fee": parts.fee, "actions": actions + memos_of(parts.memo)}
 
 
+@pytest.mark.random
 def test_random_transactions_are_read_as_stellar_sdk_reads_them_and_it_accepts_their_signatures(wallet):
     kinds = {payments: 14, mixed: 4, soroban: 1, fee_bump: 1}
     assert compare_random(wallet, [STELLAR, TESTNET], kinds, decode) == {"pay", "trust", "delegate", "unread", "memo"}

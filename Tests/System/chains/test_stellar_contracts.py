@@ -92,6 +92,7 @@ def is_unread(wallet, transaction):
     return compare(wallet, STELLAR, transaction, {"from": STELLAR.address, "fee": fee, "actions": [UNREAD]})
 
 
+@pytest.mark.random
 def test_the_end_of_every_random_contract_and_of_its_fee_bump_is_found(wallet):
     chosen = {}
     for seed in range(max(COUNT // 2, 200)):

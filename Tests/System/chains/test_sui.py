@@ -113,6 +113,7 @@ def decode(_account, transaction):
             "actions": actions_of(data.TransactionKind.value)}
 
 
+@pytest.mark.random
 def test_random_transactions_are_read_as_pysui_reads_them_and_it_accepts_their_signatures(wallet):
     kinds = {payments: 10, one_split: 4, other: 5, alias: 1}
     assert compare_random(wallet, [SUI], kinds, decode) == {"pay", "delegate", "unread"}

@@ -128,6 +128,7 @@ def decode(account, transaction):
     return {"from": owner, "fee": fee, "actions": actions_of(kind, fields, owner) + [memo(raw.data)] * bool(raw.data)}
 
 
+@pytest.mark.random
 def test_random_transactions_are_read_as_tronpy_reads_them_and_it_accepts_their_signatures(wallet):
     kinds = {transfer: 4, token_call: 5, other_call: 3, staking: 5, permissions: 1, other_contract: 2}
     assert compare_random(wallet, [TRON], kinds, decode) == {

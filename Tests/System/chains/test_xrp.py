@@ -184,6 +184,7 @@ def test_the_intent_names_another_network(wallet):
     compare(wallet, XRP, transaction, decode(XRP, transaction) | {"chain_id": 21337})
 
 
+@pytest.mark.random
 def test_random_transactions_are_read_as_xrpl_py_reads_them_and_it_accepts_their_signatures(wallet):
     kinds = {payment: 8, trade: 5, multi_purpose_token: 1, trust_line: 4, account_setting: 3, batch: 1, other: 3}
     assert compare_random(wallet, [XRP], kinds, decode) == {"pay", "trust", "delegate", "unread", "memo"}

@@ -15,6 +15,7 @@ import jsonschema
 import pytest
 import yaml
 from chart_objects import CHART, SETTINGS, ChartError, Release, helm, render
+from run_length import run_length
 
 FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
 DEFAULTS = yaml.load((CHART / "values.yaml").read_text(), chart_objects.Reader)
@@ -92,7 +93,7 @@ CANDIDATES = [
     "LoadBalancer", "::", "DoNotSchedule", "trace", "text", "1h", {"MAX_IN_FLIGHT": "1 # 2"}, {"QUEUE_LENGTH": "it's"},
     [{"ipBlock": {"cidr": "10.0.0.0/8"}}], [{"podSelector": {}}], EGRESS, "5Gi",
 ]
-RANDOM_SETS, SEED = 50, 1
+RANDOM_SETS, SEED = run_length(short=10, long=100), 1
 
 # A template, a text in it, the faulty text, and a part of the expected message.
 FAULTS = [
@@ -171,6 +172,7 @@ def test_usual_values_give_correct_objects(name):
 
 
 @pytest.mark.parametrize("number", range(RANDOM_SETS))
+@pytest.mark.random
 def test_random_values_that_the_schema_accepts_give_correct_objects(random_sets, number):
     assert not problems(*random_sets[number]), json.dumps(random_sets[number])
 

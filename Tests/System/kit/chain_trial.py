@@ -15,16 +15,16 @@ Each has a module with a class of accounts, which knows only the chain's own lib
 import base64
 import collections
 import dataclasses
-import os
 import random
 
 from embit import bip32, bip39
 from instances import ROOT
+from run_length import TRANSACTIONS
 from solders.keypair import Keypair
 
 PHRASE = "abandon " * 11 + "about"
 SEED = bip39.mnemonic_to_seed(PHRASE)
-COUNT = int(os.environ.get("RENCLAVE_TRANSACTIONS", "1000")) // 2
+COUNT = TRANSACTIONS // 2
 UNREAD = {"action": "unread"}
 
 

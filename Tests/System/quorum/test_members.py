@@ -3,7 +3,6 @@
 """A member who has left is gone, and no one trusts a manifest that the members have not approved."""
 
 import json
-import os
 import random
 import re
 import shutil
@@ -12,6 +11,7 @@ import pytest
 from instances import another_build, ask, wait_until
 from people import FILE, Company, Person, has_key, restart
 from rules_trial import information
+from run_length import run_length
 
 
 def test_a_member_who_has_read_the_new_file_gives_no_old_share_without_rollback(company):
@@ -103,8 +103,8 @@ def test_an_instance_that_missed_the_change_takes_it_from_its_peers(homes, stack
     assert "carol" not in json.dumps(present["manifest_envelope"])
 
 
+@pytest.mark.random
 def test_no_sequence_of_restarts_joins_and_unlocks_gives_a_removed_member_power(homes, stack):
-    """RENCLAVE_STEPS runs more steps."""
     company, source = Company(homes, stack, size=2), random.Random(30)
     alice, bob, carol = company.people
     company.load_rules(alice, bob)
@@ -116,7 +116,7 @@ def test_no_sequence_of_restarts_joins_and_unlocks_gives_a_removed_member_power(
         person.run(None, "drill", FILE, code=None)
     new, loaded = homes / "new.quorum", 0
     shutil.copy(bob.file, new)
-    for step in range(int(os.environ.get("RENCLAVE_STEPS", "30"))):
+    for step in range(run_length(short=30, long=60, variable="RENCLAVE_STEPS")):
         instance, other = source.sample(company.instances, 2)
         person, file = source.choice([alice, bob, carol, dave]), source.choice([old, new, new])
         shutil.copy(file, person.home / "any.quorum")

@@ -7,9 +7,11 @@ import random
 import subprocess
 
 import eth_abi
+import pytest
 from eth_abi.exceptions import DecodingError
 from eth_utils import keccak
 from instances import find_executables
+from run_length import run_length
 
 
 def draw(source, depth):
@@ -68,9 +70,11 @@ def spoiled(source, data):
     return bytes(data)
 
 
-def test_10000_calls_and_a_spoiled_copy_of_each_are_decoded_as_by_eth_abi():
+@pytest.mark.random
+def test_random_calls_and_a_spoiled_copy_of_each_are_decoded_as_by_eth_abi():
     source, lines, answers = random.Random(32), [], []
-    for _ in range(10_000):
+    count = run_length(short=1500, long=10_000)
+    for _ in range(count):
         fields = [draw(source, 0) for _ in range(source.randint(1, 3))]
         canonical, named, make = tuple_of(source, fields)
         kinds, values = [field[0].replace("string", "bytes") for field in fields], make()
@@ -82,4 +86,4 @@ def test_10000_calls_and_a_spoiled_copy_of_each_are_decoded_as_by_eth_abi():
                          check=True)
     for line, answer, found in zip(lines, answers, ran.stdout.splitlines(), strict=True):
         assert json.loads(found) == answer, line
-    assert 3000 < answers.count(None) < 9000
+    assert 0.3 < answers.count(None) / count < 0.9

@@ -6,7 +6,6 @@ import contextlib
 import hashlib
 import http.server
 import json
-import os
 import pathlib
 import random
 import re
@@ -19,6 +18,7 @@ from embit.descriptor import Descriptor, checksum
 from eth_account import Account
 from eth_keys import keys
 from instances import ROOT, ask
+from run_length import TRANSACTIONS
 from solders.pubkey import Pubkey
 from solders.signature import Signature
 from wallet_trial import Wallet
@@ -98,9 +98,9 @@ def test_a_digest_has_a_valid_signature(wallet, chain):
 
 @pytest.mark.parametrize("chain", [wallet_chains.ethereum, wallet_chains.bitcoin, wallet_chains.solana,
                                    wallet_chains.typed_data])
+@pytest.mark.random
 def test_random_signatures_hold_and_spoiled_requests_are_refused(wallet, chain):
-    """RENCLAVE_TRANSACTIONS sets their number for each chain."""
-    count, source = int(os.environ.get("RENCLAVE_TRANSACTIONS", "1000")), random.Random(17)
+    count, source = TRANSACTIONS, random.Random(17)
     for _ in range(count // 5 if chain is wallet_chains.typed_data else count):
         chain(wallet, source)
 
