@@ -203,6 +203,8 @@ def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
         inboxes[0].approve(each, office.dora, office.erik)
     fleet[0].kill("gateway", "enclave")
     wallets[1].call("/sign", **exact)
+    fleet[0].start()  # while it is silent, it may hold the grant, and no approver is called
+    fleet[0].wait()
     again = office.ask(orphan, wallets[1])
     assert inboxes[2][lost]["state"] == "stale" and "may have signed" in inboxes[2][again]["warning"]
     inboxes[1].approve(again, office.dora, office.erik)

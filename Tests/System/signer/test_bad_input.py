@@ -133,7 +133,7 @@ def test_it_goes_on_after_a_restart_of_the_enclave_over_tls_with_tokens(trial):
             renclave rules load rules.json""")
         with running_signer(trial, instance.url, "--type", "hot", "--data", "1", "--caller", "app.pem") as signer:
             instance.restart("enclave")
-            assert signer.ask("derive-address", {"chain": "ethereum"})[1]["reason"] == "bad_caller"
+            assert signer.ask("derive-address", {"chain": "ethereum"})[1]["reason"] == "wrong_state"
             assert signer.ask("healthcheck")[0] == 503
             trial.unlock(instance)
             assert signer.ask("healthcheck")[0] == 200
