@@ -34,7 +34,7 @@ package struct AuditFacts: Equatable, Sendable {
 package struct AuditEvent: Equatable, Sendable {
     /// What happened.
     package enum Kind: String, Sendable {
-        /// Begins a run, with the attestation document of its live key.
+        /// Begins a run, or its part in a new file, with the attestation document of its live key.
         case start
         case state, rules, grant, freeze, approval, signature, export, refusal
         /// The first actions of the signature that follows.

@@ -35,6 +35,8 @@ final class AuditTrail: Sendable {
 
     private struct State {
         var live: (key: QuorumKeyPair, run: [UInt8])?
+        /// The attestation of the live key, and the number of the last entry that has it.
+        var start: (document: [UInt8], number: UInt64)?
         /// Without its signature.
         var last: Receipt?
         var unwritten: [EntryGroup] = []
@@ -80,12 +82,22 @@ final class AuditTrail: Sendable {
             unwritten.removeFirst(place + 1)
         }
 
+        /// Gives a new file the run's attestation, so that it can be verified without the files before it.
+        mutating func repeatStart(at now: Int64) {
+            guard let (document, number) = start, let last else { return }
+            guard !unwritten.contains(where: { $0.lines.last.number == number }) else { return }
+            start = (document, last.number + 1)
+            let event = AuditEvent(.start, at: now, "the audit log goes on in a new file", document: document)
+            append([event.fields], signing: .each, after: last.hash)
+        }
+
         /// Enters all that waits. Returns false if nothing can be entered now.
         mutating func catchUp(after hash: [UInt8], at now: Int64, _ begin: Beginning) throws -> Bool {
             if live == nil, hash.count == Receipt.noEntry.count, let (key, document) = try begin() {
                 live = (key, key.publicKey.run)
-                let start = AuditEvent(.start, at: now, "an enclave began its audit log", document: document)
-                append([start.fields], signing: .each, after: hash)
+                start = (document, 0)
+                let event = AuditEvent(.start, at: now, "an enclave began its audit log", document: document)
+                append([event.fields], signing: .each, after: hash)
             }
             guard live != nil, hasRoom else { return false }
             if refusals + dropped > 0, now - countedAt >= 60_000 {
@@ -144,7 +156,7 @@ final class AuditTrail: Sendable {
     func entries(after written: Receipt?, at now: Int64, _ begin: Beginning) throws -> EntriesResult {
         let (groups, unwritten) = try state.withLock { state in
             guard state.continues(written) else { throw EnclaveError(.outOfRange, field: "written") }
-            if let written { state.forget(upTo: written) }
+            if let written { state.forget(upTo: written) } else { state.repeatStart(at: now) }
             _ = try state.catchUp(after: written?.hash ?? Receipt.noEntry, at: now, begin)
             return (Array(state.unwritten.prefix(Self.groupsPerAnswer)), state.unwritten.count)
         }
