@@ -17,7 +17,7 @@ export XDG_DATA_HOME=$PWD/keys XDG_STATE_HOME=$PWD/state
 
 # Shows the tool's remarks only if it fails.
 run() {
-    "$tool" "$@" 2>remarks && return
+    "$tool" "$@" </dev/null 2>remarks && return
     cat remarks >&2
     printf 'To start with a new key, remove %s, and restart make run\n' "$PWD" >&2
     exit 1

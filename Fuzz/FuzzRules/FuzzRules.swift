@@ -32,6 +32,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     if let status = try? RunStatus(text: bytes) { precondition((try? RunStatus(text: status.text)) == status) }
     if let signed = try? SignedText(json: bytes) { precondition((try? SignedText(json: signed.json)) == signed) }
     if let entry = AuditEntry(line: bytes) { precondition(!entry.words.isEmpty) }
+    if let head = EntryHead(bytes[...]) { precondition(head.time >= 0) }
     if let claim = CallSignature(String(decoding: bytes, as: UTF8.self)) { precondition(claim.signature.count == 64) }
     return 0
 }

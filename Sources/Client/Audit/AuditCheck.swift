@@ -163,7 +163,7 @@ package struct AuditCheck {
 
 extension AuditEntry {
     /// Whether it is the next entry of the same run.
-    fileprivate func follows(_ other: Receipt) -> Bool {
+    func follows(_ other: Receipt) -> Bool {
         receipt.run == other.run && receipt.number > 0 && receipt.number - 1 == other.number && previous == other.hash
     }
 }

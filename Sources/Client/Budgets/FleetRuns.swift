@@ -75,6 +75,23 @@ extension [ProvenRun] {
         return first { $0.status.run == run }
     }
 
+    /// The runs that hold a grant, if there is more than one grant. A grant that moves can be seen at two runs.
+    package var rivalHolders: [ProvenRun] {
+        let holders = filter { $0.status.custody == .held }
+        return Set(holders.map(\.status.grant?.identifier)).count > 1 ? holders : []
+    }
+
+    /// Refuses a fleet with more than one grant.
+    package func requireOneGrant() throws(CommandFailure) {
+        let holders = rivalHolders.sorted { $0.status.grant?.since ?? 0 < $1.status.grant?.since ?? 0 }
+        guard !holders.isEmpty else { return }
+        throw .failed(
+            "\(holders.count) runs hold a grant, and each can spend the budgets in full: "
+                + holders.map(\.words).joined(separator: "; ") + ".",
+            hint: "Kill these enclaves; a planned stop would hand their grants over. "
+                + "Then members run renclave budget grant, or renclave unlock if no enclave has the key.")
+    }
+
     /// What the budgets have left, and who holds their grant.
     package var budgetRows: [Statement] {
         guard let status = (holder ?? first)?.status else { return [] }
@@ -96,6 +113,9 @@ extension [ProvenRun] {
             rows.append(("Grant", "held by \(holder.words), \(status.custody == .held ? "until" : "ENDED") \(end)"))
         } else if !rows.isEmpty {
             rows.append(("Grant", "NONE, so rules with budgets sign nothing; members run renclave budget grant"))
+        }
+        for rival in rivalHolders where rival.status.run != status.run {
+            rows.append(("Grant", "ANOTHER is held by \(rival.words), so the limits DO NOT HOLD"))
         }
         return rows
             + filter(\.status.isFrozen).map {

@@ -7,29 +7,27 @@ package import Quorum
 package import Rules
 import TextFormats
 
-/// What a member knows when they are asked for a grant.
-package struct GrantSituation: Sendable {
-    /// Verified. The one that should get a new grant is first.
-    package var runs: [ProvenRun] = []
-    /// The ticket of an enclave that still waits for its key; it gets the grant then.
-    package var waiting: [UInt8]?
-    /// What other members have approved, verified.
-    package var others: [GrantTerms] = []
-
-    /// Whether the member names audit logs, whose figures replace those of their last approval for the same run.
-    package var hasFigures = false
-
-    package init() {}
-}
-
 /// Why a member's tool cannot rule out that an earlier grant is still in use.
 package enum GrantDoubt: Sendable {
     /// The member has signed for one, which no run shows.
     case lost(approvedAt: Int64, until: Int64)
-    /// The member corrects their figures for a grant that no run has taken yet.
-    case revised
     /// The members have changed, and the earlier ones may have given one.
     case otherMembers
+}
+
+/// What only the member can tell.
+package protocol GrantQuestions {
+    /// Whether the member says that the members before a change never gave a grant.
+    var isFirstGrant: Bool { get }
+
+    /// Whether every enclave with the key is stopped now, except these runs.
+    func areOthersStopped(because doubt: GrantDoubt, except runs: [ProvenRun]) -> Bool
+
+    /// What earlier grants have spent.
+    ///
+    /// - Parameter assumed: what counts without an audit log.
+    /// - Returns: nil if the member accepts no figures.
+    func loss(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss?
 }
 
 /// Decides which grant a member approves, and signs it. `docs/decisions/0013-one-grant.md` has the argument.
@@ -44,29 +42,26 @@ package struct GrantApprover: Sendable {
     }
 
     private let member: OwnKey
-    private let manifest: CheckedManifest
+    private let exchange: GrantExchange
     private let haveMembersChanged: Bool
-    private let session: CommandSession
+
+    private var manifest: CheckedManifest { exchange.manifest }
+    private var session: CommandSession { exchange.session }
 
     /// - Parameter manifests: all that the members have stood behind, the present one last.
-    package init(
-        _ member: OwnKey, under manifest: CheckedManifest, after manifests: [CheckedManifest],
-        in session: CommandSession
-    ) {
+    package init(_ member: OwnKey, at exchange: GrantExchange, after manifests: [CheckedManifest]) {
         self.member = member
-        self.manifest = manifest
-        haveMembersChanged = manifests.contains { $0.manifestSet.set != manifest.manifestSet.set }
-        self.session = session
+        self.exchange = exchange
+        haveMembersChanged = manifests.contains { $0.manifestSet.set != exchange.manifest.manifestSet.set }
     }
 
-    /// - Parameter resolve: asks the member what an earlier grant may have spent; nil if it may still be in use.
+    /// Approves a new grant or a renewal, if one is needed and safe.
     package func approve(
-        rulesVersion: UInt64, until end: Int64, in situation: GrantSituation,
-        resolve: (GrantDoubt) async throws -> GrantTerms.Loss?
+        rulesVersion: UInt64, until end: Int64, in situation: GrantSituation, asking questions: some GrantQuestions
     ) async throws -> Outcome {
         let memory = try GrantMemory(of: member, manifest.quorumKey, in: session)
         let choice = try await memory.update(in: session) { record in
-            let choice = try await choose(&record, until: end, situation, resolve)
+            let choice = try await choose(&record, until: end, situation, questions)
             if case .sign = choice, let known = record?.validUntil { record?.validUntil = max(known, end) }
             return choice
         }
@@ -89,28 +84,72 @@ package struct GrantApprover: Sendable {
 
     private func choose(
         _ record: inout GrantMemory.Record?, until end: Int64, _ situation: GrantSituation,
-        _ resolve: (GrantDoubt) async throws -> GrantTerms.Loss?
+        _ questions: some GrantQuestions
     ) async throws -> Choice {
+        guard situation.failure != nil || situation.runs.rivalHolders.isEmpty else {
+            return .decline("more than one run holds a grant. See: renclave budget show")
+        }
         if let choice = renewal(&record, until: end, situation) { return choice }
-        guard let ticket = ticket(after: record, situation) else {
+        switch situation.target(after: record?.grant) {
+        case .blocked(let cause): return .decline(cause)
+        case .ticket(let ticket): return try await newGrant(for: ticket, &record, until: end, situation, questions)
+        case .unreached:
             guard let record, knowsAllGrants(record) else { return .decline("no enclave with the key was reached") }
             return .sign(record.grant, .renewal)
         }
-        let before = now + Limits.longestApprovalMilliseconds
-        let kind: GrantTerms.Kind
-        if record?.grant == ticket, case .new(let loss, let notBefore, _) = record?.first?.kind {
-            let revised = situation.hasFigures && loss.isByChoice ? try await resolve(.revised) : nil
-            kind = .new(revised ?? loss, notBefore: notBefore, before: before)
-        } else if let doubt = doubt(record) {
-            guard let loss = try await resolve(doubt) else { return .decline(doubt.words) }
-            kind = .new(loss, notBefore: 0, before: before)
-        } else if let ended = record?.validUntil {
-            kind = .new(.endedAt(ended), notBefore: ended, before: before)
-        } else {
-            kind = .new(.none, notBefore: 0, before: before)
+    }
+
+    /// The order matters. Only once the other enclaves are stopped do their logs have all entries, and only a proof
+    /// after that shows that none of them has handed its grant over as it stopped.
+    private func newGrant(
+        for proposed: [UInt8], _ record: inout GrantMemory.Record?, until end: Int64, _ situation: GrantSituation,
+        _ questions: some GrantQuestions
+    ) async throws -> Choice {
+        let past = past(before: proposed, record, isFirstGrant: questions.isFirstGrant)
+        if let doubt = past.doubt {
+            guard questions.areOthersStopped(because: doubt, except: situation.provenRuns(beside: proposed)) else {
+                return .decline(doubt.words)
+            }
         }
-        record = self.record(ofNew: ticket, kind, until: end, after: record, situation)
+        guard let loss = try await questions.loss(assuming: past.loss) else {
+            return .decline("you have accepted no figures for what is spent")
+        }
+
+        let after = await exchange.situation(with: situation.offers, waiting: situation.waiting)
+        if after.runs.holder?.status.custody == .held { return try await choose(&record, until: end, after, questions) }
+        if let change = after.change(since: situation) { return .decline("\(change). Run the command again") }
+        // Another member may have chosen a run meanwhile. Only one whose proof covers the question will do.
+        let proven = situation.failure == nil ? situation.runs.map(\.status.ticket) : []
+        guard case .ticket(let ticket) = after.target(after: record?.grant),
+            ticket == proposed || proven.contains(ticket) && proven.contains(proposed)
+        else { return .decline("the enclaves have changed meanwhile. Run the command again") }
+
+        let kind = GrantTerms.Kind.new(loss, notBefore: past.end, before: now + Limits.longestApprovalMilliseconds)
+        record = self.record(ofNew: ticket, kind, until: end, after: record, after)
         return .sign(ticket, kind)
+    }
+
+    /// What a member's record says of the grants before a new one.
+    private struct Past {
+        /// Why one may still be in use; nil if none can be.
+        var doubt: GrantDoubt?
+        /// What they count as without an audit log.
+        let loss: GrantTerms.Loss
+        /// The new one may not begin before this.
+        var end: Int64 = 0
+    }
+
+    private func past(before ticket: [UInt8], _ record: GrantMemory.Record?, isFirstGrant: Bool) -> Past {
+        let knowsAll = knowsAllGrants(record)
+        if knowsAll, record?.grant == ticket, case .new(let loss, let end, _) = record?.first?.kind {
+            return Past(loss: loss, end: end)
+        }
+        if let record, record.validUntil > now {
+            return Past(doubt: .lost(approvedAt: record.since, until: record.validUntil), loss: .everything)
+        }
+        guard knowsAll || isFirstGrant else { return Past(doubt: .otherMembers, loss: .everything) }
+        guard let record else { return Past(loss: .none) }
+        return Past(loss: .endedAt(record.validUntil), end: record.validUntil)
     }
 
     /// The argument that two grants share a member holds only within one set of members.
@@ -124,27 +163,14 @@ package struct GrantApprover: Sendable {
     {
         guard let holder = situation.runs.holder?.status, let grant = holder.grant else { return nil }
         let isInForce = holder.custody == .held
-        guard isInForce || knowsAllGrants(record) else { return nil }
+        // Members who cannot renew an ended grant replace it, and the others join them.
+        let canRenewEnded = knowsAllGrants(record) && situation.support(for: holder.ticket) == 0
+        guard isInForce || canRenewEnded else { return nil }
         if let cause = objection(to: grant, record) { return isInForce ? .decline(cause) : nil }
         record = GrantMemory.Record(
             grant: grant.identifier, validUntil: max(grant.validUntil, record?.validUntil ?? 0), since: grant.since,
             members: manifest.manifestSet.identity, first: nil)
         return end > grant.validUntil ? .sign(grant.identifier, .renewal) : .keep
-    }
-
-    /// The ticket for a new grant: one that this member or another has begun to approve, or else the first.
-    private func ticket(after record: GrantMemory.Record?, _ situation: GrantSituation) -> [UInt8]? {
-        let open =
-            [situation.waiting].compactMap(\.self)
-            + situation.runs.filter { $0.status.custody != .expected }.map(\.status.ticket)
-        let begun = [record?.grant].compactMap(\.self) + situation.others.reversed().map(\.grant)
-        return begun.first(where: open.contains) ?? open.first
-    }
-
-    /// Why an earlier grant may still be in use; nil if all earlier grants are known to have ended.
-    private func doubt(_ record: GrantMemory.Record?) -> GrantDoubt? {
-        if let record, record.validUntil > now { return .lost(approvedAt: record.since, until: record.validUntil) }
-        return knowsAllGrants(record) ? nil : .otherMembers
     }
 
     /// What the member remembers of a new grant. It is always later than the one before.
@@ -180,18 +206,7 @@ extension GrantDoubt {
         case .lost(let time, let end):
             "no run shows the grant that you approved at \(Moment(milliseconds: time).text), "
                 + "which lasts until \(Moment(milliseconds: end).text)"
-        case .revised: "you have approved it with other figures, which a hostile host can still use"
         case .otherMembers: "the members have changed, and the earlier ones may have given a grant"
-        }
-    }
-}
-
-extension GrantTerms.Loss {
-    /// Whether the member chose it, by naming audit logs or not.
-    fileprivate var isByChoice: Bool {
-        switch self {
-        case .everything, .logged: true
-        case .none, .endedAt: false
         }
     }
 }

@@ -39,6 +39,8 @@ package struct GrantExchange: Sendable {
         case held(ProvenRun)
         /// They wait at the gateway.
         case waiting(approvals: Int)
+        /// Members have approved different runs, and none has enough. Each text names a run with its members.
+        case split([String])
     }
 
     package let address: GatewayAddress
@@ -51,16 +53,12 @@ package struct GrantExchange: Sendable {
         self.session = session
     }
 
-    /// The runs of the fleet. They are asked twice, because a grant that moves can be missed by one round: a run that
-    /// has taken or expected it in between has another ticket.
+    /// The runs of the fleet.
     package func runs() async throws -> [ProvenRun] {
         let runs = try await GatewayClient.withClient(of: address, in: session) { client in
             let first = try await client.runs(of: manifest.quorumKey)
-            guard first.holder?.status.custody != .held else { return first }
-            let idle = first.map(\.status).filter { $0.custody != .expected }.map(\.ticket)
-            return try await client.runs(of: manifest.quorumKey).filter { run in
-                run.status.custody == .held || run.status.custody != .expected && idle.contains(run.status.ticket)
-            }
+            // One round can miss a grant that moves.
+            return first.holder?.status.custody == .held ? first : try await client.runs(of: manifest.quorumKey)
         }
         try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).rememberFreeze(among: runs, in: session)
         return runs
@@ -68,20 +66,22 @@ package struct GrantExchange: Sendable {
 
     /// What a member can know: from the gateway, or else from the offers of those who reach it.
     ///
-    /// - Returns: also why the gateway told nothing.
-    package func situation(with offers: [GrantOffer]) async -> (situation: GrantSituation, failure: CommandFailure?) {
-        var situation = GrantSituation()
-        var failure: CommandFailure?
+    /// - Parameter waiting: the ticket of an enclave that still waits for its key.
+    package func situation(with offers: [GrantOffer], waiting: [UInt8]? = nil) async -> GrantSituation {
+        var situation = GrantSituation(offers: offers, waiting: waiting)
         do {
             situation.runs = try await runs()
         } catch {
-            failure = error as? CommandFailure ?? .failed("The gateway cannot be reached.")
+            situation.failure = error as? CommandFailure ?? .failed("The gateway cannot be reached.")
             situation.runs = offers.reversed().compactMap {
                 try? $0.run.map { try ProvenRun($0, by: manifest.quorumKey) }
             }
         }
-        situation.others = valid(await offered() + offers.compactMap(\.approval)).map(\.terms)
-        return (situation, failure)
+        let now = session.clock().milliseconds
+        situation.approvals = valid(await offered() + offers.compactMap(\.approval))
+            .filter { $0.terms.kind != .renewal && now < $0.terms.lapsesAt }
+            .map { ($0.signed.member, $0.terms.grant) }
+        return situation
     }
 
     private func offered(adding new: [SignedText] = []) async -> [SignedText] {
@@ -117,7 +117,7 @@ package struct GrantExchange: Sendable {
         let version = runs.map(\.status.rulesVersion).max() ?? 0
         let all = valid(await offered() + approvals).filter {
             $0.terms.rulesVersion <= version && $0.terms.isOpen(to: runs, in: session)
-        }
+        }.sorted { $0.terms.lapsesAt < $1.terms.lapsesAt }
         let groups = all.map { wanted in
             // The last approval of each member.
             Dictionary(all.filter { $0.terms.agrees(with: wanted.terms) }.map { ($0.signed.member, $0.signed) }) { $1 }
@@ -126,7 +126,11 @@ package struct GrantExchange: Sendable {
         let best = groups.max { $0.count < $1.count }.map(Array.init) ?? []
         guard best.count >= manifest.manifestSet.neededForGrant else {
             if best.isEmpty, let holder = runs.holder, holder.status.custody == .held { return .held(holder) }
-            return .waiting(approvals: best.count)
+            let sides = runs.compactMap { run -> String? in
+                let members = Set(all.filter { $0.terms.grant == run.status.ticket }.compactMap(\.signed.member))
+                return members.isEmpty ? nil : "\(members.sorted().joined(separator: ", ")) for \(run.words)"
+            }
+            return sides.count > 1 ? .split(sides) : .waiting(approvals: best.count)
         }
         var object = JSONObject()
         object.write(BudgetCalls.approvals, texts: best)
@@ -149,11 +153,21 @@ package struct GrantExchange: Sendable {
         case .waiting(let count):
             "The grant for the budgets has \(count) of \(manifest.manifestSet.neededForGrant) approvals. "
                 + "Members run: renclave budget grant"
+        case .split(let sides):
+            "The approvals of the grant are split: \(sides.joined(separator: "; ")). An approval cannot be taken "
+                + "back while its run lasts. Restart all but one of these enclaves. "
+                + "Then members run: renclave budget grant"
         }
     }
 }
 
 extension GrantTerms {
+    /// From then on no run takes it. Of one member's approvals for a grant, a later one lapses later.
+    fileprivate var lapsesAt: Int64 {
+        guard case .new(_, _, let before) = kind else { return validUntil }
+        return before
+    }
+
     /// Whether one of these runs could take it now.
     fileprivate func isOpen(to runs: [ProvenRun], in session: CommandSession) -> Bool {
         let now = session.clock().milliseconds
@@ -163,6 +177,9 @@ extension GrantTerms {
                 $0.status.grant?.identifier == grant && $0.status.grant?.validUntil ?? 0 < validUntil
             }
         }
-        return now < before && runs.contains { $0.status.ticket == grant }
+        let hasRival = runs.contains {
+            $0.status.custody == .held || $0.status.grant != nil && $0.status.ticket != grant
+        }
+        return !hasRival && now < before && runs.contains { $0.status.ticket == grant }
     }
 }

@@ -1,39 +1,79 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import AuditLog
+import AuditLog
 import Contract
 import Intent
 package import Rules
 import TextFormats
 
 /// What an audit log says that the budgets have spent, in the slots in which an enclave counts it.
-package struct LoggedSpending: Sendable {
+struct LoggedSpending: Sendable {
     private var slots: [Budget.Identity: [Int64: WholeUnits]] = [:]
     private let now: Int64
 
     /// - Parameter now: milliseconds since 1970.
-    package init(at now: Int64) {
+    init(at now: Int64) {
         self.now = now
     }
 
-    /// Counts a verified entry.
-    package mutating func add(_ entry: AuditEntry) throws(CommandFailure) {
+    /// No earlier entry counts against a budget with this window.
+    func earliestTime(inWindow window: Int64) -> Int64 {
+        max(0, now - window - 2 * Budget.Identity(name: "", symbol: "", window: window).slot)
+    }
+
+    /// Counts an entry.
+    mutating func add(_ entry: AuditEntry) throws(CommandFailure) {
         guard let charged = entry.event.facts.charged else { return }
         let charges = try CommandFailure.explaining {
             try JSONNode(signed: charged.compact()).elements(atMost: 256).map(Charge.init)
         }
         for charge in charges {
-            let end = charge.budget.endOfSlot(at: entry.event.time)
+            // The entry is not verified yet, so its time could overflow.
+            let end = charge.budget.endOfSlot(at: min(entry.event.time, 1 << 52))
             // One slot more, in case this machine's clock is ahead.
             guard end + charge.budget.window + charge.budget.slot > now else { continue }
             slots[charge.budget, default: [:]].merge([end: charge.amount], uniquingKeysWith: +)
         }
     }
 
-    package var charges: [Charge] {
+    var charges: [Charge] {
         slots.sorted { $0.key.name < $1.key.name }.flatMap { budget, slots in
             slots.sorted { $0.key < $1.key }.map { Charge($0.value, to: budget, time: $0.key) }
+        }
+    }
+}
+
+/// What audit logs say about the budgets' window, and how far that can be relied on.
+package struct LoggedFigures: Sendable {
+    /// The start of the window, in milliseconds since 1970.
+    package let since: Int64
+    /// Not verified if there are flaws.
+    package let charges: [Charge]
+    /// What is wrong in the logs that were read. Each is a sentence.
+    package var flaws: [String] = []
+    /// The logs that could not be fetched. Each is a sentence.
+    package var missing: [String] = []
+    private var sources: [String: (first: Int64, last: Int64)] = [:]
+
+    init(since: Int64, charges: [Charge]) {
+        self.since = since
+        self.charges = charges
+    }
+
+    mutating func note(entriesOf source: String, from first: Int64, to last: Int64) {
+        let known = sources[source] ?? (first: first, last: last)
+        sources[source] = (min(known.first, first), max(known.last, last))
+    }
+
+    /// Why these figures cannot be used; nil if they can.
+    package var obstacle: String? { flaws.first ?? (sources.isEmpty ? "The audit log has no entries." : nil) }
+
+    /// One sentence for each log with verified entries.
+    package var sourceLines: [String] {
+        sources.sorted { $0.key < $1.key }.map { source, times in
+            let beginning = times.first < since ? "" : "begins \(Moment(milliseconds: times.first).text), "
+            return "Verified: \(source), \(beginning)last entry \(Moment(milliseconds: times.last).text)."
         }
     }
 }
@@ -42,7 +82,7 @@ extension GrantTerms.Loss {
     /// What counts as spent, for a member.
     package var words: String {
         switch self {
-        case .none: return "nothing"
+        case .none: return "nothing, unless another member names more"
         case .endedAt(let end):
             return "every budget in full, at \(Moment(milliseconds: end).text), when the last grant ended"
         case .everything: return "every budget in full, from now on for one window"

@@ -54,6 +54,10 @@ package struct QuorumUnlocking: Sendable {
                 guard quorum.document != nil, !error.details.contains(where: { $0.label == "reason" }) else {
                     throw error
                 }
+                session.output.remark("Note: \(error.sentence)")
+                session.output.remark(
+                    "If the gateway is down, start it and run this command again. If only another member reaches "
+                        + "it, go on: the command prints a line for that member.")
                 return .remote(try await remotePlace(quorum))
             }
             guard let report = meeting.standing.key else {

@@ -135,6 +135,11 @@ package enum MemberFiles {
             ?? false
     }
 
+    /// When it was last written, in milliseconds since 1970; nil if it is missing.
+    static func timeOfChange(_ path: String) -> Int64? {
+        status(of: path).map { Int64($0.st_mtim.tv_sec) &* 1000 &+ Int64($0.st_mtim.tv_nsec / 1_000_000) }
+    }
+
     private static func status(of path: String) -> stat? {
         var status = stat()
         // As above.

@@ -79,6 +79,8 @@ package struct RemoteShare: Sendable {
     package let rules: ApprovedRules?
     /// The member's approval of a grant for that enclave.
     package var grant: SignedText?
+    /// The status of a frozen run, if the member knows of a freeze that still stands.
+    package var freeze: SignedText?
 
     package init(sealing: ShareSealing, manifestHash: [UInt8], rules: ApprovedRules?) {
         self.sealing = sealing
@@ -97,6 +99,7 @@ extension RemoteShare {
         // Rules that this version cannot read must not stop the share.
         rules = json.member("rules").flatMap { try? ApprovedRules(JSONBody($0.compact(), RulesCalls.load.request)) }
         grant = json.member("grant").flatMap { try? SignedText(json: $0.compact()) }
+        freeze = json.member("freeze").flatMap { try? SignedText(json: $0.compact()) }
     }
 
     fileprivate var json: JSONValue {
@@ -105,6 +108,7 @@ extension RemoteShare {
             "signature": .hex(sealing.signature), "manifest_hash": .hex(manifestHash),
             "rules": rules.flatMap { try? JSONValue(parsing: $0.json) },
             "grant": grant.flatMap { try? JSONValue(parsing: $0.json) },
+            "freeze": freeze.flatMap { try? JSONValue(parsing: $0.json) },
         ])
     }
 }

@@ -34,6 +34,11 @@ package struct RulesMemory: Sendable {
     /// Whether this user has seen an enclave hold a version. One that they only approved may have been in force too.
     package func wasInForce(_ version: UInt64) -> Bool { markOfForce(version).map(MemberFiles.exists) ?? false }
 
+    /// When this user last saw an enclave hold rules above a version, in milliseconds since 1970.
+    func lastSightOfRules(above version: Int64) -> Int64? {
+        versions.filter { $0 > version }.compactMap { markOfForce($0).flatMap(MemberFiles.timeOfChange) }.max()
+    }
+
     private func markOfForce(_ version: UInt64) -> String? {
         directory.map { Directory.path(of: "\(version).in-force", in: $0) }
     }
@@ -43,7 +48,7 @@ package struct RulesMemory: Sendable {
         if let void = freeze(in: session)?.status.rulesVersion, rules.version <= void {
             throw .failed(
                 "A member has frozen version \(void) of the rules, and all before it.",
-                hint: "Give these a higher version.")
+                hint: "Give these version \(nextVersion(in: session)) or higher.")
         }
         guard rules.version > highest || read("\(highest)", in: session) == Array(Hex.encode(rules.hash).utf8) else {
             throw .failed(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
+package import Contract
 package import Quorum
 package import Rules
 import TextFormats
@@ -30,18 +30,29 @@ package struct RulesRestoring: Sendable {
         return newest.flatMap { $0.version >= memory(of: manifest).lowestAllowed(in: session) ? $0 : nil }
     }
 
-    /// Leaves rules with the gateway, for the member who completes the key and may know fewer approvals.
+    /// The freeze that this member has seen, unless they have seen it lifted.
+    package func ownFreeze(under manifest: CheckedManifest) -> SignedText? {
+        FreezeHistory(of: manifest.quorumKey, in: session).standingFreeze?.signed
+    }
+
+    /// Leaves rules and freezes with the gateway, for the member who completes the key and may know less.
     ///
-    /// - Parameter others: those of members who do not reach the gateway.
-    package func offer(under manifest: CheckedManifest, with others: [ApprovedRules] = []) async {
-        for rules in others + [own(under: manifest)].compactMap(\.self) {
-            _ = try? await GatewayClient.withClient(of: address, in: session) {
-                try await $0.call(RulesCalls.offer, rules.json)
-            }
+    /// - Parameter others: the shares of members who do not reach the gateway.
+    package func offer(under manifest: CheckedManifest, with others: [RemoteShare] = []) async {
+        for freeze in (others.map(\.freeze) + [ownFreeze(under: manifest)]).compactMap(\.self) {
+            await leave(freeze.json, at: BudgetCalls.offerFreeze)
+        }
+        for rules in (others.map(\.rules) + [own(under: manifest)]).compactMap(\.self) {
+            await leave(rules.json, at: RulesCalls.offer)
         }
     }
 
-    /// Loads the newest rules that this member, or one who gave a share to this enclave, has approved or seen.
+    private func leave(_ body: [UInt8], at call: Call) async {
+        _ = try? await GatewayClient.withClient(of: address, in: session) { try await $0.call(call, body) }
+    }
+
+    /// Loads the newest rules that this member, or one who gave a share to this enclave, has approved or seen. It never
+    /// lifts a freeze.
     package func load(under manifest: CheckedManifest) async {
         do {
             try await GatewayClient.withClient(of: address, in: session) { try await load(under: manifest, with: $0) }
@@ -57,15 +68,14 @@ package struct RulesRestoring: Sendable {
 
     private func load(under manifest: CheckedManifest, with client: GatewayClient) async throws(CommandFailure) {
         let memory = memory(of: manifest)
-        if let frozen = memory.freeze(in: session) {
-            _ = try await client.freeze(by: nil, evidence: [frozen.signed], of: manifest.quorumKey)
+        if let void = try await restoreFreeze(under: manifest, with: client) {
+            session.output.remark(
+                "Note: A member has frozen version \(void) of the rules, so none are loaded, and nothing is signed.")
+            return session.output.remark(
+                "To end the freeze, members run renclave rules approve FILE with version \(void + 1) or higher, "
+                    + "and then: renclave rules load FILE")
         }
         let standing = try await EnclaveStanding.ask(client)
-        if standing.isFrozen, memory.highest < UInt64(clamping: standing.lowestRulesVersion ?? 0) {
-            try memory.rememberFreeze(among: await client.runs(of: manifest.quorumKey), in: session)
-            return session.output.remark(
-                "Note: The enclave is frozen. It signs nothing until the members approve higher rules.")
-        }
         // Offers outlive the enclave, and anyone may have left one. So they never decide the version.
         let version = max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))
         guard version > UInt64(clamping: standing.rulesVersion ?? 0) else {
@@ -91,6 +101,21 @@ package struct RulesRestoring: Sendable {
         guard answer.status == 200 else { throw answer.refusal(from: address) }
         session.output.remark("Version \(version) of the rules is in force.")
         try memory.rememberInForce(wanted, in: session)
+    }
+
+    /// Shows the enclave the highest freeze that anyone knows of.
+    ///
+    /// - Returns: the version that it voids, if the freeze still stands.
+    private func restoreFreeze(
+        under manifest: CheckedManifest, with client: GatewayClient
+    ) async throws(CommandFailure) -> Int64? {
+        let quorumKey = manifest.quorumKey
+        let runs = try await EnclaveStanding.ask(client).isFrozen ? client.runs(of: quorumKey) : []
+        var history = try await FreezeHistory(of: quorumKey, runs: runs, asking: client, in: session)
+        guard let freeze = history.freeze else { return nil }
+        try memory(of: manifest).rememberFreeze(among: [freeze], in: session)
+        history.add(try await client.freeze(by: nil, evidence: [freeze.signed], of: quorumKey))
+        return history.standingFreeze?.status.rulesVersion
     }
 
     private func memory(of manifest: CheckedManifest) -> RulesMemory {

@@ -55,17 +55,28 @@ package enum BudgetCalls {
     package static let offers = Field(
         "offers", List(Object(SignedText.Keys.keys)), "The last approvals of grants, unchecked.")
 
+    /// What gateways and members know of freezes.
+    package static let freezes = Field(
+        "freezes", List(Object(SignedText.Keys.keys)).optional,
+        "Statuses of runs that were frozen, or that had rules in force after a freeze; unchecked.")
+
     /// `POST /budgets/offers`.
     package static let offer = Call(
         .post, "/budgets/offers", "Leaves approvals of a grant with the gateway, for the member who approves last.",
-        body: .required(Fields([approvals])), sample: "@grant.json", answer: .object(Fields([offers])),
+        body: .required(Fields([approvals])), sample: "@grant.json", answer: .object(Fields([offers, freezes])),
         access: .gateway,
         roles: [.member], needsEntry: false)
 
     /// `GET /budgets/offers`.
     package static let offered = Call(
-        .get, "/budgets/offers", "Gives the approvals of grants that members have left with the gateway.",
-        answer: .object(Fields([offers])), access: .gateway, roles: [.member], needsEntry: false)
+        .get, "/budgets/offers", "Gives the approvals of grants that members have left with the gateway and its peers.",
+        answer: .object(Fields([offers, freezes])), access: .gateway, roles: [.member, .peer], needsEntry: false)
+
+    /// `POST /freeze/offers`.
+    package static let offerFreeze = Call(
+        .post, "/freeze/offers", "Leaves the status of a frozen run with the gateway, for the member who unlocks last.",
+        body: .required(Fields(SignedText.Keys.keys)), sample: "@status.json", answer: .object(Fields([freezes])),
+        access: .gateway, roles: [.member], needsEntry: false)
 
     /// `POST /budgets/challenge`.
     package static let challenge = Call(

@@ -74,6 +74,11 @@ package struct RunStatus: Equatable, Sendable {
         self.grant = grant
     }
 
+    /// Whether the run has loaded rules above a version, and they are not frozen.
+    package func hasRules(above version: Int64) -> Bool {
+        !isFrozen && rulesValidUntil != nil && rulesVersion > version
+    }
+
     /// The start of the run's name, for people.
     package var name: String { String(Hex.encode(run).prefix(8)) }
 }

@@ -35,6 +35,8 @@ struct Custody: Sendable {
         case grant, handover
         /// Its challenge got no answer in time.
         case lapse
+        /// The run gave its grant away.
+        case giving
     }
 
     /// Only the reason of a refusal depends on former tickets.
@@ -138,7 +140,14 @@ struct Custody: Sendable {
         grant = held
     }
 
-    // MARK: From another run
+    // MARK: Between runs
+
+    /// Drops the grant for a handover. That voids the approvals of a new grant in its place: an ended grant could
+    /// otherwise be renewed at the receiver, while this run takes the new one.
+    mutating func giveGrant() {
+        grant = nil
+        useTicket(for: .giving)
+    }
 
     /// Makes a new ticket a challenge. One that is open for less than half its time stays.
     mutating func openChallenge(_ now: Clocks) throws(RequestError) {
@@ -159,7 +168,8 @@ struct Custody: Sendable {
         switch use(of: challenge) {
         case .handover: throw RequestError(.handoverUsed, message: "This run has already taken this handover.")
         case .lapse: throw RequestError(.handoverLate, message: "The challenge of this handover has lapsed.")
-        case .grant, nil: throw RequestError(.handoverForOtherRun, message: "This handover is for another run.")
+        case .grant, .giving, nil:
+            throw RequestError(.handoverForOtherRun, message: "This handover is for another run.")
         }
     }
 

@@ -132,7 +132,7 @@ extension Enclave {
                 }
                 signed = try TextPurpose.handover.sign(message.text, with: run.key)
             }
-            custody.grant = nil
+            custody.giveGrant()
             return signed
         }
         note("handed the grant over to the run \(receiver.name)", kind: .grant)
@@ -150,8 +150,8 @@ extension Enclave {
 
     // MARK: The freeze
 
-    /// A member can void only a version that exists, as this run or another one shows. A higher one would let one
-    /// member block all future rules.
+    /// A member can void a version that exists, as this run or another one shows, and a draft in the lower half of all
+    /// versions. So one member cannot block all future rules.
     private func freeze(_ body: JSONBody, _ run: Run) throws {
         let others = try body.texts(BudgetCalls.runs).map { try RunStatus($0, by: run.key.publicKey) }
         var void = others.filter(\.isFrozen).map { UInt64($0.rulesVersion) }.max()
@@ -162,7 +162,7 @@ extension Enclave {
             guard known.contains(where: { $0 >= order.version }) else {
                 throw RequestError(.outOfRange, "order", "names a version of the rules that no run is known to have")
             }
-            void = max(void ?? 0, order.version)
+            void = max(void ?? 0, order.version, min(order.draftVersion ?? 0, RulesFloor.reachOfOneMember))
             cause = "by \(signed.member ?? "")"
         }
         guard let void else {
@@ -186,11 +186,15 @@ extension RunStatus.Budget {
     }
 }
 
+extension RulesFloor {
+    /// One member's share or draft can name any version, so half of all versions stay out of their reach.
+    fileprivate static let reachOfOneMember: UInt64 = 1 << 52
+}
+
 extension Holdings {
-    /// The version that is void, or in force, or that would be loaded next. One member's share can name any floor, so
-    /// half of all versions stay out of its reach.
+    /// The version that is void, or in force, or that would be loaded next.
     fileprivate var versionToFreeze: UInt64 {
         let lowest = floor?.version ?? 0
-        return isFrozen ? lowest : rules?.rules.version ?? min(lowest, 1 << 52)
+        return isFrozen ? lowest : rules?.rules.version ?? min(lowest, RulesFloor.reachOfOneMember)
     }
 }

@@ -15,9 +15,10 @@ package final class AuditFile: Sendable {
     /// With less free space, calls are refused. The rest is for the entries of calls that have begun.
     private static let reserveBytes: UInt = 4 << 20
     /// The entries of a batch that lack a signature, and more than two of the longest lines.
-    private static let tailBytes = Limits.unsignedEntryBytes + 65_536
+    static let tailBytes = Limits.unsignedEntryBytes + 65_536
 
-    private let descriptor: Int32
+    let path: String
+    let descriptor: Int32
     /// What the disk has not taken yet.
     private let pending = Mutex<[UInt8]>([])
     /// After a failed flush, the kernel may have dropped bytes and would not say so again.
@@ -50,6 +51,7 @@ package final class AuditFile: Sendable {
         }
         // No answer left for a line or a batch that a crash has torn.
         guard torn == 0 || ftruncate(descriptor, size - torn) == 0 else { throw problem("ends with half an entry") }
+        self.path = path
         (self.descriptor, self.last) = (descriptor, last)
         self.size = Atomic(size - torn)
         freeze = FreezeFile(beside: path)
@@ -61,7 +63,7 @@ package final class AuditFile: Sendable {
 
     /// The last entry with a signature, and how many bytes follow it; nil if those are not the start of a batch or of
     /// a line.
-    private static func end(of tail: [UInt8], isWholeFile: Bool) -> (last: Receipt?, torn: Int)? {
+    static func end(of tail: [UInt8], isWholeFile: Bool) -> (last: Receipt?, torn: Int)? {
         var lines = tail.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         let half = lines.removeLast()
         var torn = half.count

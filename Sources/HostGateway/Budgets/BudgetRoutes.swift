@@ -3,23 +3,16 @@
 
 import Contract
 import Protocol
-import Synchronization
 import TextFormats
 
 /// The calls for budgets, their grant and the freeze. Each concerns the whole fleet, so peers are asked too.
 final class BudgetRoutes: Sendable {
-    /// A further offer replaces the oldest one.
-    private static let mostOffers = Limits.members
-    private static let mostOfferBytes = 4 << 20
-
     private let enclave: any JoiningEnclave
     private let peers: Peers?
     private let handover: GrantHandover?
     private let freeze: FreezeKeeper
     /// `MAX_BODY_BYTES`.
     private let bodyBytes: Int
-    /// Nothing here is checked or trusted: the tool and the enclave do that.
-    private let offers = Mutex<[SignedText]>([])
 
     init(enclave: any JoiningEnclave, peers: Peers?, handover: GrantHandover?, freeze: FreezeKeeper, bodyBytes: Int) {
         self.bodyBytes = bodyBytes
@@ -38,10 +31,6 @@ final class BudgetRoutes: Sendable {
         }
         return [
             route(BudgetCalls.show, show), route(BudgetCalls.grant, grant),
-            Route(BudgetCalls.offer) { [self] in
-                .answer(list(adding: try JSONBody($0.body, BudgetCalls.offer.request).texts(BudgetCalls.approvals)))
-            },
-            Route(BudgetCalls.offered) { [self] _ in .answer(list(adding: [])) },
             route(BudgetCalls.challenge) { [self] received in
                 try await handover?.requireFitToHold()
                 let status = try await ask(.challenge, received)
@@ -52,7 +41,7 @@ final class BudgetRoutes: Sendable {
             },
             route(BudgetCalls.handover) { [self] in Answer(body: try await ask(.take, $0).json) },
             route(BudgetCalls.freeze, freezeFleet),
-        ]
+        ] + GrantOffers(peers: peers, freeze: freeze).routes
     }
 
     private func ask(_ task: RunRequest.Task, _ received: Received, _ json: [UInt8]? = nil) async throws -> SignedText {
@@ -71,7 +60,7 @@ final class BudgetRoutes: Sendable {
         } catch {
             failure = error
         }
-        if task == .freeze, let own = runs.first { freeze.keep(own) }
+        if let own = runs.first { await freeze.keep(own) }
         let others = await fromPeers(received) { peer in
             var run = try PeerAnswer.runs(await peer.ask(call, query: received.query, body: received.body), call).first
             run?.peer = "\(peer.endpoint)"
@@ -117,15 +106,6 @@ final class BudgetRoutes: Sendable {
     private func freezeFleet(_ received: Received) async throws -> Answer {
         let runs = try await runs(.freeze, BudgetCalls.freeze, received, received.body)
         return .json { $0.write(BudgetCalls.runs, texts: runs) }
-    }
-
-    private func list(adding new: [SignedText]) -> Answer {
-        let all = offers.withLock { offers in
-            offers = (offers.filter { !new.contains($0) } + new).suffix(Self.mostOffers)
-            while offers.map(\.text.count).reduce(0, +) > Self.mostOfferBytes { offers.removeFirst() }
-            return offers
-        }
-        return .json { $0.write(BudgetCalls.offers, texts: all) }
     }
 }
 

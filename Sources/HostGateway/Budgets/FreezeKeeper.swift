@@ -2,85 +2,107 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Glibc
 import Protocol
 import ServiceLifecycle
 import Synchronization
 
-/// Keeps the last freeze, and shows it to an enclave that has restarted.
+/// Keeps the highest freeze, and shows it to an enclave that has restarted.
 final class FreezeKeeper: ServiceLifecycle.Service {
     private static let interval = Duration.milliseconds(500)
     private static let identifier = "freeze"
 
     private let enclave: any JoiningEnclave
     private let file: FreezeFile?
-    /// The signed status of a frozen run.
-    private let notice: Mutex<SignedText?>
+    /// What the gateway knows, and what the disk has of it.
+    private let state: Mutex<(known: KeptFreeze, written: KeptFreeze)>
 
     init(enclave: any JoiningEnclave, file: FreezeFile?) {
         self.enclave = enclave
         self.file = file
-        notice = Mutex(file?.notice)
+        let kept = file?.content ?? KeptFreeze()
+        state = Mutex((kept, kept))
     }
 
-    var knowsFreeze: Bool { notice.withLock { $0 != nil } }
+    private var kept: KeptFreeze { state.withLock { $0.known } }
+
+    var knowsFreeze: Bool { !statuses.isEmpty }
+
+    /// For the members' tools, which verify them.
+    var statuses: [SignedText] {
+        let kept = kept
+        return [kept.notice, kept.lifting].compactMap(\.self) + kept.offers
+    }
 
     /// Takes note of a status of this instance's enclave.
-    func keep(_ signed: SignedText) {
-        guard signed.status?.isFrozen == true else { return }
-        notice.withLock { notice in
-            notice = signed
-            file?.write(signed)
+    func keep(_ signed: SignedText) async {
+        guard let status = signed.status else { return }
+        // The kept freeze may be of another quorum key, which only the enclave can tell.
+        if status.isFrozen, let notice = kept.notice, status.rulesVersion <= kept.voidVersion {
+            if let own = await send([notice]) { change { $0.note(own) } }
         }
+        change { $0.note(signed) }
+    }
+
+    /// Takes a freeze from a member, for an enclave that is still locked.
+    func offer(_ signed: SignedText) {
+        guard signed.status?.isFrozen == true else { return }
+        change { $0.offers.offer([signed], within: FreezeFile.mostBytes / 2) }
     }
 
     /// Shows the enclave the statuses of runs. It checks them itself.
     func learn(from runs: [SignedText]) async {
-        var body = JSONObject()
-        body.write(BudgetCalls.runs, texts: runs)
-        let json = body.finished()
-        if let own = try? await enclave.perform(.freeze, json, requestIdentifier: Self.identifier) { keep(own) }
+        if let own = await send(runs) { await keep(own) }
     }
 
-    /// Shows the freeze again, if the enclave lacks it.
+    /// Shows the freeze again if the enclave lacks it, and takes note if higher rules have lifted it.
     func show() async {
-        guard let notice = notice.withLock({ $0 }), let void = notice.status?.rulesVersion,
-            let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier),
-            let lowest = own.rules?.lowestVersion
+        guard knowsFreeze, let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier),
+            own.phase == .applicationReady, let lowest = own.rules?.lowestVersion
         else { return }
-        let isBehind = lowest <= void || lowest - 1 == void && own.rules?.version == nil && own.run?.isFrozen != true
-        if isBehind { await learn(from: [notice]) }
+        for offer in kept.offers {
+            guard let status = await send([offer]) else { continue }
+            change { kept in
+                kept.offers.removeAll { $0 == offer }
+                kept.note(offer)
+                kept.note(status)
+            }
+        }
+        let kept = kept
+        guard let notice = kept.notice else { return }
+        let (void, version) = (kept.voidVersion, own.rules?.version)
+        let isBehind = lowest <= void || lowest - 1 == void && version == nil && own.run?.isFrozen != true
+        let isNewlyLifted = kept.lifting == nil && version ?? 0 > void
+        if isBehind || isNewlyLifted { await learn(from: [notice]) }
     }
 
     func run() async {
         await cancelWhenGracefulShutdown {
-            while (try? await Task.sleep(for: Self.interval)) != nil { await self.show() }
+            while (try? await Task.sleep(for: Self.interval)) != nil {
+                // The disk may have room again.
+                self.change { _ in }
+                await self.show()
+            }
         }
     }
-}
 
-/// `AUDIT_FILE.freeze`, in which a freeze outlives the gateway. It is opened before the sandbox forbids that. All
-/// pointers are valid for their counts during the calls.
-struct FreezeFile: Sendable {
-    private static let mostBytes = 65_536
-
-    private let descriptor: Int32
-    /// When the file was opened.
-    let notice: SignedText?
-
-    /// nil if the folder takes no new file.
-    init?(beside auditFile: String) {
-        let descriptor = unsafe open("\(auditFile).freeze", O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
-        guard descriptor >= 0 else { return nil }
-        let bytes = [UInt8](0..<Self.mostBytes, ofFile: descriptor)
-        self.descriptor = descriptor
-        notice = try? SignedText(json: Array(bytes.prefix { $0 != 0x0A }))
+    /// - Returns: the enclave's status afterwards; nil if it has not taken them.
+    private func send(_ runs: [SignedText]) async -> SignedText? {
+        var body = JSONObject()
+        body.write(BudgetCalls.runs, texts: runs)
+        do {
+            return try await enclave.perform(.freeze, body.finished(), requestIdentifier: Self.identifier)
+        } catch let refusal as Refusal where refusal.reason == Reason.badSignature.rawValue && runs.count == 1 {
+            change { $0.forget(runs[0]) }
+            return nil
+        } catch {
+            return nil
+        }
     }
 
-    /// Only the first line counts, so the file never needs cutting. A failure is ignored: peers and members also keep
-    /// the freeze.
-    func write(_ notice: SignedText) {
-        let line = notice.json + [0x0A]
-        if unsafe pwrite(descriptor, line, line.count, 0) == line.count { fdatasync(descriptor) }
+    private func change(_ work: (inout KeptFreeze) -> Void) {
+        state.withLock { state in
+            work(&state.known)
+            if state.known != state.written, file?.write(state.known) == true { state.written = state.known }
+        }
     }
 }

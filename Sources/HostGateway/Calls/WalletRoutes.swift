@@ -23,7 +23,10 @@ struct WalletRoutes: Sendable {
                 let rules = RulesText(json: received.body, context: received.context)
                 let step = Step.ask(.loadRules, rules, within: timeout) { result in
                     var answer = try Answer(result)
-                    answer.prelude = { await watcher.look() }
+                    answer.prelude = {
+                        await freeze.show()
+                        await watcher.look()
+                    }
                     return answer
                 }
                 // A restarted enclave must hear of a freeze before it gets the rules that are void.

@@ -67,7 +67,8 @@ final class FleetFollower: ServiceLifecycle.Service {
         peers.attendance.noteAnswer(of: peer.endpoint)
         guard theirs.phase == .applicationReady, theirs.fingerprint == own.quorum?.fingerprint else { return }
         if theirs.memberChanges > own.memberChanges ?? 0 { try await takeMembers(from: peer) }
-        if theirs.isFrozen, own.run?.isFrozen != true || own.run?.rulesVersion ?? 0 < theirs.rulesVersion ?? 0 {
+        // Only its signed status tells which version is void.
+        if theirs.isFrozen {
             return await freeze.learn(from: try PeerAnswer.runs(await peer.ask(BudgetCalls.show), BudgetCalls.show))
         }
         guard let lowest = own.rules?.lowestVersion, let version = theirs.rulesVersion,

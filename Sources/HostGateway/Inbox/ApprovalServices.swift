@@ -30,6 +30,7 @@ struct ApprovalServices: Sendable {
         routes =
             InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook).routes
             + ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)).routes
+            + AuditRoutes(file: file, peers: peers).routes
         // A single instance without an audit log is a trial. There, loading rules updates the origins.
         let watches: [any Service] = file != nil || webhook != nil || peers != nil ? [watcher] : []
         services = [inbox] + (webhook.map { [$0] } ?? []) + watches

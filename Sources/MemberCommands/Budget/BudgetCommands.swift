@@ -12,7 +12,8 @@ import TextFormats
 struct BudgetShowCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show what each budget has left, when it returns, and who holds the grant.",
-        discussion: "The gateway asks its peers too. With your quorum file, each run's signature is verified.")
+        discussion: "The gateway asks its peers too. With your quorum file, each run's signature is verified. "
+            + "The exit status is 1 if more than one run holds a grant.")
 
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions
@@ -30,14 +31,15 @@ struct BudgetShowCommand: MemberCommand {
         } else {
             session.output.remark("Not verified: the enclaves' signatures. Use --quorum.")
         }
-        guard !json else {
+        if json {
             var object = JSONObject()
             (runs.holder ?? runs.first)?.status.writeSummary(to: &object)
             try session.output.json(JSONValue.oneLine(object.finished()))
-            return .done
+        } else {
+            let rows = runs.budgetRows
+            try session.output.lines(rows.isEmpty ? ["The rules in force have no budgets."] : LabelledLines(rows).lines)
         }
-        let rows = runs.budgetRows
-        try session.output.lines(rows.isEmpty ? ["The rules in force have no budgets."] : LabelledLines(rows).lines)
+        try runs.requireOneGrant()
         return .done
     }
 }
@@ -76,13 +78,12 @@ struct BudgetGrantCommand: MemberCommand {
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         let exchange = GrantExchange(address: try gateway.address(in: session), manifest: manifest, session: session)
         let offers = try add.map { try offer(in: $0, session) }
-        var (situation, failure) = await exchange.situation(with: offers)
-        situation.hasFigures = !lost.spent.isEmpty
+        let situation = await exchange.situation(with: offers)
         guard
             let run = situation.runs.holder
                 ?? situation.runs.max(by: { $0.status.rulesVersion < $1.status.rulesVersion })
         else {
-            throw failure ?? .failed("The grant is on its way between two enclaves.", hint: "Try again in a minute.")
+            throw situation.failure ?? .failed("No enclave with the key was reached.")
         }
         let end = try end(of: run.status, manifest, in: session)
         for line in LabelledLines(situation.runs.budgetRows).lines { session.output.remark(line) }
@@ -90,26 +91,27 @@ struct BudgetGrantCommand: MemberCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let key = try member.approver(under: manifest, in: session)
         try Confirmation.ask("Let one enclave spend these budgets?", isGiven: yes, in: session)
-        let outcome = try await GrantApprover(key, under: manifest, after: manifests, in: session)
-            .approve(rulesVersion: UInt64(run.status.rulesVersion), until: end, in: situation) { doubt in
-                if case .otherMembers = doubt, firstGrant { return GrantTerms.Loss.none }
-                return try await lost.loss(
-                    because: doubt, runs: situation.runs, manifests: manifests, accepted, in: session)
-            }
+        let spending = SpentQuestion(
+            options: lost.logs, windows: run.status.budgets.compactMap { Budget.milliseconds(of: $0.window) },
+            exchange: exchange, manifests: manifests, accepted: accepted)
+        let outcome = try await GrantApprover(key, at: exchange, after: manifests).approve(
+            rulesVersion: UInt64(run.status.rulesVersion), until: end, in: situation,
+            asking: GrantDialogue(lost: lost, isFirstGrant: firstGrant, spending: spending))
         if case .declined(let cause) = outcome {
+            let hint = "Run it at a terminal. Or stop every enclave that gives no status, and add --machines-gone."
             throw CommandFailure.failed(
-                "You approve no grant: \(cause).",
-                hint: "If every other machine with the enclave's role is gone or restarted, add --machines-gone.")
+                "You approve no grant: \(cause).", hint: lost.machinesGone || session.input.isTerminal ? nil : hint)
         }
+        if run.status.custody == .held { lost.logs.remarkIfUnused(to: session.output) }
         let approval = outcome.remarked(on: session.output)
         let line = MemberMessage.grant(GrantOffer(approval, run: situation.run(for: outcome)?.signed)).line
-        guard failure == nil else {
+        guard situation.failure == nil else {
             session.output.remark("The gateway cannot be reached. Send this line to the member who sent you theirs:")
             try session.output.lines([line])
             return .done
         }
         let delivery = try await exchange.deliver(offers.compactMap(\.approval) + [approval].compactMap(\.self))
-        guard case .waiting = delivery else {
+        if case .held = delivery {
             try session.output.lines([exchange.words(delivery)])
             return .done
         }

@@ -12,9 +12,9 @@ struct FreezeCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "freeze", abstract: "Stop all signing and all exports, as one member alone.",
         discussion: """
-            It voids the rules in force, and all before them, at this instance and its peers. Nothing is signed until \
-            the members approve and load a higher version. It stops only enclaves that receive it: compare the list \
-            with your instances. Against a hostile host, stop the machines.
+            It voids the rules in force, newer ones that you have approved, and all before them, at this instance and \
+            its peers. Nothing is signed until a higher version is approved and loaded. It stops only enclaves that \
+            receive it: compare the list with your instances. Against a hostile host, stop the machines.
             """)
 
     @OptionGroup var member: OwnKeyOptions
@@ -29,25 +29,42 @@ struct FreezeCommand: MemberCommand {
         let (address, quorumKey) = (try gateway.address(in: session), manifest.quorumKey)
         let before = try await GatewayClient.withClient(of: address, in: session) { try await $0.runs(of: quorumKey) }
         let newest = before.max { $0.status.rulesVersion < $1.status.rulesVersion }
-        let version = newest?.status.rulesVersion ?? 0
+        let shown = UInt64(newest?.status.rulesVersion ?? 0)
+        let history = try? await GatewayClient.withClient(of: address, in: session) {
+            try await FreezeHistory(of: quorumKey, runs: before, asking: $0, in: session)
+        }
+        let memory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session)
+        let version = history?.highestVersion ?? max(shown, memory.highest)
 
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let key = try member.approver(under: manifest, in: session)
         try Confirmation.ask("Void version \(version) of the rules, and stop all signing?", isGiven: yes, in: session)
-        let order = try TextPurpose.freeze.sign(
-            FreezeOrder(version: UInt64(version)).text, as: key.alias, with: key.pair, for: quorumKey)
-        let after = try await GatewayClient.withClient(of: address, in: session) {
-            try await $0.freeze(by: order, evidence: [newest?.signed].compactMap(\.self), of: quorumKey)
+        func send(_ order: FreezeOrder) async throws -> [ProvenRun] {
+            let signed = try TextPurpose.freeze.sign(order.text, as: key.alias, with: key.pair, for: quorumKey)
+            return try await GatewayClient.withClient(of: address, in: session) {
+                try await $0.freeze(by: signed, evidence: [newest?.signed].compactMap(\.self), of: quorumKey)
+            }
+        }
+        // An enclave of an earlier release refuses an order with a draft, so the plain one goes first.
+        var after = try await send(FreezeOrder(version: shown))
+        if version > shown, let raised = try? await send(FreezeOrder(version: shown, draftVersion: version)) {
+            after = raised + after.filter { run in !raised.contains { $0.status.run == run.status.run } }
         }
 
         let frozen = after.filter(\.status.isFrozen)
         let others = (before + after).filter { run in !frozen.contains { $0.status.run == run.status.run } }
         try session.output.lines(
             frozen.map { "Frozen: \($0.words)" } + Set(others.map { "NOT FROZEN: \($0.words)" }).sorted())
-        try RulesMemory(quorumKey: quorumKey.fingerprint, in: session).rememberFreeze(among: frozen, in: session)
+        try memory.rememberFreeze(among: frozen, in: session)
+        for run in frozen where run.status.rulesVersion < version {
+            session.output.remark("Warning: Version \(version) is not void at \(run.words). Run the command again.")
+        }
         session.output.remark(
             "Only these enclaves have signed for it. Run the command with --url for any other, or stop its machine.")
         session.output.remark("To sign again, members approve and load rules with version \(version + 1) or higher.")
+        session.output.remark(
+            "If other members have already approved such rules, anyone with that file can end the freeze. "
+                + "Then one of them must run renclave freeze too.")
         return others.isEmpty ? .done : .failed
     }
 }

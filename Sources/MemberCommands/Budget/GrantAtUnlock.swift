@@ -22,11 +22,19 @@ struct GrantAtUnlock {
     ///
     /// - Parameter setupKey: of an enclave that still waits for shares.
     func approval(by known: OwnKey?, setupKey: QuorumPublicKey?) async -> SignedText? {
-        guard let rules = await rulesWithBudgets() else { return nil }
-        var situation = await exchange.situation(with: []).situation
-        guard situation.runs.holder?.status.custody != .held else { return nil }
-        situation.waiting = setupKey?.fingerprint
-        situation.hasFigures = !lost.spent.isEmpty
+        guard let rules = await rulesWithBudgets() else {
+            if lost.logs.areGiven {
+                session.output.remark(
+                    "Note: Your figures are not used, because no rules with budgets are valid. "
+                        + "Name them again for renclave rules approve, or renclave budget grant.")
+            }
+            return nil
+        }
+        let situation = await exchange.situation(with: [], waiting: setupKey?.fingerprint)
+        guard situation.runs.holder?.status.custody != .held else {
+            lost.logs.remarkIfUnused(to: session.output)
+            return nil
+        }
         guard lost.machinesGone || session.input.isTerminal else {
             session.output.remark(
                 "Note: This gives no grant for the budgets. Add --machines-gone, or run: renclave budget grant")
@@ -37,18 +45,25 @@ struct GrantAtUnlock {
             guard let member = try known ?? own.find(for: set, in: session), set.keys.contains(member.pair.publicKey)
             else { return nil }
             let manifests = quorum.confirmed.map(\.checked)
-            return try await GrantApprover(member, under: exchange.manifest, after: manifests, in: session)
-                .approve(rulesVersion: rules.version, until: rules.validUntil, in: situation) { [situation] in
-                    try await lost.loss(because: $0, runs: situation.runs, manifests: manifests, accepted, in: session)
-                }.remarked(on: session.output)
+            let spending = SpentQuestion(
+                options: lost.logs, windows: rules.budgets.map(\.identity.window), exchange: exchange,
+                manifests: manifests, accepted: accepted)
+            return try await GrantApprover(member, at: exchange, after: manifests).approve(
+                rulesVersion: rules.version, until: rules.validUntil, in: situation,
+                asking: GrantDialogue(lost: lost, spending: spending)
+            ).remarked(on: session.output)
         } catch {
             warn(of: error)
             return nil
         }
     }
 
-    /// Sends the grant, once the enclave has its key and its rules.
-    func deliver(_ approvals: [SignedText]) async {
+    /// Approves and sends the grant, once the enclave has its key and its rules.
+    ///
+    /// - Parameter others: the approvals of members who do not reach the gateway.
+    func complete(by member: OwnKey?, beside others: [SignedText]) async {
+        await exchange.leave(others)
+        let approvals = others + [await approval(by: member, setupKey: nil)].compactMap(\.self)
         guard await rulesWithBudgets() != nil else { return }
         do {
             session.output.remark(exchange.words(try await exchange.deliver(approvals)))

@@ -8,61 +8,44 @@ import Quorum
 import Rules
 import TextFormats
 
-/// The two questions before a lost grant is replaced, the same for `unlock` and `budget grant`.
+/// The answers to the two questions before a lost grant is replaced, the same for `unlock` and `budget grant`.
 struct LostGrantOptions: ParsableArguments {
-    @Flag(
-        help:
-            "Confirm that a lost grant is gone: every machine with the enclave's role is off or restarted."
-    )
+    @Flag(help: "Confirm that every enclave with this key is stopped now, except the runs that the command lists.")
     var machinesGone = false
 
-    @Option(
-        help: ArgumentHelp(
-            "Take what the budgets have spent from an audit log. Repeat it for each instance. (default: all is spent)",
-            valueName: "file"),
-        completion: .file())
-    var spent: [String] = []
+    @OptionGroup var logs: SpentOptions
+}
 
-    /// Asks the member.
-    ///
-    /// - Parameter runs: those that prove that they hold no grant.
-    /// - Returns: nil if the machines are not confirmed gone.
-    func loss(
-        because doubt: GrantDoubt, runs: [ProvenRun], manifests: [CheckedManifest], _ accepted: AttestationOptions,
-        in session: CommandSession
-    ) async throws -> GrantTerms.Loss? {
-        guard machinesGone || session.input.isTerminal else { return nil }
+/// Asks a member about earlier grants, unless options have the answers.
+struct GrantDialogue: GrantQuestions {
+    /// nil for a command that replaces no lost grant.
+    let lost: LostGrantOptions?
+    var isFirstGrant = false
+    let spending: SpentQuestion
+
+    private var session: CommandSession { spending.exchange.session }
+
+    func areOthersStopped(because doubt: GrantDoubt, except runs: [ProvenRun]) -> Bool {
+        guard let lost, lost.machinesGone || session.input.isTerminal else { return false }
         let output = session.output
         output.remark("The budgets need a new grant, but \(doubt.words).")
-        for run in runs { output.remark("Proven to hold no grant: \(run.words).") }
+        for run in runs {
+            let proof = run.status.grant == nil ? "Proven to hold no grant" : "Its ended grant is replaced"
+            output.remark("\(proof): \(run.words).")
+        }
         output.remark(
-            "Every other machine with the enclave's role must be gone, or restarted AFTER your last approval of a "
-                + "grant. That includes each enclave that you unlocked then, even if that seemed to fail. Check it "
-                + "with your cloud's own console. A hidden run costs one more budget in every window, until its "
-                + "grant ends.")
-        guard (try? Confirmation.ask("Are they all gone or restarted?", isGiven: machinesGone, in: session)) != nil
-        else { return nil }
-        var files = spent
-        if files.isEmpty, !machinesGone {
-            output.prompt(
-                "Name the audit logs of all instances to take their figures, or nothing to count all as spent: ")
-            let line = (try? session.input.line(limit: SecretOrigin.limit)) ?? []
-            files = line.split(whereSeparator: SavedText.isWhiteSpace).map { String(decoding: $0, as: UTF8.self) }
+            "Every other enclave with this key must be stopped NOW, also one whose gateway is down. So must any other "
+                + "that you began to unlock, even if it still seems locked. An earlier restart proves nothing, "
+                + "because grants move. Check it with your cloud's own console.")
+        if case .otherMembers = doubt {
+            output.remark("If the earlier members began to approve a grant in the last seven days, stop its run too.")
         }
-        guard !files.isEmpty else {
-            output.remark(
-                "Note: To count only what was signed, repeat this with --spent FILE before the last member approves.")
-            return .everything
-        }
-        output.remark("A log that was cut, or a missing one, costs one more budget.")
-        var spending = LoggedSpending(at: session.clock().milliseconds)
-        let check = try await AuditFiles(files: files, manifests: manifests, accepted: accepted).read(in: session) {
-            line in
-            if let flaw = line.flaw { throw flaw }
-            if let entry = line.entry { try spending.add(entry) }
-        }
-        guard check.count > 0 else { throw CommandFailure.failed("The audit log has no entries.") }
-        return .logged(spending.charges)
+        output.remark("A hidden run costs one more budget in every window, until its grant ends.")
+        return (try? Confirmation.ask("Are they all stopped now?", isGiven: lost.machinesGone, in: session)) != nil
+    }
+
+    func loss(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss? {
+        try await spending.loss(assuming: assumed)
     }
 }
 

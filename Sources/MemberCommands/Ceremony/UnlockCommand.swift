@@ -22,7 +22,7 @@ struct UnlockCommand: MemberCommand {
             copy of the file. The command then prints a line for that member, who adds it with --add.
 
             Once the enclave has the key, the command loads the rules that you approved or saw last. If they have \
-            budgets whose grant is lost, it asks two questions, and approves a new one.
+            budgets whose grant is lost, it asks two questions, and approves a new one. It never lifts a freeze.
             With --from, the key comes from another enclave that has it, and no member's share is needed.
             """
     )
@@ -78,10 +78,10 @@ struct UnlockCommand: MemberCommand {
         case .loaded(let report):
             try say(report, to: session.output)
             if !added.isEmpty {
-                await rules.offer(under: quorum.present.manifest.checked, with: added.compactMap(\.rules))
+                await rules.offer(under: quorum.present.manifest.checked, with: added)
             }
             await rules.load(under: quorum.present.manifest.checked)
-            await grant.deliver(added.compactMap(\.grant) + [grant.approval(by: nil, setupKey: nil)].compactMap(\.self))
+            await grant.complete(by: nil, beside: added.compactMap(\.grant))
         case .waiting(let place):
             return try await give(at: place, beside: added, unlocking, rules, grant)
         case .remote(let place):
@@ -99,18 +99,17 @@ struct UnlockCommand: MemberCommand {
         let member = try own.find(for: place.manifest.checked.shareSet, in: session)
         if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
         let shares = try place.shares(of: member, beside: added, nonces, in: session)
-        await rules.offer(under: place.manifest.checked, with: added.compactMap(\.rules))
+        await rules.offer(under: place.manifest.checked, with: added)
         let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
         try save(place.quorum, isLoaded: result?.report != nil, in: session)
         let status = try tell(result, at: place, to: session.output)
-        let approvals =
-            added.compactMap(\.grant) + [await grant.approval(by: member, setupKey: place.key)].compactMap(\.self)
+        let others = added.compactMap(\.grant)
         guard result?.report != nil else {
-            await grant.exchange.leave(approvals)
+            await grant.exchange.leave(others + [grant.approval(by: member, setupKey: place.key)].compactMap(\.self))
             return status
         }
         await rules.load(under: place.manifest.checked)
-        await grant.deliver(approvals)
+        await grant.complete(by: member, beside: others)
         return status
     }
 
@@ -124,6 +123,7 @@ struct UnlockCommand: MemberCommand {
         let manifest = place.manifest.checked
         var remote = RemoteShare(sealing: share, manifestHash: manifest.hash, rules: rules.own(under: manifest))
         remote.grant = approval
+        remote.freeze = rules.ownFreeze(under: manifest)
         try session.output.lines([MemberMessage.share(remote).line])
     }
 

@@ -49,9 +49,8 @@ struct AuditFiles {
         expecting receipts: [Receipt] = [], follows: Bool = false, in session: CommandSession,
         _ take: (AuditLine) throws -> Void
     ) async throws -> AuditCheck {
-        guard let newest = manifests.last else { throw QuorumOptions.missing }
-        // Each manifest names its own build.
-        let vouching = try ReleaseTrust(of: newest, accepted, in: session).remarked(on: session.output).anyBuild()
+        guard !manifests.isEmpty else { throw QuorumOptions.missing }
+        let attestation = try RunAttestation(under: manifests, accepted, in: session)
         var check = AuditCheck(expecting: receipts)
         for (index, path) in files.enumerated() {
             let lines = try AuditFileLines(path, follows: follows && index == files.count - 1)
@@ -65,12 +64,7 @@ struct AuditFiles {
                     try pass(check.skip(line: lines.number, isWhole: line.isWhole))
                     continue
                 }
-                var key: QuorumPublicKey?
-                if entry.hasSignature, let document = entry.event.document {
-                    for manifest in manifests where key == nil {
-                        key = try? await vouching.liveKey(in: document, under: manifest).key
-                    }
-                }
+                let key = await attestation.liveKey(in: entry)
                 try pass(check.take(entry, line: lines.number, attested: key))
             }
             try pass(check.endFile())

@@ -23,6 +23,8 @@ struct RulesApproveCommand: MemberCommand {
 
     @OptionGroup var member: OwnKeyOptions
     @OptionGroup var own: QuorumOptions
+    @OptionGroup var logs: SpentOptions
+    @OptionGroup var accepted: AttestationOptions
     @OptionGroup var gateway: GatewayOptions
 
     @Flag(help: "Approve without asking.")
@@ -68,7 +70,7 @@ struct RulesApproveCommand: MemberCommand {
         return .done
     }
 
-    /// A first grant, or a renewal. One that is lost needs `budget grant`, with its questions.
+    /// A first grant, a renewal, or a grant after one that has ended. One that is lost needs `budget grant`.
     private func grant(
         for file: RulesFile, by member: OwnKey, at address: GatewayAddress?, in session: CommandSession
     ) async throws -> GrantOffer? {
@@ -80,9 +82,13 @@ struct RulesApproveCommand: MemberCommand {
             }
         }
         let exchange = GrantExchange(address: address, manifest: manifest, session: session)
-        let situation = await exchange.situation(with: try file.grantOffers(under: manifest, in: session)).situation
-        let outcome = try await GrantApprover(member, under: manifest, after: manifests, in: session)
-            .approve(rulesVersion: file.rules.version, until: file.rules.validUntil, in: situation) { _ in nil }
+        let situation = await exchange.situation(with: try file.grantOffers(under: manifest, in: session))
+        let spending = SpentQuestion(
+            options: logs, windows: file.rules.budgets.map(\.identity.window), exchange: exchange, manifests: manifests,
+            accepted: accepted)
+        let outcome = try await GrantApprover(member, at: exchange, after: manifests).approve(
+            rulesVersion: file.rules.version, until: file.rules.validUntil, in: situation,
+            asking: GrantDialogue(lost: nil, spending: spending))
         return outcome.remarked(on: session.output).map { GrantOffer($0, run: situation.run(for: outcome)?.signed) }
     }
 

@@ -70,7 +70,8 @@ package struct Budget: Sendable {
         identity = Identity(name: try object.required("name").visibleName(), symbol: symbol, window: milliseconds)
     }
 
-    private static func milliseconds(of text: String) -> Int64? {
+    /// The length of a window such as `24h`; nil if it is invalid.
+    package static func milliseconds(of text: String) -> Int64? {
         let seconds: [Character: Int64] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
         guard let unit = text.last.flatMap({ seconds[$0] }), text.first != "+", let count = UInt32(text.dropLast())
         else {

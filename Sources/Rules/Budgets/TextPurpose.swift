@@ -60,18 +60,27 @@ extension RunStatus {
 
 /// A member's order to void a version of the rules, and all before it.
 package struct FreezeOrder: Sendable {
+    /// A run must show it.
     package let version: UInt64
+    /// A higher version that the member has approved.
+    package let draftVersion: UInt64?
 
-    package init(version: UInt64) {
+    package init(version: UInt64, draftVersion: UInt64? = nil) {
         self.version = version
+        self.draftVersion = draftVersion
     }
 
     package init(text: [UInt8]) throws {
-        version = UInt64(try JSONNode(signed: text).object(["rules_version"]).required("rules_version").milliseconds())
+        let object = try JSONNode(signed: text).object(["rules_version", "draft_version"])
+        version = UInt64(try object.required("rules_version").milliseconds())
+        draftVersion = try object["draft_version"].map { UInt64(try $0.milliseconds()) }
     }
 
     /// What the member signs.
-    package var text: [UInt8] { JSONValue.fields(["rules_version": .number(version)]).compact() }
+    package var text: [UInt8] {
+        JSONValue.fields(["rules_version": .number(version), "draft_version": draftVersion.map { .number($0) }])
+            .compact()
+    }
 }
 
 extension JSONNode {

@@ -107,10 +107,11 @@ final class BudgetWorld {
         return RunRequest(.take, json: try giver.perform(RunRequest(.give, json: challenge)).answer)
     }
 
-    func freeze(version: UInt64) throws -> RunRequest {
+    func freeze(version: UInt64, draft: UInt64? = nil) throws -> RunRequest {
         let member = quorum.approvers[0]
         let order = try TextPurpose.freeze.sign(
-            FreezeOrder(version: version).text, as: member.alias, with: member.key, for: quorum.key.publicKey)
+            FreezeOrder(version: version, draftVersion: draft).text, as: member.alias, with: member.key,
+            for: quorum.key.publicKey)
         var body = JSONObject()
         body.write(BudgetCalls.order) { order.write(to: &$0) }
         body.write(BudgetCalls.runs, texts: [])

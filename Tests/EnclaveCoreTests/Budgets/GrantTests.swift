@@ -78,6 +78,23 @@ struct GrantTests {
         #expect(pay(1, nonce: 0, at: third) == nil)
     }
 
+    @Test("a freeze voids a member's draft, and leaves half of all versions")
+    func frozenDraft() throws {
+        _ = try first.perform(world.freeze(version: 1, draft: 3))
+        #expect(reason { try first.loadRules(world.rules(version: 3)) } == .olderRules)
+        _ = try first.perform(world.freeze(version: 1, draft: 1 << 53))
+        #expect(reason { try first.loadRules(world.rules(version: 1 << 52 + 1)) } == nil)
+    }
+
+    @Test("a run that hands an ended grant over cannot take the new one that was to replace it")
+    func endedAndHandedOver() throws {
+        _ = try first.perform(world.grant(to: first, until: world.now + 1000))
+        world.pass(1000)
+        let replacement = try world.grant(to: first)
+        _ = try world.handover(from: first, to: world.clone(first))
+        #expect(reason { try first.perform(replacement) } == .otherRun)
+    }
+
     @Test("the grant itself remembers a freeze, for a run that knows no floor")
     func freezeInGrant() throws {
         let (second, third) = (try world.clone(first), try world.clone(first))

@@ -19,13 +19,26 @@ def run_at_terminal(command, environment, folder, answers=()):
 
     The answers are pairs: the end of a question, and what to type when it appears.
     """
+    waiting = list(answers)
+
+    def answer(text):
+        return waiting.pop(0)[1] if waiting and waiting[0][0] in text else None
+
+    code, shown = converse(command, environment, folder, answer)
+    if waiting:
+        raise Failure(f"{' '.join(map(str, command[1:3]))} did not ask {waiting[0][0]!r}: {shown}")
+    return code, shown
+
+
+def converse(command, environment, folder, answer):
+    """The same with a function. It gets the text since its last answer, and returns what to type, or None to wait."""
     ours, theirs = pty.openpty()
     try:
         process = subprocess.Popen(command, stdin=theirs, stdout=theirs, stderr=theirs, env=environment, cwd=folder,
                                    start_new_session=True)
     finally:
         os.close(theirs)
-    shown, asked, waiting, name = "", 0, list(answers), " ".join(map(str, command[1:3]))
+    shown, asked, name = "", 0, " ".join(map(str, command[1:3]))
     deadline = time.monotonic() + PATIENCE
     try:
         while True:
@@ -38,14 +51,11 @@ def run_at_terminal(command, environment, folder, answers=()):
             if not part:
                 break
             shown += part.decode(errors="replace").replace("\r\n", "\n")
-            if waiting and waiting[0][0] in shown[asked:]:
-                asked = len(shown)
-                question, answer = waiting.pop(0)
-                if question in HIDDEN:  # What is typed before the program hides it is discarded.
+            if (typed := answer(shown[asked:])) is not None:
+                asked, deadline = len(shown), time.monotonic() + PATIENCE
+                if shown.endswith(HIDDEN):  # What is typed before the program hides it is discarded.
                     wait_until("the answer is hidden", lambda: not termios.tcgetattr(ours)[3] & termios.ECHO)
-                os.write(ours, f"{answer}\r".encode())
-        if waiting:
-            raise Failure(f"{name} did not ask {waiting[0][0]!r}: {shown}")
+                os.write(ours, f"{typed}\r".encode())
         return process.wait(), shown
     finally:
         process.kill()

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import AuditLog
+package import Quorum
+
+/// Verifies the attestation with which a run begins in an audit log.
+package struct RunAttestation: Sendable {
+    private let vouching: EnclaveVouching
+    private let manifests: [CheckedManifest]
+
+    /// - Parameter manifests: all that the members have stood behind, the present one last. Each names its own build.
+    package init(
+        under manifests: [CheckedManifest], _ accepted: any AttestationChoices, in session: CommandSession
+    ) throws {
+        guard let newest = manifests.last else { throw CommandFailure.noQuorumFile }
+        vouching = try ReleaseTrust(of: newest, accepted, in: session).remarked(on: session.output).anyBuild()
+        self.manifests = manifests
+    }
+
+    /// The live key in the entry's document; nil without one, or if it is not of this quorum.
+    package func liveKey(in entry: AuditEntry) async -> QuorumPublicKey? {
+        guard entry.hasSignature, let document = entry.event.document else { return nil }
+        for manifest in manifests {
+            if let vouched = try? await vouching.liveKey(in: document, under: manifest) { return vouched.key }
+        }
+        return nil
+    }
+}

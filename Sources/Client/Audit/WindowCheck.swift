@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Contract
+import Protocol
+import Quorum
+import Rules
+import TextFormats
+
+/// Verifies the entries since a time, and counts what they charged. Files may come in any order, and may overlap.
+///
+/// Entries that follow each other are a *stretch*. Its last signature covers it all, through the hashes. A stretch must
+/// begin before the time, begin a log, or continue another one: otherwise entries are missing.
+struct WindowCheck {
+    private struct Stretch {
+        let source: String
+        let first: AuditEntry
+        var last: AuditEntry
+    }
+
+    /// Far more than the restarts and rotations of a month. It bounds what a hostile gateway can cost.
+    private static let mostStretches = 10_000
+
+    /// Milliseconds since 1970.
+    let since: Int64
+    private let attestation: RunAttestation
+    private var spending: LoggedSpending
+    /// The hashes of the entries that are counted.
+    private var counted: Set<[UInt8]> = []
+    private var keys: [[UInt8]: QuorumPublicKey] = [:]
+    private var stretches: [Stretch] = []
+    private var damaged: Set<String> = []
+
+    private var source = ""
+    private var hasReachedWindow = false
+    /// Of the lines before the window, only the last one and the last start are read whole.
+    private var earlyLine: [UInt8]?
+    private var earlyStart: [UInt8]?
+
+    /// - Parameter window: the longest of the budgets, in milliseconds.
+    init(window: Int64, at now: Int64, _ attestation: RunAttestation) {
+        spending = LoggedSpending(at: now)
+        since = spending.earliestTime(inWindow: window)
+        self.attestation = attestation
+    }
+
+    /// Begins a file.
+    ///
+    /// - Parameter start: a line that comes before those that are read, with the attestation of their run.
+    mutating func begin(_ source: String, start: [UInt8]? = nil) {
+        self.source = source
+        hasReachedWindow = false
+        earlyLine = nil
+        earlyStart = start
+    }
+
+    mutating func take(_ line: [UInt8]) async throws(CommandFailure) {
+        if !hasReachedWindow {
+            let head = EntryHead(line[...])
+            // Damage counts only if no line from before the window follows it.
+            guard let head, head.time >= since else {
+                earlyLine = line
+                if let head, head.isStart { earlyStart = line }
+                return
+            }
+            try await takeEarlyLines()
+            hasReachedWindow = true
+        }
+        try await extend(with: line)
+    }
+
+    /// Ends a file.
+    mutating func end() async throws(CommandFailure) { try await takeEarlyLines() }
+
+    private mutating func takeEarlyLines() async throws(CommandFailure) {
+        if let start = earlyStart.take().flatMap(AuditEntry.init) { await learnKey(from: start) }
+        if let line = earlyLine.take() { try await extend(with: line) }
+    }
+
+    private mutating func learnKey(from entry: AuditEntry) async {
+        guard keys[entry.receipt.run] == nil, let key = await attestation.liveKey(in: entry) else { return }
+        keys[key.run] = key
+    }
+
+    private mutating func extend(with line: [UInt8]) async throws(CommandFailure) {
+        guard let entry = AuditEntry(line: line) else {
+            damaged.insert(source)
+            return
+        }
+        await learnKey(from: entry)
+        if let open = stretches.last, open.source == source, entry.follows(open.last.receipt) {
+            stretches[stretches.count - 1].last = entry
+        } else {
+            guard stretches.count < Self.mostStretches else { throw .failed("The entries of \(source) form no chain.") }
+            stretches.append(Stretch(source: source, first: entry, last: entry))
+        }
+        if entry.event.facts.charged != nil, counted.insert(entry.receipt.hash).inserted { try spending.add(entry) }
+    }
+
+    // MARK: The result
+
+    /// What the files so far say.
+    var figures: LoggedFigures {
+        var figures = LoggedFigures(since: since, charges: spending.charges)
+        figures.flaws = damaged.sorted().map { "A line of \($0) was changed, is cut off, or is not an entry." }
+        for stretch in stretches {
+            let (first, last) = (stretch.first.event.time, stretch.last.event.time)
+            if let flaw = flawOfSignature(stretch) ?? gap(before: stretch) {
+                let isBeforeWindow = stretch.first.receipt == stretch.last.receipt && last < since
+                if !isBeforeWindow { figures.flaws.append(flaw) }
+            } else {
+                figures.note(entriesOf: stretch.source, from: first, to: max(first, last))
+            }
+        }
+        return figures
+    }
+
+    private func flawOfSignature(_ stretch: Stretch) -> String? {
+        let (receipt, place) = (stretch.last.receipt, "The entry \(stretch.last.receipt.name) of \(stretch.source)")
+        guard stretch.last.hasSignature else { return "\(place) is covered by no signature: its batch is not whole." }
+        guard let key = keys[receipt.run] else {
+            return "\(place) is not from an enclave of this quorum, or the start of its run is missing."
+        }
+        return receipt.isSigned(by: key) ? nil : "\(place), or one before it, was changed."
+    }
+
+    private func gap(before stretch: Stretch) -> String? {
+        let first = stretch.first
+        if first.event.time < since { return nil }
+        if first.receipt.number == 0, first.previous == Receipt.noEntry { return nil }
+        let continuesAnother = stretches.contains { other in
+            if other.last.receipt.hash == first.previous { return true }
+            guard other.first.receipt.run == first.receipt.run else { return false }
+            return other.first.receipt.number < first.receipt.number
+                && first.receipt.number <= other.last.receipt.number
+        }
+        guard !continuesAnother else { return nil }
+        return "Entries are missing in \(stretch.source) before \(Moment(milliseconds: first.event.time).text)."
+    }
+}

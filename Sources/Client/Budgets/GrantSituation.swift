@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+
+/// What a member knows when they are asked for a grant.
+package struct GrantSituation: Sendable {
+    /// What other members have sent.
+    let offers: [GrantOffer]
+    /// The ticket of an enclave that still waits for its key; it gets the grant then.
+    let waiting: [UInt8]?
+    /// Verified. The instance that was asked is first.
+    package var runs: [ProvenRun] = []
+    /// Why the gateway showed no runs. They are then those of the offers, and not fresh.
+    package var failure: CommandFailure?
+    /// The approvals of new grants, verified.
+    var approvals: [(member: String?, ticket: [UInt8])] = []
+
+    /// Where a new grant can go.
+    enum Target {
+        case ticket([UInt8])
+        case unreached
+        /// Completes "You approve no grant: …".
+        case blocked(String)
+    }
+
+    /// How many members have approved a new grant for a ticket.
+    func support(for ticket: [UInt8]) -> Int { Set(approvals.filter { $0.ticket == ticket }.map(\.member)).count }
+
+    /// Chooses the run for a new grant, so that no other run here could come to hold one too.
+    ///
+    /// - Parameter own: the ticket that this member has approved last.
+    func target(after own: [UInt8]?) -> Target {
+        if let moving = runs.first(where: { $0.status.custody == .expected }) {
+            return .blocked("a grant may be on its way to \(moving.words). Try again in a minute")
+        }
+        // An ended grant can be renewed, and an approval stays valid. A new grant for the same run replaces both.
+        let bound = runs.filter { $0.status.grant != nil || $0.status.ticket == own }
+        let tickets = Set(bound.map(\.status.ticket) + [waiting].compactMap(\.self).filter { $0 == own })
+        guard tickets.count <= 1 else {
+            return .blocked(
+                "more than one enclave has an ended grant or your approval: "
+                    + bound.map(\.words).joined(separator: "; ") + ". Kill all but one, and try again")
+        }
+        let open = [waiting].compactMap(\.self) + runs.map(\.status.ticket)
+        let most = open.map(support).max()
+        guard let ticket = tickets.first ?? open.first(where: { support(for: $0) == most }) else { return .unreached }
+        return .ticket(ticket)
+    }
+
+    /// The runs that need not be stopped. An old status proves nothing, except for the run that gets the grant: the
+    /// approval is void if its ticket has changed.
+    func provenRuns(beside ticket: [UInt8]) -> [ProvenRun] {
+        failure == nil ? runs : Array(runs.filter { $0.status.ticket == ticket }.prefix(1))
+    }
+
+    /// Why an earlier proof no longer holds; nil if each of its runs has proved the same again. A run that has
+    /// expected, taken or given a grant in between has another ticket.
+    func change(since earlier: GrantSituation) -> String? {
+        guard earlier.failure == nil else { return nil }
+        for run in earlier.runs {
+            guard failure == nil, let again = runs.first(where: { $0.status.run == run.status.run }) else {
+                return "\(run.words) no longer answers"
+            }
+            guard again.status.ticket == run.status.ticket, again.status.grant == run.status.grant else {
+                return "\(run.words) has changed"
+            }
+        }
+        return nil
+    }
+}

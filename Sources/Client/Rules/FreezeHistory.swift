@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Quorum
+
+/// What a member can know of freezes: from their own record, and from the statuses that gateways keep.
+package struct FreezeHistory: Sendable {
+    private let memory: RulesMemory
+    /// Verified.
+    private var statuses: [ProvenRun]
+
+    /// From the member's record alone.
+    init(of quorumKey: QuorumPublicKey, in session: CommandSession) {
+        memory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session)
+        statuses = [memory.freeze(in: session)].compactMap(\.self)
+    }
+
+    /// Also asks the gateway and its peers. One of an earlier release tells nothing.
+    ///
+    /// - Parameter runs: fresh statuses.
+    package init(
+        of quorumKey: QuorumPublicKey, runs: [ProvenRun], asking client: GatewayClient, in session: CommandSession
+    ) async throws(CommandFailure) {
+        self.init(of: quorumKey, in: session)
+        statuses += runs
+        let answer = try await client.call(BudgetCalls.offered)
+        guard answer.status != 404 else { return }
+        let kept = try answer.read(BudgetCalls.offered, from: client.address) { body throws(RequestError) in
+            try (body[BudgetCalls.freezes] ?? []).map(SignedText.init)
+        }
+        statuses += kept.compactMap { try? ProvenRun($0, by: quorumKey) }
+    }
+
+    /// Adds fresh statuses.
+    mutating func add(_ runs: [ProvenRun]) { statuses += runs }
+
+    /// The highest version that the member has approved, or that a run is known to have had.
+    package var highestVersion: UInt64 {
+        max(memory.highest, statuses.map { UInt64($0.status.rulesVersion) }.max() ?? 0)
+    }
+
+    /// The highest freeze. Each restart repeats it, so its earliest status tells when it began.
+    var freeze: ProvenRun? {
+        let frozen = statuses.filter(\.status.isFrozen)
+        let void = frozen.map(\.status.rulesVersion).max()
+        return frozen.filter { $0.status.rulesVersion == void }.min { $0.status.time < $1.status.time }
+    }
+
+    /// The same, unless higher rules are known to have been in force after it.
+    var standingFreeze: ProvenRun? {
+        guard let freeze else { return nil }
+        let (void, time) = (freeze.status.rulesVersion, freeze.status.time)
+        if statuses.contains(where: { $0.status.hasRules(above: void) && $0.status.time > time }) { return nil }
+        if let sight = memory.lastSightOfRules(above: void), sight > time { return nil }
+        return freeze
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// The calls with which a member's tool reads the recent part of a fleet's audit logs, to verify it.
+package enum AuditCalls {
+    /// The recent part of one file.
+    package struct Part: FieldSet {
+        /// The fields.
+        package static let keys = Part()
+
+        package let name = Field("name", Text(), "The file's name, without its folder.")
+        package let file = Field("file", Text(1...64), "Identifies the file, also after it is renamed.")
+        package let start = Field(
+            "start", Text().optional, "An earlier line of the file, with the attestation of the run at `from`.")
+        package let from = Field("from", Whole<Int>(), "The offset of the first line.")
+        package let to = Field("to", Whole<Int>(), "The offset after the last line.")
+    }
+
+    /// The files of one instance.
+    package struct Log: FieldSet {
+        /// The fields.
+        package static let keys = Log()
+
+        package let peer = Field("peer", Text(1...512).optional, "The peer that has it; absent for this instance.")
+        package let gateway = Field("gateway", Text().optional, "Tells gateways apart. Absent if it did not answer.")
+        package let files = Field("files", List(Object(Part.keys)), "Empty without `AUDIT_FILE`.")
+    }
+
+    /// The logs of a fleet.
+    package static let logs = Field("logs", List(Object(Log.keys), 1...256), "This instance first, then its peers.")
+
+    /// `GET /audit/files`.
+    package static let files = Call(
+        .get, "/audit/files", "Tells where the entries since a time are, in the audit logs of the fleet.",
+        option: ("since_ms", "Milliseconds since 1970. The default is 0."),
+        answer: .object(Fields([logs])), access: .gateway, reasons: [.outOfRange], roles: [.member, .peer],
+        needsEntry: false)
+
+    /// One page of a file.
+    package static let page = Field("lines", Text(), "Whole lines, up to 256 KiB.")
+    /// Where the next page begins.
+    package static let next = Field("next", Whole<Int>(), "The offset after these lines.")
+
+    /// `POST /audit/lines`.
+    package static let lines = Call(
+        .post, "/audit/lines", "Gives lines of a file that `GET /audit/files` has listed.",
+        body: .required(Fields([Log.keys.peer, Part.keys.file, Part.keys.from, Part.keys.to])), sample: "@part.json",
+        answer: .object(Fields([page, next])), access: .gateway, reasons: [.outOfRange, .auditUnavailable],
+        roles: [.member, .peer], needsEntry: false)
+}
+
+/// The first four fields of a line of the audit log, unverified. They find a time in a large file quickly.
+package struct EntryHead: Sendable {
+    /// More than these fields need.
+    package static let mostBytes = 160
+
+    package let run: String
+    /// Milliseconds since 1970.
+    package let time: Int64
+    /// Whether the line has the attestation of its run.
+    package let isStart: Bool
+
+    /// nil if the line does not begin like an entry.
+    package init?(_ line: ArraySlice<UInt8>) {
+        let comma = UInt8(ascii: ",")
+        let fields = line.prefix(Self.mostBytes).split(separator: comma, maxSplits: 4).prefix(4)
+        guard let head = try? JSONValue(parsing: Array(fields.joined(separator: [comma])) + [UInt8(ascii: "}")]),
+            case .string(let run) = head.member("run"), case .integer(let time) = head.member("time_ms"),
+            case .string(let kind) = head.member("kind")
+        else { return nil }
+        self.run = run
+        self.time = Int64(clamping: time.magnitude)
+        isStart = kind == "start"
+    }
+}

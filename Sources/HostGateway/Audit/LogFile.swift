@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Glibc
+
+/// A file of the audit log, open for reading; all of it blocks. Nothing is verified here: a member's tool does that.
+/// All pointers are valid during the calls.
+final class LogFile {
+    /// The lines since a time, with the last one before it.
+    struct Part: Sendable {
+        let name: String
+        let file: String
+        let start: String?
+        let from: Int
+        let to: Int
+    }
+
+    private static let pageBytes = 256 << 10
+    /// Longer than any entry.
+    private static let lineBytes = 65_536
+    /// In a new file, the entries that the enclave still had come before the start that it repeats.
+    private static let bytesBeforeStart = 20 << 20
+    private static let lineFeed = UInt8(ascii: "\n")
+
+    let name: String
+    let identifier: String
+    /// Milliseconds since 1970.
+    let changedAt: Int64
+    private let descriptor: Int32
+    private let size: Int
+
+    /// Takes the descriptor over; nil unless it is that of a regular file.
+    private init?(_ descriptor: Int32, name: String) {
+        guard descriptor >= 0 else { return nil }
+        var status = stat()
+        guard unsafe fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+            close(descriptor)
+            return nil
+        }
+        self.name = name
+        self.descriptor = descriptor
+        identifier = "\(status.st_dev)-\(status.st_ino)"
+        changedAt = Int64(status.st_mtim.tv_sec) &* 1000
+        size = status.st_size
+    }
+
+    deinit { close(descriptor) }
+
+    /// Visits the file that the gateway writes, and those that a rotation has left beside it: their names begin with
+    /// its name, and they begin with an entry.
+    static func each<Value>(of audit: AuditFile, _ visit: (LogFile, _ isCurrent: Bool) -> Value?) -> [Value] {
+        let folder = audit.path.lastIndex(of: "/").map { String(audit.path[...$0]) } ?? ""
+        let ownName = String(audit.path.dropFirst(folder.count))
+        guard let current = LogFile(dup(audit.descriptor), name: ownName) else { return [] }
+        let earlier = names(in: folder + ".").filter { $0.hasPrefix(ownName) }.compactMap { name -> Value? in
+            guard let file = LogFile(unsafe open(folder + name, O_RDONLY | O_NONBLOCK | O_CLOEXEC), name: name),
+                file.identifier != current.identifier, file.head(at: 0) != nil
+            else { return nil }
+            return visit(file, false)
+        }
+        return earlier + [visit(current, true)].compactMap(\.self)
+    }
+
+    private static func names(in folder: String) -> [String] {
+        guard let directory = unsafe opendir(folder) else { return [] }
+        defer { unsafe closedir(directory) }
+        var names: [String] = []
+        while let entry = unsafe readdir(directory) {
+            guard let name = unsafe entry.pointer(to: \.d_name) else { continue }
+            names.append(unsafe String(cString: UnsafeRawPointer(name).assumingMemoryBound(to: CChar.self)))
+        }
+        return names.sorted()
+    }
+
+    /// Whole lines from the start of the range; a piece of one that is longer than a page.
+    func page(from start: Int, to end: Int) -> [UInt8] {
+        let bytes = read(from: start, count: min(end - start, Self.pageBytes))
+        return bytes.lastIndex(of: Self.lineFeed).map { Array(bytes[...$0]) } ?? bytes
+    }
+
+    func part(since time: Int64) -> Part {
+        let end = signedEnd
+        let from = lastLine(before: end) { $0.time < time }
+        let start = head(at: from).flatMap { startLine(of: $0.run, before: from) }
+        return Part(name: name, file: identifier, start: start, from: from, to: end)
+    }
+
+    /// No response has left for a line or a batch that is not whole.
+    private var signedEnd: Int {
+        let tail = read(from: max(0, size - AuditFile.tailBytes), count: AuditFile.tailBytes)
+        guard let (_, torn) = AuditFile.end(of: tail, isWholeFile: tail.count == size) else { return size }
+        return size - torn
+    }
+
+    private func startLine(of run: String, before end: Int) -> String? {
+        var offset = lastLine(before: end) { $0.run != run }
+        let limit = min(end, offset + Self.bytesBeforeStart)
+        while case let bytes = page(from: offset, to: limit), !bytes.isEmpty {
+            for line in bytes.split(separator: Self.lineFeed) {
+                guard let head = EntryHead(line), head.run == run, head.isStart else { continue }
+                return String(decoding: line, as: UTF8.self)
+            }
+            offset += bytes.count
+        }
+        return nil
+    }
+
+    /// The offset of the last line that is early, by bisection; 0 if none is. A damaged line makes it earlier.
+    private func lastLine(before end: Int, isEarly: (EntryHead) -> Bool) -> Int {
+        var (early, late) = (0, end)
+        while early < late {
+            let middle = early + (late - early) / 2
+            let next = read(from: middle, count: Self.lineBytes).firstIndex(of: Self.lineFeed).map { middle + $0 + 1 }
+            if let next, next < end, let head = head(at: next), isEarly(head) {
+                early = next
+            } else {
+                late = middle
+            }
+        }
+        return early
+    }
+
+    private func head(at offset: Int) -> EntryHead? { EntryHead(read(from: offset, count: EntryHead.mostBytes)[...]) }
+
+    private func read(from offset: Int, count: Int) -> [UInt8] {
+        guard offset < size, count > 0 else { return [] }
+        return Array(offset..<min(size, offset + count), ofFile: descriptor)
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+import Synchronization
+
+/// Carries approvals of a grant, and news of freezes, to the member who acts last, at any gateway of the fleet. Nothing
+/// here is checked or trusted: the tool and the enclave do that.
+final class GrantOffers: Sendable {
+    private struct Offers: Sendable {
+        var approvals: [SignedText]
+        var freezes: [SignedText]
+    }
+
+    private let peers: Peers?
+    private let freeze: FreezeKeeper
+    private let approvals = Mutex<[SignedText]>([])
+
+    init(peers: Peers?, freeze: FreezeKeeper) {
+        self.peers = peers
+        self.freeze = freeze
+    }
+
+    var routes: [Route] {
+        [
+            Route(BudgetCalls.offer) { [self] received in
+                let new = try JSONBody(received.body, BudgetCalls.offer.request).texts(BudgetCalls.approvals)
+                approvals.withLock { $0.offer(new, within: 4 << 20) }
+                return .answer(Self.answer(own))
+            },
+            Route(BudgetCalls.offered) { [self] received in .task { Self.answer(await self.ofFleet(received)) } },
+            Route(BudgetCalls.offerFreeze) { [freeze] received in
+                freeze.offer(try SignedText(JSONBody(received.body, BudgetCalls.offerFreeze.request)))
+                return .answer(.json { $0.write(BudgetCalls.freezes, freeze.statuses) { $1.write(to: &$0) } })
+            },
+        ]
+    }
+
+    private var own: Offers { Offers(approvals: approvals.withLock { $0 }, freezes: freeze.statuses) }
+
+    private func ofFleet(_ received: Received) async -> Offers {
+        guard let peers, !received.isPassed else { return own }
+        let others = await peers.collect(requestIdentifier: received.requestIdentifier) {
+            try? Self.offers(in: await $0.ask(BudgetCalls.offered))
+        }
+        var all = own
+        for other in others {
+            all.approvals += other.approvals.suffix(Limits.members).filter { !all.approvals.contains($0) }
+            all.freezes += other.freezes.prefix(Limits.members).filter { !all.freezes.contains($0) }
+        }
+        return all
+    }
+
+    private static func offers(in answer: [UInt8]) throws -> Offers {
+        let body = try JSONBody(answer: answer, BudgetCalls.offered)
+        return try Offers(
+            approvals: body.texts(BudgetCalls.offers), freezes: (body[BudgetCalls.freezes] ?? []).map(SignedText.init))
+    }
+
+    private static func answer(_ offers: Offers) -> Answer {
+        .json { object in
+            object.write(BudgetCalls.offers, texts: offers.approvals)
+            object.write(BudgetCalls.freezes, offers.freezes) { $1.write(to: &$0) }
+        }
+    }
+}
+
+extension [SignedText] {
+    /// Adds offers. Beyond one for each member, or beyond the bytes, they replace the oldest ones.
+    mutating func offer(_ new: [SignedText], within mostBytes: Int) {
+        self = (filter { !new.contains($0) } + new).suffix(Limits.members)
+        var bytes = map(\.json.count).reduce(0, +)
+        while bytes > mostBytes { bytes -= removeFirst().json.count }
+    }
+}

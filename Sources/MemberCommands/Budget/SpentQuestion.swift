@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Quorum
+import Rules
+import TextFormats
+
+/// Where a new grant's figures come from, without a question.
+struct SpentOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Take what the budgets have spent from an audit log. Repeat it for each file. "
+                + "(default: ask; without a terminal, all is spent)",
+            valueName: "file"),
+        completion: .file())
+    var spent: [String] = []
+
+    @Flag(help: "Take what the budgets have spent from the audit logs of the gateway and its peers.")
+    var spentFromGateway = false
+
+    var areGiven: Bool { spentFromGateway || !spent.isEmpty }
+
+    /// Says that figures come too late for a run that holds the grant.
+    func remarkIfUnused(to output: CommandOutput) {
+        guard areGiven else { return }
+        output.remark("Note: Your figures change nothing, because a run holds the grant with its counts.")
+        output.remark(SpentQuestion.repair)
+    }
+}
+
+/// Finds out what earlier grants have spent.
+struct SpentQuestion {
+    fileprivate static let repair =
+        "To correct the counts of a grant, kill the enclave that holds it; a planned stop hands them over. "
+        + "Then members run renclave unlock, and take the figures of the audit logs."
+
+    let options: SpentOptions
+    /// Of the budgets, in milliseconds.
+    let windows: [Int64]
+    let exchange: GrantExchange
+    let manifests: [CheckedManifest]
+    let accepted: AttestationOptions
+
+    private var session: CommandSession { exchange.session }
+    private var output: CommandOutput { session.output }
+    private var window: Int64 { windows.max() ?? Budget.Identity.windows.upperBound }
+
+    /// - Parameter assumed: what counts without an audit log.
+    /// - Returns: nil if the member accepts no figures.
+    func loss(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss? {
+        if options.areGiven { return try await named() }
+        guard blocksPayments(assumed) else { return assumed }
+        guard !session.input.isTerminal else { return try await ask(assuming: assumed) }
+        output.remark(
+            "Note: To count only what was signed, every member adds --spent-from-gateway, or answers at a terminal.")
+        output.remark(Self.repair)
+        return assumed
+    }
+
+    private func blocksPayments(_ loss: GrantTerms.Loss) -> Bool {
+        switch loss {
+        case .everything: true
+        case .endedAt(let end): session.clock().milliseconds < end + 2 * window
+        case .none, .logged: false
+        }
+    }
+
+    private func reader() throws -> WindowReader {
+        WindowReader(window: window, try RunAttestation(under: manifests, accepted, in: session), in: session)
+    }
+
+    private func named() async throws -> GrantTerms.Loss {
+        var reader = try reader()
+        for file in options.spent { try await reader.read(file: file) }
+        if options.spentFromGateway { await reader.fetch(from: exchange.address, in: session) }
+        let figures = reader.figures
+        // A named file may stand for the log of a machine that is gone.
+        let gap = options.spent.isEmpty ? figures.missing.first : nil
+        if let cause = gap ?? figures.obstacle {
+            throw CommandFailure.failed(
+                cause,
+                hint: "Name each file with entries since \(Moment(milliseconds: figures.since).text) in --spent. "
+                    + "Without any log, the budgets count as spent in full.")
+        }
+        show(figures)
+        return .logged(figures.charges)
+    }
+
+    private func ask(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss? {
+        output.remark("Fetching the audit logs through the gateway.")
+        var fetched = try reader()
+        await fetched.fetch(from: exchange.address, in: session)
+        var figures = fetched.figures
+        while true {
+            show(figures)
+            let words = answer(to: figures)
+            let word = words.joined(separator: " ").lowercased()
+            if word == "yes", figures.obstacle == nil { return .logged(figures.charges) }
+            if ["", "no", "yes"].contains(word) { break }
+            do {
+                var reader = fetched
+                for file in words { try await reader.read(file: file) }
+                figures = reader.figures
+            } catch let failure as CommandFailure {
+                output.remark("Warning: \(failure.sentence)")
+            }
+        }
+        output.remark("Without figures, this counts as spent: \(assumed.words), whatever other members answer.")
+        let question = "Stop all payments under budgets for up to one window?"
+        guard (try? Confirmation.ask(question, isGiven: false, in: session)) != nil else { return nil }
+        output.remark(Self.repair)
+        return assumed
+    }
+
+    private func answer(to figures: LoggedFigures) -> [String] {
+        if figures.obstacle == nil {
+            let since = Moment(milliseconds: figures.since).text
+            output.remark("Do these logs have all that any instance has signed since \(since)?")
+            output.prompt("Type yes, no, or the names of all further files: ")
+        } else {
+            output.prompt("Type the names of the files that are missing, or nothing: ")
+        }
+        guard let line = try? session.input.line(limit: SecretOrigin.limit) else {
+            output.endPrompt()
+            return []
+        }
+        return line.split(whereSeparator: SavedText.isWhiteSpace).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    private func show(_ figures: LoggedFigures) {
+        for line in figures.sourceLines { output.remark(line) }
+        for sentence in figures.missing { output.remark("MISSING: \(sentence)") }
+        if let obstacle = figures.obstacle { return output.remark("These logs give no figures. \(obstacle)") }
+        output.remark("Spent, \(GrantTerms.Loss.logged(figures.charges).words).")
+        output.remark(
+            "A hostile gateway can cut a log, so compare the last entries with the time of your last payment. "
+                + "A log that was cut, or a missing one, costs one more budget.")
+    }
+}

@@ -1,0 +1,270 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A company with budgets: its machines, its members at their terminals, and a model of what is true."""
+
+import concurrent.futures
+import itertools
+import json
+import pathlib
+import re
+import time
+
+from budget_trial import ASSETS, DAILY, ETHER, PAYOUTS, SUBJECTS, TOKEN
+from instances import ENVIRONMENT, PATIENCE, find_executables, wait_until
+from machines import Machine
+from people import FILE, Company, Person, has_key
+from rules_trial import information, payment
+from terminal import converse
+from wallet_trial import Wallet
+
+QUICK = {"name": "quick", "limit": "100 USD", "window": "10s"}
+TOKENS = SUBJECTS | {"name": "tokens", "chain_ids": [1], "contract": "USD", "method": "transfer(address,uint256)",
+                     "max_fee": "1", "budgets": ["quick"]}
+LIMITS = {"ETH": (10 * ETHER, 86_400), "USD": (100 * 10**6, 10)}  # with the window in seconds
+QUESTION = re.compile(r"(to confirm|further files|or nothing|count all as spent): $")
+
+
+class World(Company):
+    """Steps may fail, as they do for people. Only a broken promise is an assertion."""
+
+    def __init__(self, folder, stack, size):
+        self.folder, self.version, self.nonces = folder, 0, itertools.count()
+        self.people = self.alice, self.bob, self.carol = [Person(name, folder) for name in ("alice", "bob", "carol")]
+        self.caller = json.loads((self.alice.home / "caller.json").read_text())
+        self.machines = [Machine(f"i{number}", folder, stack) for number in range(size)]
+        self.first = self.machines[0]
+        self.signed = {symbol: [] for symbol in LIMITS}  # amount, and the times of request and response
+        self.freeze_knowers = set()  # of a freeze that must hold
+        self.enclaves_at_approval = {}  # by member
+        self.at_question = lambda question: None
+        self.stops_machines = lambda: "no"  # or "planned", or "kill"
+        self.has_copies, self.accepts_pause = lambda: False, lambda: False
+        self.said = ""
+        self.version_of_former_members = None  # peers refuse these rules
+        for machine in self.machines:
+            machine.settings |= {"PEERS": ",".join(each.url for each in self.machines)} if size > 1 else {}
+        self.first.revive()
+        Company.unlock(self, self.first, self.alice, self.bob)
+        self.quorum_key = information(self.first)["quorum_key_fingerprint"]
+
+    def open(self, **fields):
+        """Load the first rules, and start the other machines."""
+        self.change_rules(self.first, self.alice, self.bob, **fields)
+        self.mend()
+        return self
+
+    @property
+    def holder(self):
+        return next((each for each in self.machines if each.status.get("custody") == "held"), None)
+
+    def mend(self):
+        """End all faults."""
+        for machine in self.machines:
+            machine.relay.is_cut = False
+            machine.revive()
+            machine.fill_disk(False)
+        self.settle()
+
+    def settle(self):
+        """Wait until empty enclaves have the key, if a healthy peer can give it."""
+        def can_join(machine):
+            return not machine.is_full and not machine.share_givers and machine.is_locked
+
+        def is_settled():
+            givers = [each for each in self.machines if each.is_reachable and has_key(each)]
+            return not givers or any(each.is_full for each in givers) or not any(map(can_join, self.machines))
+
+        wait_until("the enclaves join", is_settled, 0.05)
+
+    # The caller
+
+    def pay(self, machine, amount, symbol="ETH"):
+        """Return the response."""
+        fields = {"value": str(amount)} if symbol == "ETH" else {
+            "value": 0, "to": TOKEN, "data": f"0xa9059cbb{7:064x}{amount:064x}"}
+        asked = time.monotonic()
+        status, response = self.wallet(machine).ask("/sign", payment(nonce=next(self.nonces), gasPrice=0, **fields))
+        if status == 200:
+            assert not self.freeze_knowers, f"{machine} signed during a freeze that {self.freeze_knowers} know of"
+            self.signed[symbol].append((amount, asked, time.monotonic()))
+        return response
+
+    def check(self):
+        """A thief asks every gateway for a little, and for just more than is left. No window may pass its limit."""
+        too_much = LIMITS["ETH"][0] - sum(each[0] for each in self.signed["ETH"]) + 1
+        calls = [(machine, *wanted) for machine in self.machines
+                 for wanted in ((ETHER // 1000, "ETH"), (too_much, "ETH"), (30 * 10**6, "USD"))]
+        with concurrent.futures.ThreadPoolExecutor(len(calls)) as pool:
+            print("  paid:", *pool.map(lambda call: self.pay(*call).get("reason", "-"), calls))
+        for symbol, (limit, window) in LIMITS.items():
+            for _, start, _ in self.signed[symbol]:
+                total = sum(amount for amount, asked, done in self.signed[symbol]
+                            if start <= asked and done <= start + window)
+                assert total <= limit, f"{total} of {symbol} were signed in one window, whose limit is {limit}"
+
+    # The members
+
+    def tool(self, person, machine, *arguments):
+        """Run the tool at a terminal, answer truthfully, and return what it showed."""
+        has_named_files = False
+
+        def answer(text):
+            nonlocal has_named_files
+            if not QUESTION.search(text):
+                return None
+            self.at_question(text)
+            typed = self.answer(person, machine, text, has_named_files)
+            has_named_files |= "/" in typed
+            return typed
+
+        environment = ENVIRONMENT | {"HOME": str(person.home), "RENCLAVE_URL": machine.url, "RENCLAVE_QUORUM": FILE}
+        code, shown = converse([find_executables() / "renclave", *arguments], environment, person.home, answer)
+        print(f"  {person.name} at {machine}:", *arguments, "\n" + re.sub(r"renclave:\S+", "", shown)[-2500:])
+        assert code in (0, 1), shown
+        if "You approve a grant" in shown or "You renew" in shown:
+            self.enclaves_at_approval[person] = {each.processes.get("enclave") for each in self.machines}
+        self.said += shown
+        return shown
+
+    def answer(self, person, machine, text, has_named_files):
+        """It also knows the questions of earlier releases, so that their executables can be tried."""
+        files = " ".join(log for each in self.machines for log in each.logs)
+        if "Are they all" in text:
+            running = self._unlisted(person, machine, text)
+            if "gone or restarted?" in text and person in self.enclaves_at_approval:
+                running = [each for each in running if each.processes["enclave"] in self.enclaves_at_approval[person]]
+            if running and (way := self.stops_machines()) == "no":
+                return "no"
+            for each in running:
+                each.end(is_planned=way == "planned")
+            return "yes"
+        if "Name the audit logs" in text:
+            return files
+        if "further files" in text and (has_named_files or "MISSING" not in text):
+            return "yes"
+        if "further files" in text or "files that are missing" in text:
+            return files if not has_named_files and self.has_copies() else ""
+        return "no" if "Stop all payments" in text and not self.accepts_pause() else "yes"
+
+    def _unlisted(self, person, machine, text):
+        """The machines whose enclaves must be stopped."""
+        listed = re.findall(r"(?:no grant|is replaced): the run (\w+)", text)
+
+        def is_harmless(each):
+            if each.is_locked:
+                return each is machine or person not in each.share_givers
+            return each.status.get("run", "")[:8] in listed
+
+        return [each for each in self.machines if "enclave" in each.processes and not is_harmless(each)]
+
+    def unlock(self, machine, *people):
+        for person in people:
+            present = {person, *(each for each in self.machines if each.is_reachable)}
+            if machine.is_locked and machine.is_reachable:
+                machine.share_givers.add(person)
+                present |= machine.share_givers
+            shown = self.tool(person, machine, "unlock", FILE)
+            if "The key is loaded" in shown and not present & self.freeze_knowers:
+                self.freeze_knowers = set()
+        return shown
+
+    def grant(self, machine, person):
+        return self.tool(person, machine, "budget", "grant", "--yes")
+
+    def draft_rules(self, machine, *people, budgets=(DAILY, QUICK), rules=(PAYOUTS, TOKENS), valid_until=None):
+        """The last person has all approvals."""
+        self.version += 1
+        (people[0].home / "rules.json").write_text(json.dumps({
+            "format": "renclave/rules/v1", "quorum_key": self.quorum_key, "namespace": "treasury",
+            "version": self.version, "valid_until": valid_until or f"{2100 + self.version}-01-01",
+            "callers": [self.caller], "assets": ASSETS, "budgets": budgets, "rules": rules}))
+        (people[0].home / "rules.json.approvals").write_text("")
+        for before, person in zip([people[0], *people], people):
+            before.send("rules.json", person)
+            before.send("rules.json.approvals", person)
+            self.tool(person, machine, "rules", "approve", "rules.json", "--yes")
+
+    def change_rules(self, machine, *people, **fields):
+        self.draft_rules(machine, *people, **fields)
+        shown = self.tool(people[-1], machine, "rules", "load", "rules.json")
+        if "is in force" in shown or information(machine).get("rules", {}).get("version") == self.version:
+            self.freeze_knowers = set()
+        return shown
+
+    def load_without_grant(self, machine, person):
+        lines = (person.home / "rules.json.approvals").read_text().splitlines()
+        Wallet(machine).call("/rules", document=(person.home / "rules.json").read_text(),
+                             approvals=[*map(json.loads, lines)])
+
+    def freeze(self, machine, person):
+        shown = self.tool(person, machine, "freeze", "--yes")
+        confirmed = re.findall(r"^Frozen: the run (\w+)", shown, re.MULTILINE)
+        with_key = [each for each in self.machines if "enclave" in each.processes and not each.is_locked]
+        if confirmed and all(each.status.get("run", "")[:8] in confirmed for each in with_key):
+            self.freeze_knowers = {person, *(each for each in with_key if not each.is_full)}
+        if needed := re.search(r"version (\d+) or higher", shown):
+            self.version = max(self.version, int(needed[1]) - 1)
+        return shown
+
+    def lose_freeze_file(self, machine):
+        machine.end()
+        pathlib.Path(f"{machine.log}.freeze").unlink(missing_ok=True)
+        self.freeze_knowers.discard(machine)
+        machine.revive()
+
+    def change_member(self, machine, leaving):
+        self.version_of_former_members = self.version
+        staying = [each for each in self.people if each is not leaving]
+        self.people = [*staying, self.replace(leaving, f"member{next(self.nonces)}", *staying, at=machine)]
+
+    def recover(self, *places):
+        """End the faults. Two members, each a pair with the gateway that they use, follow the printed hints."""
+        self.at_question, self.stops_machines = lambda question: None, lambda: "kill"
+        self.has_copies = self.accepts_pause = lambda: False
+        rounds, end = 0, time.monotonic() + 3 * PATIENCE
+        while True:
+            self.mend()
+            wait_until("the newest rules reach all enclaves", self._have_rules_spread, 0.1)
+            refusals = [(each, response) for each in self.machines if "reason" in (response := self.pay(each, 1))]
+            if not refusals:
+                return
+            assert rounds < 8 and time.monotonic() < end, f"the hints do not bring payments back: {refusals}"
+            rounds += self._follow(*refusals[0], places)
+
+    def _have_rules_spread(self):
+        statuses = [status for each in self.machines if (status := each.status)]
+        in_force = [status["rules_version"] == self.version and not status["frozen"]
+                    and "rules_valid_until_ms" in status for status in statuses]
+        return all(in_force) or not any(in_force) or self.version == self.version_of_former_members
+
+    def _follow(self, machine, refusal, places):
+        """Return whether members had anything to do, other than to wait."""
+        hint, people, before = refusal.get("hint", ""), [person for _, person in places], len(self.said)
+        print("  hint:", machine, refusal["reason"], hint)
+        if refusal["reason"] == "over_budget" and "kill the enclave that holds it" in self.said:
+            self.holder.end("enclave")
+        elif "renclave unlock" in hint and machine.is_locked:
+            self.unlock(machine, *people)
+        elif "renclave rules" in hint:
+            self.change_rules(machine, *people)
+        elif "renclave budget grant" in hint:
+            for place in places:
+                self.grant(*place)
+        else:
+            return False
+        return self._follow_tool(machine, self.said[before:], people)
+
+    def _follow_tool(self, machine, shown, people):
+        if split := re.search(r"(?:are split|or your approval): (.*)", shown):
+            others = re.findall(r"the run (\w+)", split[1])[1:]
+            for each in self.machines:
+                if each.status.get("run", "")[:8] in others:
+                    each.end("enclave")
+        elif re.search("restart the enclave", shown, re.IGNORECASE):
+            machine.end("enclave")
+        elif "Run renclave rules" in shown:
+            self.change_rules(machine, *people)
+        elif "Try again in a minute" in shown:
+            wait_until("the challenge lapses", lambda: all(
+                each.status.get("custody") != "expected" for each in self.machines), 0.5, 2 * PATIENCE)
+        return True

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""What a lost grant has spent comes from the audit logs, of which members need no copy."""
+
+import json
+import pathlib
+import shutil
+import time
+
+from budget_trial import ETHER, ether, left
+from instances import ask, wait_until
+from people import FILE
+from rules_trial import entries
+from world import QUICK, TOKENS, World
+
+GRANT = "budget", "grant", "--quorum", FILE, "--yes", "--machines-gone"
+
+
+def crash(world):
+    world.first.end("enclave")
+    world.mend()
+
+
+def crash_and_unlock_without_a_grant(world):
+    crash(world)
+    for person in world.alice, world.bob:
+        person.run(world.first, "unlock", FILE)
+
+
+def test_unlock_fetches_and_shows_the_figures_over_several_pages_and_a_rotation(single):
+    single.first.rotate_log()
+    for start in 1000, 2000:
+        single.wallet(single.first).call("/sign/batch", requests=[ether(0.001, start + n) for n in range(200)])
+    assert single.first.log.stat().st_size > 256 << 10
+    crash(single)
+    for person in single.alice, single.bob:
+        shown = single.unlock(single.first, person)
+        assert all(words in shown for words in ('4.4 ETH of "daily"', "last entry 20", "hostile gateway can cut"))
+    assert left(single.first)[0] == "5.6 ETH"
+
+
+def test_enter_counts_no_budget_as_spent_and_the_repair_of_a_confirmed_pause_is_named(single):
+    crash_and_unlock_without_a_grant(single)
+    truth = single.answer
+    single.answer = lambda person, machine, text, _: "yes" if "Are they all" in text else ""
+    assert "accepted no figures" in single.grant(single.first, single.alice)
+    single.answer = lambda person, machine, text, _: "yes" if "to confirm" in text else ""
+    for person in single.alice, single.bob:
+        assert "Stop all payments" in single.grant(single.first, person)
+    assert left(single.first)[0] == "0 ETH"
+    assert "kill the enclave" in single.alice.run(single.first, *GRANT, "--spent-from-gateway").stderr
+    single.answer = truth
+    single.recover((single.first, single.alice), (single.first, single.bob))
+    assert left(single.first)[0].startswith("5.99")
+
+
+def test_the_log_of_a_member_who_never_approved_a_grant_counts(single):
+    old = shutil.copy(single.first.log, single.folder / "old")
+    single.pay(single.first, 5 * ETHER)
+    crash_and_unlock_without_a_grant(single)
+    single.alice.run(single.first, *GRANT, "--spent", old)
+    single.carol.run(single.first, *GRANT, "--spent", single.first.log, "--spent", old)
+    assert left(single.first)[0] == "1 ETH"
+
+
+def test_the_log_of_a_machine_that_is_gone_is_missed_and_a_copy_replaces_it(fleet):
+    gone, second, _ = fleet.machines
+    gone.end()
+    assert "did not send its log" in fleet.alice.run(second, *GRANT, "--spent-from-gateway", code=1).stderr
+    fleet.alice.run(second, *GRANT, "--spent-from-gateway", "--spent", gone.log)
+    fleet.has_copies = lambda: True
+    assert "MISSING: The peer" in fleet.grant(second, fleet.bob)
+    assert left(second)[0] == "6 ETH"
+
+
+def test_a_flaw_within_the_window_gives_no_figures(single, subtests):
+    single.first.rotate_log()
+    single.pay(single.first, ETHER)
+    crash_and_unlock_without_a_grant(single)
+    earlier = pathlib.Path(single.first.logs[0])
+    whole = earlier.read_text()
+    lines, signature = whole.splitlines(keepends=True), json.loads(whole.splitlines()[-1])["signature"]
+    for name, text, words in [
+            ("archived", "", "Entries are missing"), ("cut", "".join(lines[:-1]), "Entries are missing"),
+            ("a gap", "".join(lines[:2] + lines[3:]), "Entries are missing"),
+            ("an amount", whole.replace('"amount":"4"', '"amount":"1"'), "was changed"),
+            ("a signature", whole.replace(signature, signature[::-1]), "was changed")]:
+        with subtests.test(name):
+            earlier.write_text(text)
+            assert words in single.alice.run(single.first, *GRANT, "--spent-from-gateway", code=1).stderr
+
+
+def test_files_and_gaps_from_before_the_window_are_not_needed(homes, stack):
+    world = World(homes, stack, 1).open(budgets=[QUICK], rules=[TOKENS])
+    world.first.rotate_log()
+    pathlib.Path(world.first.logs[0]).unlink()
+    for _ in range(3):
+        world.pay(world.first, 10**6, "USD")
+    last = entries(world.first)[-1]
+    wait_until("the window has passed", lambda: time.time() * 1000 > last["time_ms"] + 11_000, 0.2)
+    world.pay(world.first, 10**6, "USD")
+    crash_and_unlock_without_a_grant(world)
+    lines = world.first.log.read_text().splitlines(keepends=True)
+    lines[entries(world.first).index(last) - 1] = "damaged\n"
+    (world.alice.home / "copy").write_text("".join(lines))
+    world.alice.run(world.first, *GRANT, "--spent", "copy")
+    assert "is held" in world.bob.run(world.first, *GRANT, "--spent-from-gateway").stdout
+
+
+def test_the_gateway_finds_each_time_in_its_log_and_serves_no_other_file(single):
+    def lines(**request):
+        status, _, body = ask(single.first.port, "POST", "/audit/lines", json.dumps(request))
+        return status, json.loads(body)
+
+    for _ in range(12):
+        single.pay(single.first, 1)
+    other = pathlib.Path(f"{single.first.log}.token")
+    other.write_text("secret\n")
+    logged = entries(single.first)
+    for since in (entry["time_ms"] for entry in logged[-12:]):
+        part, = json.loads(ask(single.first.port, "GET", f"/audit/files?since_ms={since}")[2])["logs"][0]["files"]
+        assert json.loads(part.pop("start")) == logged[0] and part.pop("name") == "i0.jsonl"
+        first = next(place for place, entry in enumerate(logged) if entry["time_ms"] >= since)
+        assert [*map(json.loads, lines(**part)[1]["lines"].splitlines())] == logged[first - 1:]
+    assert lines(**part | {"from": 2**63 - 1, "to": 0}) == (200, {"lines": "", "next": 2**63 - 1})
+    for change in {"file": f"{other.stat().st_dev}-{other.stat().st_ino}"}, {"peer": single.first.url}:
+        assert lines(**part | change)[1]["reason"] == "out_of_range"
+
+
+def test_unlock_says_first_that_the_gateway_is_down(single):
+    crash(single)
+    single.alice.run(single.first, "unlock", FILE)
+    single.first.end("gateway")
+    assert "If the gateway is down" in single.unlock(single.first, single.alice).split("The budgets need")[0]
