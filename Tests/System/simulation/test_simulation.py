@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Random days of a company, with real gateways, enclaves and members' tools. After each step:
+
+1. no window has more than its limit;
+2. nothing is signed between a freeze that all enclaves have confirmed and rules that are loaded on purpose;
+3. once the faults end, following the printed hints brings payments back.
+
+A seed fixes the choices, but not the races between processes. A failure prints every step and screen.
+"""
+
+import collections
+import os
+import random
+
+import pytest
+from people import has_key
+from world import World
+
+FIRST_SEED = int(os.environ.get("RENCLAVE_SIMULATION_FIRST_SEED", "0"))
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("RENCLAVE_SIMULATION_SEEDS", "3")))
+STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "10"))
+FAULTS = "kill_gateway", "kill_enclave", "stop", "hide", "fill_disk", "restart", "crash"
+OTHERS = ("blackout", "rolling_restart", "rotate_log", "lose_freeze_file", "revive", "grant", "unlock", "draft_rules",
+          "change_rules", "change_member", "freeze", "recover")
+# A fault needs several steps of one kind in a row. So each seed has a theme: a fleet's size, and steps that it prefers.
+THEMES = [
+    (3, {"rolling_restart": 8, "hide": 8, "kill_gateway": 4, "crash": 8, "grant": 20, "revive": 6, "recover": 6}),
+    (1, {"freeze": 24, "change_rules": 16, "draft_rules": 6, "blackout": 20, "recover": 4}),
+    (3, {"grant": 2, "unlock": 1, "revive": 2, "freeze": 1, "recover": 2})]
+
+
+class Day:
+    """Each step is a method."""
+
+    def __init__(self, world, seed):
+        self.world, self.random = world, random.Random(seed)
+        self.desks = collections.defaultdict(lambda: self.random.choice(world.machines))
+
+    def take(self, step):
+        world, chance = self.world, self.random.random
+        world.at_question = lambda _: chance() < 0.15 and self._run(self.random.choice(FAULTS))
+        world.stops_machines = lambda: self.random.choice(["no", "planned", "kill"])
+        world.has_copies, world.accepts_pause = lambda: chance() < 0.7, lambda: chance() < 0.3
+        self._run(step)
+        world.check()
+
+    def _run(self, step):
+        print(f"== {step}")
+        getattr(self, step)()
+
+    def _victim(self):
+        """Mostly the holder."""
+        anyone = self.random.choice(self.world.machines)
+        victim = (self.world.holder or anyone) if self.random.random() < 0.7 else anyone
+        print(f"  of {victim}")
+        return victim
+
+    def _gateway(self):
+        return self.random.choice([each for each in self.world.machines if each.is_reachable] or self.world.machines)
+
+    def _members(self):
+        return self.random.sample(self.world.people, 2)
+
+    def kill_gateway(self):
+        self._victim().end("gateway")
+
+    def kill_enclave(self):
+        self._victim().end("enclave")
+
+    def stop(self):
+        self._victim().end(is_planned=True)
+
+    def hide(self):
+        self._victim().relay.is_cut = True
+
+    def fill_disk(self):
+        self._victim().fill_disk()
+
+    def restart(self, machine=None, is_planned=True):
+        machine = machine or self._victim()
+        machine.end(is_planned=is_planned)
+        machine.revive()
+        self.world.settle()
+
+    def crash(self):
+        self.restart(is_planned=False)
+
+    def rolling_restart(self):
+        for machine in self.world.machines:
+            self.restart(machine)
+
+    def blackout(self):
+        for machine in self.world.machines:
+            machine.end()
+        for machine in self.world.machines:
+            machine.revive()
+        self.world.unlock(self._gateway(), *self._members())
+
+    def rotate_log(self):
+        self._victim().rotate_log()
+
+    def lose_freeze_file(self):
+        self.world.lose_freeze_file(self._victim())
+
+    def revive(self):
+        self.world.mend()
+
+    def grant(self):
+        for person in self._members()[:self.random.choice([1, 2, 2, 2])]:
+            self.world.grant(self._gateway(), person)
+
+    def unlock(self):
+        self.world.unlock(self._gateway(), *self._members()[:self.random.choice([1, 2])])
+
+    def draft_rules(self):
+        self.world.draft_rules(self._gateway(), *self._members())
+
+    def change_rules(self):
+        self.world.change_rules(self._gateway(), *self._members())
+
+    def change_member(self):
+        machine, leaving = self._gateway(), self._members()[0]
+        if machine.is_reachable and not machine.is_full and has_key(machine):
+            self.world.change_member(machine, leaving)
+
+    def freeze(self):
+        self.world.freeze(self._gateway(), self._members()[0])
+
+    def recover(self):
+        self.world.recover(*((self.desks[person], person) for person in self._members()))
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_limits_and_freezes_hold_and_the_hints_bring_payments_back(homes, stack, seed):
+    size, preferred = THEMES[seed % len(THEMES)]
+    day, steps = Day(World(homes, stack, size).open(), seed), FAULTS + OTHERS
+    day.world.check()
+    assert all(day.world.signed.values())
+    for step in [*day.random.choices(steps, [1 + preferred.get(step, 0) for step in steps], k=STEPS), "recover"]:
+        day.take(step)
