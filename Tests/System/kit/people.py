@@ -26,6 +26,9 @@ class Person:
             self.home.mkdir()
             self.run(None, "join", "treasury", "--name", name, "--no-passphrase")
 
+    def __repr__(self):
+        return self.name
+
     def run(self, instance, *arguments, code=0):
         """Run the tool, which must end with this code; with any if it is None."""
         url = instance.url if instance else "http://127.0.0.1:1"

@@ -87,7 +87,7 @@ class World(Company):
         if status == 200:
             assert not self.freeze_knowers, f"{machine} signed during a freeze that {self.freeze_knowers} know of"
             self.signed[symbol].append((amount, asked, time.monotonic()))
-        return response
+        return response or {"reason": "no response"}
 
     def check(self):
         """A thief asks every gateway for a little, and for just more than is left. No window may pass its limit."""

@@ -10,6 +10,7 @@ A seed fixes the choices, but not the races between processes. A failure prints 
 """
 
 import collections
+import itertools
 import os
 import random
 
@@ -22,19 +23,19 @@ SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("RENCLAVE_SIMULATION_S
 STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "10"))
 FAULTS = "kill_gateway", "kill_enclave", "stop", "hide", "fill_disk", "restart", "crash"
 OTHERS = ("blackout", "rolling_restart", "rotate_log", "lose_freeze_file", "revive", "grant", "unlock", "draft_rules",
-          "change_rules", "change_member", "freeze", "recover")
-# A fault needs several steps of one kind in a row. So each seed has a theme: a fleet's size, and steps that it prefers.
+          "change_rules", "change_member", "freeze", "alarm", "recover")
+# Steps are slow, and chance seldom puts the right ones in a row. So each seed has a fleet's size, and most have a plot
+# that repeats between random steps. Who acts, where, and what breaks during a question is always random.
 THEMES = [
-    (3, {"rolling_restart": 8, "hide": 8, "kill_gateway": 4, "crash": 8, "grant": 20, "revive": 6, "recover": 6}),
-    (1, {"freeze": 24, "change_rules": 16, "draft_rules": 6, "blackout": 20, "recover": 4}),
-    (3, {"grant": 2, "unlock": 1, "revive": 2, "freeze": 1, "recover": 2})]
+    (3, ["rolling_restart", "alarm", "recover"]), (1, ["freeze", "change_rules", "freeze", "blackout", "recover"]),
+    (3, ["crash", "recover"]), (3, []), (2, ["draft_rules", "freeze", "blackout", "recover"]), (2, [])]
 
 
 class Day:
     """Each step is a method."""
 
     def __init__(self, world, seed):
-        self.world, self.random = world, random.Random(seed)
+        self.world, self.random = world, random.Random(f"day {seed}")
         self.desks = collections.defaultdict(lambda: self.random.choice(world.machines))
 
     def take(self, step):
@@ -110,6 +111,13 @@ class Day:
         for person in self._members()[:self.random.choice([1, 2, 2, 2])]:
             self.world.grant(self._gateway(), person)
 
+    def alarm(self):
+        """Members act on a fault at once, while it lasts."""
+        self._run(self.random.choice(["kill_gateway", "hide", "crash"]))
+        machine = self._gateway()
+        for person in self._members():
+            self.world.grant(machine, person)
+
     def unlock(self):
         self.world.unlock(self._gateway(), *self._members()[:self.random.choice([1, 2])])
 
@@ -133,9 +141,10 @@ class Day:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_limits_and_freezes_hold_and_the_hints_bring_payments_back(homes, stack, seed):
-    size, preferred = THEMES[seed % len(THEMES)]
-    day, steps = Day(World(homes, stack, size).open(), seed), FAULTS + OTHERS
+    size, plot = THEMES[seed % len(THEMES)]
+    day, planned, chance = Day(World(homes, stack, size).open(), seed), itertools.cycle(plot), random.Random(seed)
     day.world.check()
     assert all(day.world.signed.values())
-    for step in [*day.random.choices(steps, [1 + preferred.get(step, 0) for step in steps], k=STEPS), "recover"]:
-        day.take(step)
+    for _ in range(STEPS):
+        day.take(next(planned) if plot and chance.random() < 0.7 else chance.choice(FAULTS + OTHERS))
+    day.take("recover")
