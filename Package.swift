@@ -503,6 +503,16 @@ for target in package.targets where target.name == "TextFormats" {
     target.swiftSettings = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 }
 
+// In a debug build, ArgumentParser checks the declarations of a command again for each nested group of options. That
+// takes up to 0.6 s of each start, and the tests start the tool at every step. MemberCommandsTests keep the check. If
+// the library renames its function, the tool is only slow again.
+for target in package.targets where target.name == "renclave" {
+    let check = "$s14ArgumentParser17ParsableArgumentsPAAE9_validate6parentyAA8InputKeyVSg_tKFZ"
+    target.linkerSettings = [
+        .unsafeFlags(["-Xlinker", "--defsym=\(check)=renclave_skip_check"], .when(configuration: .debug))
+    ]
+}
+
 // `scripts/build.sh --debug` saves the time for indexing all other code.
 if let index = Context.environment["RENCLAVE_TEST_INDEX"] {
     for target in package.targets where target.isTest {

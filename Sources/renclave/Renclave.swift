@@ -13,3 +13,9 @@ enum Renclave {
         exit(await RenclaveCommand.run(arguments, in: .process()).rawValue)
     }
 }
+
+#if DEBUG
+/// Takes the place of ArgumentParser's check of declarations; see `Package.swift`.
+@_cdecl("renclave_skip_check")
+func skipCheck() {}
+#endif
