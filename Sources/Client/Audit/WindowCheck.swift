@@ -30,6 +30,7 @@ struct WindowCheck {
     private var counted: Set<[UInt8]> = []
     private var keys: [[UInt8]: QuorumPublicKey] = [:]
     private var stretches: [Stretch] = []
+    private var firstGrantAt: Int64?
     private var damaged: Set<String> = []
 
     private var source = ""
@@ -95,6 +96,7 @@ struct WindowCheck {
             guard stretches.count < Self.mostStretches else { throw .failed("The entries of \(source) form no chain.") }
             stretches.append(Stretch(source: source, first: entry, last: entry))
         }
+        if entry.event.kind == .grant { firstGrantAt = min(firstGrantAt ?? .max, entry.event.time) }
         if entry.event.facts.charged != nil, counted.insert(entry.receipt.hash).inserted { try spending.add(entry) }
     }
 
@@ -103,6 +105,7 @@ struct WindowCheck {
     /// What the files so far say.
     var figures: LoggedFigures {
         var figures = LoggedFigures(since: since, charges: spending.charges)
+        figures.firstGrantAt = firstGrantAt
         figures.flaws = damaged.sorted().map { "A line of \($0) was changed, is cut off, or is not an entry." }
         for stretch in stretches {
             let (first, last) = (stretch.first.event.time, stretch.last.event.time)

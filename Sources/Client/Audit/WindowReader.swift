@@ -12,6 +12,8 @@ package struct WindowReader {
 
     private var check: WindowCheck
     private var missing: [String] = []
+    /// The names of the fetched files, by instance.
+    private var sources: [String: [String]] = [:]
     private var pageCount = 0
 
     /// - Parameter window: the longest of the budgets, in milliseconds.
@@ -23,6 +25,10 @@ package struct WindowReader {
     package var figures: LoggedFigures {
         var figures = check.figures
         figures.missing = missing
+        guard figures.flaws.isEmpty else { return figures }
+        for (instance, names) in sources.sorted(by: { $0.key < $1.key }) {
+            figures.noteDoubt(about: instance, withSources: names)
+        }
         return figures
     }
 
@@ -47,8 +53,11 @@ package struct WindowReader {
     private mutating func fetch(with client: GatewayClient) async throws {
         // The gateway bisects by time, and the entries of a batch can be out of order by its duration.
         let since = max(0, check.since - Limits.clockSkewMilliseconds)
-        let logs = try await client.call(AuditCalls.files, option: true, value: "\(since)")
-            .read(AuditCalls.files, from: client.address) { body throws(RequestError) in try body[AuditCalls.logs] }
+        let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
+        guard answer.status != 404 else { throw CommandFailure.failed("The gateway is too old to serve them.") }
+        let logs = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in
+            try body[AuditCalls.logs]
+        }
         for log in logs {
             let keys = AuditCalls.Log.keys
             let (peer, files) = (try log[keys.peer], try log[keys.files])
@@ -59,9 +68,9 @@ package struct WindowReader {
                 missing.append("The instance \(instance) keeps no audit log.")
             }
             for part in files {
-                let name = try part[AuditCalls.Part.keys.name].cut(toScalars: 100).quoted
-                check.begin(
-                    "\(name) at \(instance)", start: try part[AuditCalls.Part.keys.start].map { Array($0.utf8) })
+                let source = try part[AuditCalls.Part.keys.name].cut(toScalars: 100).quoted + " at \(instance)"
+                sources[instance, default: []].append(source)
+                check.begin(source, start: try part[AuditCalls.Part.keys.start].map { Array($0.utf8) })
                 try await fetch(part, of: peer, with: client)
                 try await check.end()
             }

@@ -61,7 +61,7 @@ package struct GrantApprover: Sendable {
     ) async throws -> Outcome {
         let memory = try GrantMemory(of: member, manifest.quorumKey, in: session)
         let choice = try await memory.update(in: session) { record in
-            let choice = try await choose(&record, until: end, situation, questions)
+            let choice = try await choose(&record, rulesVersion, until: end, situation, questions)
             if case .sign = choice, let known = record?.validUntil { record?.validUntil = max(known, end) }
             return choice
         }
@@ -83,7 +83,7 @@ package struct GrantApprover: Sendable {
     private var now: Int64 { session.clock().milliseconds }
 
     private func choose(
-        _ record: inout GrantMemory.Record?, until end: Int64, _ situation: GrantSituation,
+        _ record: inout GrantMemory.Record?, _ rulesVersion: UInt64, until end: Int64, _ situation: GrantSituation,
         _ questions: some GrantQuestions
     ) async throws -> Choice {
         guard situation.failure != nil || situation.runs.rivalHolders.isEmpty else {
@@ -92,7 +92,8 @@ package struct GrantApprover: Sendable {
         if let choice = renewal(&record, until: end, situation) { return choice }
         switch situation.target(after: record?.grant) {
         case .blocked(let cause): return .decline(cause)
-        case .ticket(let ticket): return try await newGrant(for: ticket, &record, until: end, situation, questions)
+        case .ticket(let ticket):
+            return try await newGrant(for: ticket, &record, rulesVersion, until: end, situation, questions)
         case .unreached:
             guard let record, knowsAllGrants(record) else { return .decline("no enclave with the key was reached") }
             return .sign(record.grant, .renewal)
@@ -102,7 +103,8 @@ package struct GrantApprover: Sendable {
     /// The order matters. Only once the other enclaves are stopped do their logs have all entries, and only a proof
     /// after that shows that none of them has handed its grant over as it stopped.
     private func newGrant(
-        for proposed: [UInt8], _ record: inout GrantMemory.Record?, until end: Int64, _ situation: GrantSituation,
+        for proposed: [UInt8], _ record: inout GrantMemory.Record?, _ rulesVersion: UInt64, until end: Int64,
+        _ situation: GrantSituation,
         _ questions: some GrantQuestions
     ) async throws -> Choice {
         let past = past(before: proposed, record, isFirstGrant: questions.isFirstGrant)
@@ -111,12 +113,15 @@ package struct GrantApprover: Sendable {
                 return .decline(doubt.words)
             }
         }
-        guard let loss = try await questions.loss(assuming: past.loss) else {
+        let assumed = situation.hasOnlyFigures(below: rulesVersion) ? .everything : past.loss
+        guard let loss = try await questions.loss(assuming: assumed) else {
             return .decline("you have accepted no figures for what is spent")
         }
 
         let after = await exchange.situation(with: situation.offers, waiting: situation.waiting)
-        if after.runs.holder?.status.custody == .held { return try await choose(&record, until: end, after, questions) }
+        if after.runs.holder?.status.custody == .held {
+            return try await choose(&record, rulesVersion, until: end, after, questions)
+        }
         if let change = after.change(since: situation) { return .decline("\(change). Run the command again") }
         // Another member may have chosen a run meanwhile. Only one whose proof covers the question will do.
         let proven = situation.failure == nil ? situation.runs.map(\.status.ticket) : []

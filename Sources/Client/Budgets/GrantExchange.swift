@@ -80,7 +80,7 @@ package struct GrantExchange: Sendable {
         let now = session.clock().milliseconds
         situation.approvals = valid(await offered() + offers.compactMap(\.approval))
             .filter { $0.terms.kind != .renewal && now < $0.terms.lapsesAt }
-            .map { ($0.signed.member, $0.terms.grant) }
+            .map { ($0.signed.member, $0.terms) }
         return situation
     }
 

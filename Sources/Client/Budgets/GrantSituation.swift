@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Rules
 
 /// What a member knows when they are asked for a grant.
 package struct GrantSituation: Sendable {
@@ -14,7 +15,7 @@ package struct GrantSituation: Sendable {
     /// Why the gateway showed no runs. They are then those of the offers, and not fresh.
     package var failure: CommandFailure?
     /// The approvals of new grants, verified.
-    var approvals: [(member: String?, ticket: [UInt8])] = []
+    var approvals: [(member: String?, terms: GrantTerms)] = []
 
     /// Where a new grant can go.
     enum Target {
@@ -25,7 +26,20 @@ package struct GrantSituation: Sendable {
     }
 
     /// How many members have approved a new grant for a ticket.
-    func support(for ticket: [UInt8]) -> Int { Set(approvals.filter { $0.ticket == ticket }.map(\.member)).count }
+    func support(for ticket: [UInt8]) -> Int { Set(approvals.filter { $0.terms.grant == ticket }.map(\.member)).count }
+
+    /// Of the budgets that the runs show, in milliseconds.
+    package var windows: [Int64] { runs.flatMap(\.status.budgets).compactMap { Budget.milliseconds(of: $0.window) } }
+
+    /// Whether members have read the logs only for the budgets of older rules, whose windows may be shorter.
+    func hasOnlyFigures(below version: UInt64) -> Bool {
+        let open = [waiting].compactMap(\.self) + runs.map(\.status.ticket)
+        let versions = approvals.map(\.terms).compactMap { terms -> UInt64? in
+            guard case .new(.logged, _, _) = terms.kind, open.contains(terms.grant) else { return nil }
+            return terms.rulesVersion
+        }
+        return !versions.isEmpty && versions.allSatisfy { $0 < version }
+    }
 
     /// Chooses the run for a new grant, so that no other run here could come to hold one too.
     ///

@@ -54,6 +54,10 @@ package struct LoggedFigures: Sendable {
     package var flaws: [String] = []
     /// The logs that could not be fetched. Each is a sentence.
     package var missing: [String] = []
+    /// The instances that may have lost an earlier log. Each is a sentence.
+    package private(set) var doubts: [String] = []
+    /// The time of the earliest entry about a grant.
+    var firstGrantAt: Int64?
     private var sources: [String: (first: Int64, last: Int64)] = [:]
 
     init(since: Int64, charges: [Charge]) {
@@ -66,8 +70,21 @@ package struct LoggedFigures: Sendable {
         sources[source] = (min(known.first, first), max(known.last, last))
     }
 
+    /// An instance with a new disk looks like a new instance. So a log must begin before the window, or before any
+    /// budget could be spent.
+    mutating func noteDoubt(about instance: String, withSources names: [String]) {
+        let advice = "If that instance had an earlier log, its payments are not counted."
+        guard let first = names.compactMap({ sources[$0]?.first }).min() else {
+            return doubts.append("The log at \(instance) has no verified entry. \(advice)")
+        }
+        if first < since { return }
+        let isFleetNew = sources.values.allSatisfy { $0.first >= since }
+        if isFleetNew, let firstGrantAt, first <= firstGrantAt { return }
+        doubts.append("The log at \(instance) begins only at \(Moment(milliseconds: first).text). \(advice)")
+    }
+
     /// Why these figures cannot be used; nil if they can.
-    package var obstacle: String? { flaws.first ?? (sources.isEmpty ? "The audit log has no entries." : nil) }
+    package var obstacle: String? { flaws.first ?? (sources.isEmpty ? "No audit log with entries is at hand." : nil) }
 
     /// One sentence for each log with verified entries.
     package var sourceLines: [String] {

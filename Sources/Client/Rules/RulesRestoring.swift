@@ -53,9 +53,19 @@ package struct RulesRestoring: Sendable {
 
     /// Loads the newest rules that this member, or one who gave a share to this enclave, has approved or seen. It never
     /// lifts a freeze.
-    package func load(under manifest: CheckedManifest) async {
+    ///
+    /// - Returns: whether a freeze stands.
+    @discardableResult
+    package func load(under manifest: CheckedManifest) async -> Bool {
         do {
-            try await GatewayClient.withClient(of: address, in: session) { try await load(under: manifest, with: $0) }
+            return try await GatewayClient.withClient(of: address, in: session) { client in
+                if let void = try await restoreFreeze(under: manifest, with: client) {
+                    remarkOnFreeze(of: void)
+                    return true
+                }
+                try await load(under: manifest, with: client)
+                return false
+            }
         } catch {
             session.output.remark("Warning: The rules are not loaded. \((error as? CommandFailure)?.sentence ?? "")")
             session.output.remark(
@@ -63,18 +73,20 @@ package struct RulesRestoring: Sendable {
                     + "renclave rules load FILE"
             )
             await offer(under: manifest)
+            return false
         }
+    }
+
+    private func remarkOnFreeze(of void: Int64) {
+        session.output.remark(
+            "Note: A member has frozen version \(void) of the rules, so none are loaded, and nothing is signed.")
+        session.output.remark(
+            "To end the freeze, members run renclave rules approve FILE with version \(void + 1) or higher, and then "
+                + "renclave rules load FILE. If such rules were already in force, only load them again.")
     }
 
     private func load(under manifest: CheckedManifest, with client: GatewayClient) async throws(CommandFailure) {
         let memory = memory(of: manifest)
-        if let void = try await restoreFreeze(under: manifest, with: client) {
-            session.output.remark(
-                "Note: A member has frozen version \(void) of the rules, so none are loaded, and nothing is signed.")
-            return session.output.remark(
-                "To end the freeze, members run renclave rules approve FILE with version \(void + 1) or higher, "
-                    + "and then: renclave rules load FILE")
-        }
         let standing = try await EnclaveStanding.ask(client)
         // Offers outlive the enclave, and anyone may have left one. So they never decide the version.
         let version = max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))

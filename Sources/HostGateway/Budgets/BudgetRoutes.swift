@@ -70,6 +70,10 @@ final class BudgetRoutes: Sendable {
             guard let run = other.status?.run, !runs.contains(where: { $0.status?.run == run }) else { continue }
             runs.append(other)
         }
+        // An enclave that is locked or down gets the freeze later.
+        if task == .freeze, failure != nil {
+            for run in try runs + JSONBody(json, call.request).texts(BudgetCalls.runs) { freeze.offer(run) }
+        }
         if let failure, runs.isEmpty { throw failure }
         return runs
     }

@@ -10,7 +10,7 @@ struct KeptFreeze: Equatable, Sendable {
     var notice: SignedText?
     /// Of a run that had higher rules in force afterwards.
     var lifting: SignedText?
-    /// Of frozen runs, from members. No enclave has verified them yet.
+    /// Of frozen runs, from members or peers. No enclave has verified them yet.
     var offers: [SignedText] = []
 
     /// -1 without a freeze.
@@ -51,6 +51,8 @@ struct FreezeFile: Sendable {
         let descriptor = unsafe open("\(auditFile).freeze", O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else { return nil }
         self.descriptor = descriptor
+        // So that a freeze also fits on a disk that fills up later.
+        posix_fallocate(descriptor, 0, 32 << 10)
         let lines = [UInt8](0..<Self.mostBytes, ofFile: descriptor)
             .split(separator: 0x0A, omittingEmptySubsequences: false).prefix { !$0.isEmpty }
         var statuses = lines.map { try? SignedText(json: Array($0)) }[...]

@@ -43,7 +43,7 @@ final class FreezeKeeper: ServiceLifecycle.Service {
         change { $0.note(signed) }
     }
 
-    /// Takes a freeze from a member, for an enclave that is still locked.
+    /// Takes a freeze from a member or a peer, for an enclave that is still locked.
     func offer(_ signed: SignedText) {
         guard signed.status?.isFrozen == true else { return }
         change { $0.offers.offer([signed], within: FreezeFile.mostBytes / 2) }

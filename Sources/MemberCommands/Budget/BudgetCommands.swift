@@ -92,7 +92,7 @@ struct BudgetGrantCommand: MemberCommand {
         let key = try member.approver(under: manifest, in: session)
         try Confirmation.ask("Let one enclave spend these budgets?", isGiven: yes, in: session)
         let spending = SpentQuestion(
-            options: lost.logs, windows: run.status.budgets.compactMap { Budget.milliseconds(of: $0.window) },
+            options: lost.logs, windows: situation.windows,
             exchange: exchange, manifests: manifests, accepted: accepted)
         let outcome = try await GrantApprover(key, at: exchange, after: manifests).approve(
             rulesVersion: UInt64(run.status.rulesVersion), until: end, in: situation,

@@ -52,19 +52,32 @@ struct FreezeCommand: MemberCommand {
         }
 
         let frozen = after.filter(\.status.isFrozen)
-        let others = (before + after).filter { run in !frozen.contains { $0.status.run == run.status.run } }
-        try session.output.lines(
-            frozen.map { "Frozen: \($0.words)" } + Set(others.map { "NOT FROZEN: \($0.words)" }).sorted())
-        try memory.rememberFreeze(among: frozen, in: session)
-        for run in frozen where run.status.rulesVersion < version {
-            session.output.remark("Warning: Version \(version) is not void at \(run.words). Run the command again.")
+        // A gateway whose enclave is locked or down can keep only a frozen status, not the order.
+        _ = try? await GatewayClient.withClient(of: address, in: session) {
+            try await $0.freeze(by: nil, evidence: frozen.prefix(1).map(\.signed), of: quorumKey)
         }
-        session.output.remark(
+        let status = try report(frozen, among: before + after, voiding: version, to: session.output)
+        try memory.rememberFreeze(among: frozen, in: session)
+        return status
+    }
+
+    private func report(
+        _ frozen: [ProvenRun], among all: [ProvenRun], voiding version: UInt64, to output: CommandOutput
+    ) throws -> CommandStatus {
+        let others = all.filter { run in !frozen.contains { $0.status.run == run.status.run } }
+        try output.lines(frozen.map { "Frozen: \($0.words)" } + Set(others.map { "NOT FROZEN: \($0.words)" }).sorted())
+        let behind = frozen.filter { $0.status.rulesVersion < version }
+        for run in behind {
+            output.remark(
+                "Warning: Version \(version) can still be loaded into \(run.words). Run the command again. "
+                    + "An enclave of an earlier release cannot void a draft: stop or update it.")
+        }
+        output.remark(
             "Only these enclaves have signed for it. Run the command with --url for any other, or stop its machine.")
-        session.output.remark("To sign again, members approve and load rules with version \(version + 1) or higher.")
-        session.output.remark(
+        output.remark("To sign again, members approve and load rules with version \(version + 1) or higher.")
+        output.remark(
             "If other members have already approved such rules, anyone with that file can end the freeze. "
                 + "Then one of them must run renclave freeze too.")
-        return others.isEmpty ? .done : .failed
+        return others.isEmpty && behind.isEmpty ? .done : .failed
     }
 }

@@ -46,7 +46,8 @@ struct GrantAtUnlock {
             else { return nil }
             let manifests = quorum.confirmed.map(\.checked)
             let spending = SpentQuestion(
-                options: lost.logs, windows: rules.budgets.map(\.identity.window), exchange: exchange,
+                options: lost.logs, windows: rules.budgets.map(\.identity.window) + situation.windows,
+                exchange: exchange,
                 manifests: manifests, accepted: accepted)
             return try await GrantApprover(member, at: exchange, after: manifests).approve(
                 rulesVersion: rules.version, until: rules.validUntil, in: situation,

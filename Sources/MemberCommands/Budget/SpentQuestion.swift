@@ -36,6 +36,8 @@ struct SpentQuestion {
         "To correct the counts of a grant, kill the enclave that holds it; a planned stop hands them over. "
         + "Then members run renclave unlock, and take the figures of the audit logs."
 
+    private static let tornEnd = "If a crash has torn the end of a file, cut a copy after its last signed line."
+
     let options: SpentOptions
     /// Of the budgets, in milliseconds.
     let windows: [Int64]
@@ -51,6 +53,8 @@ struct SpentQuestion {
     /// - Returns: nil if the member accepts no figures.
     func loss(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss? {
         if options.areGiven { return try await named() }
+        // The member repeats the command, perhaps to correct these figures.
+        if case .logged = assumed, session.input.isTerminal { return try await ask(assuming: .everything) }
         guard blocksPayments(assumed) else { return assumed }
         guard !session.input.isTerminal else { return try await ask(assuming: assumed) }
         output.remark(
@@ -77,11 +81,12 @@ struct SpentQuestion {
         if options.spentFromGateway { await reader.fetch(from: exchange.address, in: session) }
         let figures = reader.figures
         // A named file may stand for the log of a machine that is gone.
-        let gap = options.spent.isEmpty ? figures.missing.first : nil
+        let gap = options.spent.isEmpty ? (figures.missing + figures.doubts).first : nil
         if let cause = gap ?? figures.obstacle {
             throw CommandFailure.failed(
                 cause,
-                hint: "Name each file with entries since \(Moment(milliseconds: figures.since).text) in --spent. "
+                hint: "Name each file with entries since \(Moment(milliseconds: figures.since).text) in --spent, "
+                    + "or answer at a terminal. \(Self.tornEnd) "
                     + "Without any log, the budgets count as spent in full.")
         }
         show(figures)
@@ -120,6 +125,7 @@ struct SpentQuestion {
             output.remark("Do these logs have all that any instance has signed since \(since)?")
             output.prompt("Type yes, no, or the names of all further files: ")
         } else {
+            output.remark("To use only your own copies, run the command with --spent FILE. \(Self.tornEnd)")
             output.prompt("Type the names of the files that are missing, or nothing: ")
         }
         guard let line = try? session.input.line(limit: SecretOrigin.limit) else {
@@ -132,6 +138,7 @@ struct SpentQuestion {
     private func show(_ figures: LoggedFigures) {
         for line in figures.sourceLines { output.remark(line) }
         for sentence in figures.missing { output.remark("MISSING: \(sentence)") }
+        for sentence in figures.doubts { output.remark("Warning: \(sentence)") }
         if let obstacle = figures.obstacle { return output.remark("These logs give no figures. \(obstacle)") }
         output.remark("Spent, \(GrantTerms.Loss.logged(figures.charges).words).")
         output.remark(

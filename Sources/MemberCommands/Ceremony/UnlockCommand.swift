@@ -80,8 +80,8 @@ struct UnlockCommand: MemberCommand {
             if !added.isEmpty {
                 await rules.offer(under: quorum.present.manifest.checked, with: added)
             }
-            await rules.load(under: quorum.present.manifest.checked)
-            await grant.complete(by: nil, beside: added.compactMap(\.grant))
+            let isFrozen = await rules.load(under: quorum.present.manifest.checked)
+            if !isFrozen { await grant.complete(by: nil, beside: added.compactMap(\.grant)) }
         case .waiting(let place):
             return try await give(at: place, beside: added, unlocking, rules, grant)
         case .remote(let place):
@@ -108,8 +108,8 @@ struct UnlockCommand: MemberCommand {
             await grant.exchange.leave(others + [grant.approval(by: member, setupKey: place.key)].compactMap(\.self))
             return status
         }
-        await rules.load(under: place.manifest.checked)
-        await grant.complete(by: member, beside: others)
+        let isFrozen = await rules.load(under: place.manifest.checked)
+        if !isFrozen { await grant.complete(by: member, beside: others) }
         return status
     }
 

@@ -84,7 +84,8 @@ struct RulesApproveCommand: MemberCommand {
         let exchange = GrantExchange(address: address, manifest: manifest, session: session)
         let situation = await exchange.situation(with: try file.grantOffers(under: manifest, in: session))
         let spending = SpentQuestion(
-            options: logs, windows: file.rules.budgets.map(\.identity.window), exchange: exchange, manifests: manifests,
+            options: logs, windows: file.rules.budgets.map(\.identity.window) + situation.windows, exchange: exchange,
+            manifests: manifests,
             accepted: accepted)
         let outcome = try await GrantApprover(member, at: exchange, after: manifests).approve(
             rulesVersion: file.rules.version, until: file.rules.validUntil, in: situation,

@@ -40,6 +40,7 @@ class World(Company):
         self.stops_machines = lambda: "no"  # or "planned", or "kill"
         self.has_copies, self.accepts_pause = lambda: False, lambda: False
         self.said = ""
+        self.enclaves_at_change = set()  # of members
         self.version_of_former_members = None  # peers refuse these rules
         for machine in self.machines:
             machine.settings |= {"PEERS": ",".join(each.url for each in self.machines)} if size > 1 else {}
@@ -213,6 +214,11 @@ class World(Company):
         machine.revive()
 
     def change_member(self, machine, leaving):
+        """Only an enclave that got the key under the present members can change them."""
+        is_unlocked_since = machine.share_givers and machine.processes["enclave"] not in self.enclaves_at_change
+        if self.enclaves_at_change and not is_unlocked_since:
+            return
+        self.enclaves_at_change = {each.processes.get("enclave") for each in self.machines}
         self.version_of_former_members = self.version
         staying = [each for each in self.people if each is not leaving]
         self.people = [*staying, self.replace(leaving, f"member{next(self.nonces)}", *staying, at=machine)]
@@ -243,6 +249,8 @@ class World(Company):
         print("  hint:", machine, refusal["reason"], hint)
         if refusal["reason"] == "over_budget" and "kill the enclave that holds it" in self.said:
             self.holder.end("enclave")
+        elif "restart this one" in hint:
+            machine.end("enclave")
         elif "renclave unlock" in hint and machine.is_locked:
             self.unlock(machine, *people)
         elif "renclave rules" in hint:

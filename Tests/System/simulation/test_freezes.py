@@ -4,9 +4,12 @@
 
 import json
 import pathlib
+import shutil
 
 import pytest
+from instances import ROOT, ask
 from people import FILE
+from wallet_trial import Trial
 
 
 def restart(world):
@@ -84,3 +87,26 @@ def test_the_freeze_of_another_quorum_key_does_not_hide_a_lower_one(single, tria
     restart(single)
     trial.unlock(single.first)
     assert single.first.status["frozen"]
+
+
+@pytest.mark.parametrize("place", [0, 1])
+def test_a_gateway_whose_enclave_is_down_keeps_a_freeze_for_it(fleet, place):
+    first, second, third = fleet.machines
+    second.end("enclave")
+    fleet.freeze(fleet.machines[place], fleet.carol)
+    for machine in first, second, third:
+        machine.end()
+    second.revive()
+    shown = fleet.unlock(second, fleet.alice, fleet.bob)
+    assert "frozen version 1" in shown and "grant" not in shown
+
+
+@pytest.mark.parametrize(("version", "logs", "kept"), [
+    ("5", "audit.jsonl", [(1, True)]), ("9/freeze", "audit.jsonl.0 audit.jsonl", [(1, True), (2, False)])])
+def test_the_files_of_each_version_open(folder, version, logs, kept):
+    old = Trial(shutil.copytree(ROOT / "Tests/Vectors/files" / version, folder / "old"))
+    old.run("", f"renclave audit verify {logs}")
+    with old.instance("old", AUDIT_FILE=str(old.folder / "audit.jsonl")).running() as instance:
+        freezes = json.loads(ask(instance.port, "GET", "/budgets/offers")[2])["freezes"]
+    statuses = [json.loads(each["text"]) for each in freezes]
+    assert [(status["rules_version"], status["frozen"]) for status in statuses] == kept

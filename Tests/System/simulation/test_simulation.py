@@ -139,6 +139,7 @@ class Day:
         self.world.recover(*((self.desks[person], person) for person in self._members()))
 
 
+@pytest.mark.random
 @pytest.mark.parametrize("seed", SEEDS)
 def test_limits_and_freezes_hold_and_the_hints_bring_payments_back(homes, stack, seed):
     size, plot = THEMES[seed % len(THEMES)]

@@ -132,3 +132,32 @@ def test_unlock_says_first_that_the_gateway_is_down(single):
     single.alice.run(single.first, "unlock", FILE)
     single.first.end("gateway")
     assert "If the gateway is down" in single.unlock(single.first, single.alice).split("The budgets need")[0]
+
+
+def test_a_member_corrects_their_figures_by_running_the_command_again(single):
+    old = shutil.copy(single.first.log, single.folder / "old")
+    single.pay(single.first, 5 * ETHER)
+    crash_and_unlock_without_a_grant(single)
+    single.alice.run(single.first, *GRANT, "--spent", old)
+    for person in single.alice, single.carol:
+        single.grant(single.first, person)
+    assert left(single.first)[0] == "1 ETH"
+
+
+def test_a_holder_that_returns_with_an_empty_disk_has_not_spent_nothing(single):
+    single.first.end()
+    single.first.log.unlink()
+    crash_and_unlock_without_a_grant(single)
+    assert "had an earlier log" in single.alice.run(single.first, *GRANT, "--spent-from-gateway", code=1).stderr
+    assert "Warning: The log at" in single.grant(single.first, single.alice)
+
+
+def test_figures_for_the_shorter_window_of_older_rules_are_not_enough(homes, stack):
+    world = World(homes, stack, 1).open(budgets=[QUICK], rules=[TOKENS])
+    world.first.relay.is_cut = True
+    world.draft_rules(world.first, world.bob, world.carol)
+    world.mend()
+    world.load_without_grant(world.first, world.carol)
+    world.pay(world.first, 4 * ETHER)
+    crash(world)
+    assert '4 ETH of "daily"' in world.unlock(world.first, world.alice, world.carol)
