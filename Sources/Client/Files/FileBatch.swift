@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Glibc
+import Glibc
 
 /// Files that are written together. All are complete and on the disk before the first gets its name. If one cannot get
 /// its name, all changes are undone.
@@ -35,7 +35,7 @@ package final class FileBatch {
     package static func write(
         _ contents: borrowing Span<UInt8>,
         to path: String,
-        mode: mode_t,
+        mode: UInt32,
         force isForced: Bool,
         remarkingOn output: CommandOutput
     ) throws(CommandFailure) {
@@ -54,7 +54,7 @@ package final class FileBatch {
     /// Writes a file that is not visible until ``publish()``.
     ///
     /// - Throws: ``CommandFailure``, also if two files of the batch would have the same name.
-    package func stage(_ contents: borrowing Span<UInt8>, for path: String, mode: mode_t) throws(CommandFailure) {
+    package func stage(_ contents: borrowing Span<UInt8>, for path: String, mode: UInt32) throws(CommandFailure) {
         guard !staged.contains(where: { $0.isPlaced(at: path) }) else {
             throw .failed("Two files would be written to \(path). Nothing was written.")
         }

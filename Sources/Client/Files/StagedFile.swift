@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Glibc
+import Glibc
 
 /// A file that is completely written to the disk, but does not have its name yet.
 ///
@@ -22,7 +22,7 @@ package final class StagedFile {
     package init(
         _ contents: borrowing Span<UInt8>,
         for path: String,
-        mode: mode_t,
+        mode: UInt32,
         unnamed: Bool = true
     ) throws(CommandFailure) {
         let opened = try Self.open(for: path, mode: mode, unnamed: unnamed)
@@ -114,7 +114,7 @@ extension StagedFile {
 
     private static func open(
         for path: String,
-        mode: mode_t,
+        mode: UInt32,
         unnamed: Bool
     ) throws(CommandFailure) -> (number: CInt, temporaryPath: String?) {
         // The paths are copied for the calls.
