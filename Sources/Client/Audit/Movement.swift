@@ -3,6 +3,7 @@
 
 package import AuditLog
 package import Intent
+import Networks
 import Protocol
 import TextFormats
 
@@ -71,6 +72,12 @@ package struct Movement: Sendable {
         }
     }
 
+    /// The movement after a token's method tells all its arguments.
+    fileprivate var omitsContent: Bool {
+        guard action != "call" else { return method.flatMap(TokenMethod.init) == nil }
+        return ["memo", "unread", "deploy", "delegate"].contains(action)
+    }
+
     /// Whether it is of this asset: a symbol, a contract, or `coin`.
     package func isOf(asset text: String) -> Bool {
         [symbol, asset].contains { $0?.lowercased() == text.lowercased() }
@@ -87,6 +94,12 @@ extension AuditEntry {
 
     /// Whether its movements were signed, and not refused.
     package var isSigned: Bool { event.kind == .signature || event.kind == .actions }
+
+    /// Whether texts or data were signed of which the log keeps only the hash.
+    package var omitsContent: Bool {
+        guard isSigned, let kind = event.facts.intent?.text("kind") else { return false }
+        return kind != SigningKind.transaction.rawValue || movements.contains(where: \.omitsContent)
+    }
 
     /// Whether it is about a wallet.
     ///
@@ -120,7 +133,7 @@ package struct MovementTotals: Sendable {
     /// Counts a movement. Change, and actions without an amount, do not count.
     package mutating func add(_ movement: Movement) {
         let labels = [
-            "pay": "Paid", "call": "Paid", "deploy": "Paid", "allow": "Allowed", "stake": "Staked",
+            "pay": "Signed", "call": "Signed", "deploy": "Signed", "allow": "Allowed", "stake": "Staked",
             "fee": "Fees, at most",
         ]
         guard let label = labels[movement.action], let amount = movement.amount, amount != .zero else { return }

@@ -44,11 +44,18 @@ package enum ConsoleCalls {
     /// A ``Description``.
     package static let rules = Field(
         "rules", Object(Description.keys).optional, "Absent while this enclave has no key.")
+    /// For the warning that the rules end.
+    package static let rulesEnd = Field(
+        "rules_valid_until_ms", Whole<Int64>().optional, "When this enclave's rules end; absent without rules.")
+    /// For the warning that the key is of a trial.
+    package static let root = Field(
+        "attestation_root", Digits(32).optional, "The SHA-256 of the root certificate that attests this enclave.")
 
     /// `GET /overview`.
     package static let overview = Call(
         .get, "/overview", "Tells the state of each instance, the rules in words, and who can approve.",
-        answer: .object(Fields([instances, rules])), access: .gateway, roles: [.approver, .monitor, .member],
+        answer: .object(Fields([instances, rules, rulesEnd, root])), access: .gateway,
+        roles: [.approver, .monitor, .member],
         needsEntry: false)
 
     /// The answer of `GET /activity`.
@@ -60,7 +67,19 @@ package enum ConsoleCalls {
         package let since = Field("since_ms", Whole<Int64>().optional, "If present, earlier entries were not read.")
         package let days = Field("days", List(Object(Day.keys)), "The last 14 days with signatures, the oldest first.")
         package let signatures = Field(
-            "signatures", List(Sealed()), "Their last 50 entries in the audit log, the newest first.")
+            "signatures", List(Sealed()),
+            "Their last 50 entries in the audit log, the newest first. One that continues other entries gains "
+                + "`earlier_actions`, the number of actions in those.")
+        package let counted = Field(
+            "counted", List(Object(Counted.fields)).optional,
+            "Only for peers: what each recent transaction adds to `days`, so that a fleet counts it once.")
+    }
+
+    /// One transaction's part of a ``Day``.
+    package enum Counted {
+        /// Names the transaction.
+        package static let identifier = Field("id", Text(), "Its id on the chain, or else the hash of its operation.")
+        static let fields = Fields([identifier] + Fields(Day.keys).all)
     }
 
     /// The signatures of one day.
@@ -69,12 +88,12 @@ package enum ConsoleCalls {
         package static let keys = Day()
 
         package let day = Field("day", Text(10...10), "In UTC, such as `2027-01-31`.")
-        package let count = Field("signatures", Whole<Int>(0...1 << 40), "How many.")
+        package let count = Field("signatures", Whole<Int>(0...1 << 40), "How many. A repeat does not count.")
         package let totals = Field(
-            "totals", List(Object(Total.keys)), "What they paid, of the assets that have a symbol.")
+            "totals", List(Object(Total.keys)), "What they would pay, of the assets that have a symbol.")
     }
 
-    /// What was paid of one asset.
+    /// What was signed of one asset.
     package struct Total: FieldSet {
         /// The fields.
         package static let keys = Total()

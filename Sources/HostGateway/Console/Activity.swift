@@ -9,6 +9,8 @@ struct Activity: Sendable {
     private static let mostDays = 14
     private static let mostSignatures = 50
     private static let mostSymbols = 32
+    /// A repeat of an older transaction counts again.
+    private static let mostCounted = 2048
 
     private struct Day: Sendable {
         var count = 0
@@ -18,7 +20,20 @@ struct Activity: Sendable {
             guard amount.isFinite, totals[symbol] != nil || totals.count < mostSymbols else { return }
             totals[symbol, default: 0] += amount
         }
+
+        mutating func add(_ other: Day) {
+            count += other.count
+            for (symbol, amount) in other.totals { add(amount, of: symbol) }
+        }
+
+        mutating func remove(_ other: Day) {
+            count = max(0, count - other.count)
+            for (symbol, amount) in other.totals { totals[symbol] = totals[symbol].map { max(0, $0 - amount) } }
+        }
     }
+
+    /// What one transaction has added.
+    private typealias Counted = (identifier: String, day: String, sums: Day)
 
     /// Tells this gateway from its peers.
     let gateway: String
@@ -26,7 +41,12 @@ struct Activity: Sendable {
     var since: Int64?
     private var days: [String: Day] = [:]
     /// Their lines, the oldest first.
-    private var signatures: [(time: Int64, line: [UInt8])] = []
+    private var signatures: [(time: Int64, identifier: String?, line: [UInt8])] = []
+    /// The last transactions, the oldest first.
+    private var counted: ArraySlice<Counted> = []
+    private var countedIdentifiers: Set<String> = []
+    /// The first actions of a signature, which wait for the entry that names its transaction.
+    private var earlierActions: [JSONValue] = []
 
     init(gateway: String) {
         self.gateway = gateway
@@ -38,28 +58,43 @@ struct Activity: Sendable {
     @discardableResult
     mutating func add(line: [UInt8]) -> Int64? {
         guard let entry = try? JSONValue(parsing: line), let time = entry.time else { return nil }
-        let kind = entry.text("kind")
-        guard kind == "signature" || kind == "actions" else { return time }
-        let day = String(Moment(milliseconds: time).rfc3339.prefix(10))
-        if case .array(let actions) = entry.member("intent")?.member("actions") {
-            for (amount, symbol) in actions.compactMap(\.payment) { days[day, default: Day()].add(amount, of: symbol) }
+        switch entry.text("kind") {
+        case "actions": earlierActions += entry.actions
+        case "signature": add(signature: entry, line: line, at: time)
+        default: earlierActions = []
         }
-        if kind == "signature" {
-            days[day, default: Day()].count += 1
-            signatures.append((time, line))
-        }
-        trim()
         return time
     }
 
-    /// Adds a peer's.
+    private mutating func add(signature entry: JSONValue, line: [UInt8], at time: Int64) {
+        let earlier = exchange(&earlierActions, with: [])
+        let day = String(Moment(milliseconds: time).rfc3339.prefix(10))
+        var sums = Day(count: 1)
+        for (amount, symbol) in (earlier + entry.actions).compactMap(\.payment) { sums.add(amount, of: symbol) }
+        if let identifier = entry.identifier {
+            guard countedIdentifiers.insert(identifier).inserted else { return }
+            counted.append((identifier, day, sums))
+            if counted.count > Self.mostCounted { countedIdentifiers.remove(counted.removeFirst().identifier) }
+        }
+        days[day, default: Day()].add(sums)
+        var line = line
+        if !earlier.isEmpty, let end = line.lastIndex(of: UInt8(ascii: "}")) {
+            line.insert(contentsOf: ",\"earlier_actions\":\(earlier.count)".utf8, at: end)
+        }
+        signatures.append((time, entry.identifier, line))
+        trim()
+    }
+
+    /// Adds a peer's, without the transactions that both have signed.
     mutating func add(_ other: Activity) {
         since = [since, other.since].compactMap(\.self).max()
-        for (name, day) in other.days {
-            days[name, default: Day()].count += day.count
-            for (symbol, amount) in day.totals { days[name]?.add(amount, of: symbol) }
+        let news = other.signatures.filter { $0.identifier.map(countedIdentifiers.contains) != true }
+        var otherDays = other.days
+        for one in other.counted where !countedIdentifiers.insert(one.identifier).inserted {
+            otherDays[one.day]?.remove(one.sums)
         }
-        signatures = (signatures + other.signatures).sorted { $0.time < $1.time }
+        for (name, day) in otherDays where day.count > 0 { days[name, default: Day()].add(day) }
+        signatures = (signatures + news).sorted { $0.time < $1.time }
         trim()
     }
 
@@ -76,33 +111,48 @@ extension Activity {
         let (body, keys) = (try JSONBody(answer: answer, ConsoleCalls.activity), ConsoleCalls.Activity.keys)
         gateway = try body[keys.gateway]
         since = try body[keys.since]
-        for written in try body[keys.days] {
-            var day = Day(count: try written[ConsoleCalls.Day.keys.count])
-            for total in try written[ConsoleCalls.Day.keys.totals] {
-                let keys = ConsoleCalls.Total.keys
-                day.add(Double(try total[keys.amount]) ?? 0, of: try total[keys.symbol])
-            }
-            days[try written[ConsoleCalls.Day.keys.day]] = day
+        for day in try body[keys.days] { days[try day[ConsoleCalls.Day.keys.day]] = try Self.sums(in: day) }
+        for one in try body[keys.counted] ?? [] {
+            try counted.append(
+                (one[ConsoleCalls.Counted.identifier], one[ConsoleCalls.Day.keys.day], Self.sums(in: one)))
         }
-        signatures = try body[keys.signatures].reversed().map { (try JSONValue(parsing: $0).time ?? 0, $0) }
+        signatures = try body[keys.signatures].reversed().map { line in
+            let entry = try JSONValue(parsing: line)
+            return (entry.time ?? 0, entry.identifier, line)
+        }
     }
 
-    var json: [UInt8] {
+    private static func sums(in body: JSONBody) throws -> Day {
+        var day = Day(count: try body[ConsoleCalls.Day.keys.count])
+        for total in try body[ConsoleCalls.Day.keys.totals] {
+            let keys = ConsoleCalls.Total.keys
+            day.add(Double(try total[keys.amount]) ?? 0, of: try total[keys.symbol])
+        }
+        return day
+    }
+
+    func json(isForPeer: Bool) -> [UInt8] {
         let keys = ConsoleCalls.Activity.keys
         var object = JSONObject(capacity: 16_384)
         object.write(keys.gateway, gateway)
         object.write(keys.since, since)
-        object.write(keys.days, days.sorted { $0.key < $1.key }) { object, day in
-            let keys = ConsoleCalls.Day.keys
-            object.write(keys.day, day.key)
-            object.write(keys.count, day.value.count)
-            object.write(keys.totals, day.value.totals.sorted { $0.key < $1.key }) { object, total in
-                object.write(ConsoleCalls.Total.keys.symbol, total.key)
-                object.write(ConsoleCalls.Total.keys.amount, "\(total.value)")
-            }
-        }
+        object.write(keys.days, days.sorted { $0.key < $1.key }) { Self.write($1.value, of: $1.key, to: &$0) }
         object.write(keys.signatures, signatures.reversed().map(\.line))
+        object.write(keys.counted, isForPeer ? Array(counted) : nil) { object, one in
+            object.write(ConsoleCalls.Counted.identifier, one.identifier)
+            Self.write(one.sums, of: one.day, to: &object)
+        }
         return object.finished()
+    }
+
+    private static func write(_ sums: Day, of day: String, to object: inout JSONObject) {
+        let keys = ConsoleCalls.Day.keys
+        object.write(keys.day, day)
+        object.write(keys.count, sums.count)
+        object.write(keys.totals, sums.totals.sorted { $0.key < $1.key }) { object, total in
+            object.write(ConsoleCalls.Total.keys.symbol, total.key)
+            object.write(ConsoleCalls.Total.keys.amount, "\(total.value)")
+        }
     }
 }
 
@@ -116,6 +166,13 @@ extension JSONValue {
     }
 
     fileprivate var time: Int64? { number("time_ms").flatMap { $0 < 1 << 47 ? Int64($0) : nil } }
+
+    /// The same for each signature of one transaction.
+    fileprivate var identifier: String? { text("transaction_id") ?? text("operation") }
+
+    fileprivate var actions: [JSONValue] {
+        if case .array(let actions) = member("intent")?.member("actions") { actions } else { [] }
+    }
 
     /// What an action pays, in whole units; nil if it pays nothing, or an asset without a symbol.
     fileprivate var payment: (amount: Double, symbol: String)? {

@@ -44,6 +44,8 @@ struct ConsoleRoutes: Sendable {
                 object.write(keys.holdsGrant, information?.custody == .held)
             }
             object.write(ConsoleCalls.rules.reading(Sealed().optional), description)
+            object.write(ConsoleCalls.rulesEnd, own?.rules?.validUntil)
+            if let own { object.write(ConsoleCalls.root, own.attestationRoot) }
         }
     }
 
@@ -54,6 +56,6 @@ struct ConsoleRoutes: Sendable {
         }
         var gateways: Set = [all.gateway]
         for other in others ?? [] where gateways.insert(other.gateway).inserted { all.add(other) }
-        return Answer(body: all.json)
+        return Answer(body: all.json(isForPeer: received.isPassed))
     }
 }

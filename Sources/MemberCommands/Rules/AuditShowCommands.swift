@@ -14,7 +14,8 @@ struct AuditShowCommand: MemberCommand {
         commandName: "show", abstract: "Show an audit log in words, with totals.",
         discussion: """
             It marks each line that fails its check, and goes on. The exit status is then 1. The totals are of \
-            what was signed: a transaction that was replaced, or never sent, counts too.
+            what was signed: a transaction that was replaced, or never sent, counts too. One that was signed again \
+            counts once.
             """)
 
     @OptionGroup var log: AuditOptions
@@ -35,7 +36,7 @@ struct AuditShowCommand: MemberCommand {
     fileprivate func tell(follows: Bool, in session: CommandSession) async throws -> CommandStatus {
         var first: CommandFailure?
         var totals = MovementTotals()
-        var table = AuditTable()
+        var signatures = FirstSignatures()
         if csv { try session.output.lines([AuditTable.head]) }
         _ = try await log.read(follows: follows, in: session) { line in
             if let flaw = line.flaw {
@@ -47,22 +48,34 @@ struct AuditShowCommand: MemberCommand {
             }
             guard let entry = line.entry else { return }
             let movements = filter.movements(of: entry)
-            if csv { return try session.output.lines(table.rows(of: entry, movements)) }
-            guard let movements else { return }
-            if entry.isSigned { for movement in movements { totals.add(movement) } }
+            // Also outside the period, so that the reports of two periods never count one transaction twice.
+            let outcome = signatures.add(entry, movements)
+            guard filter.isInPeriod(entry) else { return }
+            if case .first(let parts) = outcome {
+                guard !csv else {
+                    return try session.output.lines(
+                        AuditTable.rows(of: parts, transaction: entry.event.facts.transaction))
+                }
+                for movement in parts.flatMap({ $0.movements }) { totals.add(movement) }
+            }
+            guard !csv, let movements else { return }
             try json
                 ? session.output.json(String(decoding: entry.line, as: UTF8.self))
-                : session.output.lines(Self.lines(of: entry, movements))
+                : session.output.lines(Self.lines(of: entry, movements, outcome))
         }
         if !json, !totals.rows.isEmpty { try session.output.lines(["", "Totals"] + LabelledLines(totals.rows).lines) }
         if let first { throw first }
         return .done
     }
 
-    private static func lines(of entry: AuditEntry, _ movements: [Movement]) -> [String] {
+    private static func lines(
+        of entry: AuditEntry, _ movements: [Movement], _ outcome: FirstSignatures.Outcome
+    ) -> [String] {
         let source = movements.first.map { "on \($0.place)" + ($0.payer.map { ", from \($0)" } ?? "") }
         let note = entry.event.facts.note.map { "note: \(ForeignText.quoted($0))" }
-        let details = [source].compactMap(\.self) + movements.map(\.words) + [note].compactMap(\.self)
+        var details = [source].compactMap(\.self) + movements.map(\.words) + [note].compactMap(\.self)
+        if entry.omitsContent { details.append("CUT: the log keeps no texts or data; the caller's request has them") }
+        if case .repeated = outcome { details.append("signed before, so the totals do not count it again") }
         return [entry.words] + details.map { "    \($0)" }
     }
 }
@@ -96,11 +109,13 @@ struct AuditFilter: ParsableArguments {
     @Option(help: ArgumentHelp("Show only one asset: its symbol, its contract, or coin.", valueName: "asset"))
     var asset: String?
 
-    /// The movements to show; nil if the entry is left out.
+    func isInPeriod(_ entry: AuditEntry) -> Bool {
+        entry.event.time >= since?.milliseconds ?? .min && entry.event.time < until?.milliseconds ?? .max
+    }
+
+    /// The movements to show, whatever their time; nil if the entry is left out.
     func movements(of entry: AuditEntry) -> [Movement]? {
-        let time = entry.event.time
-        guard time >= since?.milliseconds ?? .min, time < until?.milliseconds ?? .max,
-            caller == nil || caller == entry.event.decision.caller, wallet.map(entry.isOf(wallet:)) ?? true
+        guard caller == nil || caller == entry.event.decision.caller, wallet.map(entry.isOf(wallet:)) ?? true
         else { return nil }
         guard let asset else { return entry.movements }
         let movements = entry.movements.filter { $0.isOf(asset: asset) }

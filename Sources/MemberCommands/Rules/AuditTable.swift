@@ -8,22 +8,17 @@ import Protocol
 import TextFormats
 
 /// The signed movements of an audit log as CSV (RFC 4180).
-struct AuditTable {
+enum AuditTable {
     static let head =
         "time,entry,caller,rule,wallet_id,chain,chain_id,transaction_id,from,action,method,to,name,asset,symbol,amount,"
         + "smallest_units,note,owner"
 
-    /// The first parts of a signature, which wait for the entry that has the id of its transaction.
-    private var waiting: [(entry: AuditEntry, movement: Movement?)] = []
-
-    /// - Parameter movements: nil if the entry is left out.
-    mutating func rows(of entry: AuditEntry, _ movements: [Movement]?) -> [String] {
-        guard entry.isSigned else { return [] }
-        // A signature of an earlier release has a row without amounts.
-        waiting += movements.map { $0.isEmpty ? [(entry, nil)] : $0.map { (entry, $0) } } ?? []
-        guard entry.event.kind == .signature else { return [] }
-        defer { waiting = [] }
-        return waiting.map { Self.row($0.entry, $0.movement, transaction: entry.event.facts.transaction) }
+    /// The rows of one signature. One of an earlier release has a row without amounts.
+    static func rows(of parts: [FirstSignatures.Part], transaction: String?) -> [String] {
+        parts.flatMap { entry, movements -> [String] in
+            guard !movements.isEmpty else { return [row(entry, nil, transaction: transaction)] }
+            return movements.map { row(entry, $0, transaction: transaction) }
+        }
     }
 
     private static func row(_ entry: AuditEntry, _ movement: Movement?, transaction: String?) -> String {

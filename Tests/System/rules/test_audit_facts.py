@@ -6,12 +6,13 @@ import csv
 import io
 import json
 import random
+import time
 
 import pytest
 from embit.psbt import PSBT
 from embit.script import Script
 from embit.transaction import TransactionOutput
-from instances import ROOT
+from instances import ROOT, ask, wait_until
 from rules_trial import SMALL, entries, payment
 from wallet_chains import psbt_of
 
@@ -25,6 +26,15 @@ def dollars(amount):
     return payment(0, to=TOKEN, data=f"0xa9059cbb{ANN[2:]:0>64}{amount:064x}")
 
 
+def with_outputs(wallet, count):
+    psbt = psbt_of(wallet, random.Random(1), [84])
+    transaction = psbt.tx
+    transaction.vout[:] = [TransactionOutput(1000, Script(b"\0\x14" + place.to_bytes(20))) for place in range(count)]
+    many = PSBT(transaction)
+    many.inputs = psbt.inputs
+    return many
+
+
 @pytest.fixture(scope="module")
 def day(share, ceremony):
     """Six payments of 0.5 ETH with notes, two of dollars from another wallet, and one that is refused."""
@@ -32,7 +42,8 @@ def day(share, ceremony):
     day.members.load(day.instance, SMALL | {"max_value": str(ETHER)}, SMALL | {
         "name": "dollars", "contract": "USD", "method": "transfer(address,uint256)", "max_amount": "100 USD"}, **NAMES)
     first, second = (day.members.caller(day.instance, seed_type="hot", seed_data=data) for data in "12")
-    day.answers = [first.call("/sign", note=note, **payment(ETHER // 2)) for note in NOTES]
+    day.answers = [first.call("/sign", note=note, **payment(ETHER // 2, nonce=nonce))
+                   for nonce, note in enumerate(NOTES)]
     day.answers += [second.call("/sign", **dollars(amount)) for amount in (1_500_000, 250_000)]
     first.refuses("not_permitted", "/sign", note="oops", **payment(9 * ETHER))
     day.show = lambda options="": day.trial.run("", f"renclave audit show first.jsonl {options}").stdout
@@ -55,8 +66,31 @@ def test_an_entry_has_the_chain_the_payer_the_receiver_the_amount_the_fee_and_th
 def test_totals_count_what_was_signed_and_no_refusal(day):
     shown = " ".join(day.show().split())
     assert f'pay 9 ETH to {ANN} ("Ann")' in shown and r'note: "a,b;\"c\"\n=2"' in shown
-    assert shown.endswith("Totals Paid 1.75 USD on ethereum 1 Paid 3 ETH on ethereum 1 "
+    assert shown.endswith("Totals Signed 1.75 USD on ethereum 1 Signed 3 ETH on ethereum 1 "
                           "Fees, at most 0.000000000000168 ETH on ethereum 1")
+
+
+def test_what_is_signed_again_counts_once_also_in_a_later_period(share, development_ceremony):
+    shared, phrase = share(development_ceremony), "abandon " * 11 + "about"
+    wallet = shared.members.caller(shared.instance, phrase=phrase, seed_phrase=phrase)
+    outputs = {"chain": "bitcoin", "transaction": with_outputs(wallet, 20).to_string()}
+    for request in [payment(ETHER), outputs, payment(ETHER, nonce=1)] * 2:
+        wallet.call("/sign", **request)
+
+    def show(options=""):
+        return shared.trial.run("", f"renclave audit show first.jsonl {options}").stdout
+
+    shown = " ".join(show().split())
+    assert "Signed 0.0002 BTC on bitcoin Signed 2 ETH on ethereum 1" in shown and shown.count("signed before") == 3
+    assert sum(row["action"] == "pay" for row in csv.DictReader(io.StringIO(show("--csv")))) == 22
+    activity = json.loads(ask(shared.instance.port, "GET", "/activity")[2])
+    assert [each.get("earlier_actions") for each in activity["signatures"]] == [None, 16, None]
+    assert sum(float(each["amount"]) for day in activity["days"] for each in day["totals"]) == pytest.approx(2.0002)
+    later = int(time.time()) + 1
+    wait_until("the next period begins", lambda: time.time() > later)
+    wallet.call("/sign", **payment(ETHER))
+    shown = show(time.strftime("--since %Y-%m-%dT%H:%M:%SZ", time.gmtime(later)))
+    assert "signed before" in shown and "Totals" not in shown
 
 
 def test_entries_are_filtered_by_time_wallet_caller_and_asset(day):
@@ -87,12 +121,7 @@ def test_a_note_has_at_most_256_bytes(day):
 def test_every_output_of_a_large_payment_is_in_the_log_and_a_new_gateway_continues_it(share, development_ceremony):
     shared, phrase = share(development_ceremony), "abandon " * 11 + "about"
     wallet = shared.members.caller(shared.instance, phrase=phrase, seed_phrase=phrase)
-    psbt = psbt_of(wallet, random.Random(1), [84])
-    transaction = psbt.tx
-    transaction.vout[:] = [TransactionOutput(1000, Script(b"\0\x14" + place.to_bytes(20))) for place in range(900)]
-    many = PSBT(transaction)
-    many.inputs = psbt.inputs
-    signed = wallet.call("/sign", chain="bitcoin", transaction=many.to_string())
+    signed = wallet.call("/sign", chain="bitcoin", transaction=with_outputs(wallet, 900).to_string())
     shared.instance.stop("gateway")
     shared.instance.start("gateway")
     shared.instance.wait(lambda: wallet.ask("/sign", payment())[0] == 200)
