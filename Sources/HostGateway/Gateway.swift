@@ -179,7 +179,7 @@ package enum Gateway {
                     isLoopbackOnly: settings.isLoopbackOnly,
                     allowedNames: settings.allowedNames
                 ),
-                pages: approvals.pages
+                pages: approvals.inbox.pages
             ),
             conventions: ConventionsConfiguration(
                 timeout: .milliseconds(settings.requestTimeout),

@@ -45,6 +45,18 @@ package struct InboxApprovals: Codable, Equatable, Sendable {
     }
 }
 
+/// The rules under which the text of a request was written.
+package struct RulesStamp: Codable, Equatable, Sendable {
+    package let version: UInt64
+    /// 16 bytes. Versions with the same digest write the same texts for this caller.
+    package let digest: [UInt8]
+
+    package init(version: UInt64, digest: [UInt8]) {
+        self.version = version
+        self.digest = digest
+    }
+}
+
 /// What the inbox needs to know of an operation that lacks approvals.
 package struct InboxRequest: Codable, Equatable, Sendable {
     /// The start of the text's SHA-256.
@@ -61,6 +73,8 @@ package struct InboxRequest: Codable, Equatable, Sendable {
     package let fromInbox: [String]
     /// Whether those were enough, but have paid for another transaction.
     package let wasUsed: Bool
+    /// nil from an enclave of an earlier release.
+    package var rules: RulesStamp?
 
     package init(
         identifier: [UInt8], key: [UInt8], text: [UInt8], approvers: [String], inBody: [String], fromInbox: [String],

@@ -95,6 +95,8 @@ package struct RulesStatus: Codable, Equatable, Sendable {
         package let run: [UInt8]
         /// The pages on which the passkeys in the rules were made.
         package let origins: [String]
+        /// The digest of each caller's ``RulesStamp``.
+        package var callerDigests: [[UInt8]]?
 
         package init(run: [UInt8], origins: [String]) {
             self.run = run

@@ -13,7 +13,7 @@ package struct InboxEntry: Equatable, Sendable {
         case approved
         case rejected
         case signed
-        /// Its run does not answer, or another entry has taken its place.
+        /// Its run does not answer, its rules have changed, or another entry has taken its place.
         case stale
     }
 
@@ -59,6 +59,8 @@ package struct InboxEntry: Equatable, Sendable {
     package var transaction: String?
     /// Set if approving may pay a second time.
     package var warning: String?
+    /// nil if an earlier release has made it.
+    package var rules: RulesStamp?
     /// Not stored: the gateway finds it out each time.
     package var isStale = false
 
@@ -68,6 +70,7 @@ package struct InboxEntry: Equatable, Sendable {
         text = try ApprovalText(request.text)
         askedAt = time
         approvers = request.approvers
+        rules = request.rules
     }
 
     /// The approvals that are not void.
@@ -111,6 +114,14 @@ extension InboxEntry {
         let signedAt = Field("signed_ms", Whole<Int64>(ApprovalText.times).optional, "When it was first signed.")
         let transaction = Field("transaction_id", Text(1...128).optional, "The id on the chain.")
         let warning = Field("warning", Text(1...512).optional, "Present if approving it may pay a second time.")
+        let rules = Field("rules", Object(StampKeys.keys).optional, "The rules under which its text was written.")
+    }
+
+    private struct StampKeys: FieldSet {
+        static let keys = StampKeys()
+
+        let version = Field("version", Whole<Int64>(1...1 << 53), "Their version.")
+        let digest = Field("digest", Digits(16), "Of their parts that concern this caller.")
     }
 
     private enum ApprovalKeys {
@@ -150,6 +161,9 @@ extension InboxEntry {
         signedAt = try body[keys.signedAt]
         transaction = try body[keys.transaction]
         warning = try body[keys.warning]
+        rules = try body[keys.rules].map { body throws(RequestError) in
+            try RulesStamp(version: UInt64(body[StampKeys.keys.version]), digest: body[StampKeys.keys.digest])
+        }
     }
 
     /// Writes its fields.
@@ -176,6 +190,12 @@ extension InboxEntry {
         object.write(keys.signedAt, signedAt)
         object.write(keys.transaction, transaction)
         object.write(keys.warning, warning)
+        if let rules {
+            object.write(keys.rules) { object in
+                object.write(StampKeys.keys.version, Int64(clamping: rules.version))
+                object.write(StampKeys.keys.digest, rules.digest)
+            }
+        }
     }
 
     /// As an object.

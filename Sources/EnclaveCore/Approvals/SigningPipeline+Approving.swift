@@ -91,6 +91,7 @@ extension SigningPipeline {
                 identifier: Array(SHA256.digest(bytes).prefix(16)), key: text.requestKey, text: bytes,
                 approvers: panel.people.map(\.name), inBody: panel.counted(byKey: open.inBody, byPasskey: []).byKey,
                 fromInbox: valid.map(\.name), wasUsed: wasUsed)
+            lack.request?.rules = try enclave.read { $0.holdings.rules }?.stamps[text.caller]
             throw lack
         }
         return Permission(approvers: counted.byKey, byPasskey: counted.byPasskey)

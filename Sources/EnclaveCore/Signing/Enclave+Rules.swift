@@ -18,11 +18,14 @@ import Wallets
 final class HeldRules: Sendable {
     let rules: SigningRules
     let approvals: [OperationApproval]
+    /// By the caller's name.
+    let stamps: [String: RulesStamp]
 
     /// Reads `document` and `approvals`. The approvals are not verified.
     init(_ body: JSONBody) throws {
         rules = try SigningRules(Array(body[RulesCalls.document].utf8), addresses: ChainAddresses())
         approvals = try body[RulesCalls.approvals.optional]?.map(OperationApproval.init) ?? []
+        stamps = rules.stamps
     }
 
     var members: [JSONMember] {
@@ -109,6 +112,7 @@ extension Enclave {
         if let rules, let keys = holdings.bootKeys {
             let origins = Set(rules.approvers.compactMap(\.passkey?.origin))
             result.approving = RulesStatus.Approving(run: keys.live.publicKey.run, origins: origins.sorted())
+            result.approving?.callerDigests = holdings.rules?.stamps.values.map(\.digest)
         }
         return result
     }

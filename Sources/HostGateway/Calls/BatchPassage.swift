@@ -20,11 +20,6 @@ struct BatchPassage: Sendable {
         var batch: BatchAnswer
         var approved: [Approved] = []
         var waiting: [(place: Int, call: WaitingCall)] = []
-
-        /// A signature voids the approvals of all other entries of its payment. So only one of them may be repeated.
-        func hasOtherEntry(forPaymentOf entry: InboxEntry) -> Bool {
-            approved.contains { $0.entry.payment == entry.payment && $0.entry.identifier != entry.identifier }
-        }
     }
 
     private static let forAnotherRun = RequestError(
@@ -97,7 +92,7 @@ struct BatchPassage: Sendable {
         for (place, part) in batch.parts.enumerated() {
             guard case .refused(let refusal) = part, let request = refusal.wanted?.request else { continue }
             let call = WaitingCall(refusal, request, in: passage.inbox, as: view, webhook: passage.webhook)
-            guard let entry = call.approved, !sorted.hasOtherEntry(forPaymentOf: entry) else {
+            guard let entry = call.claimApproved() else {
                 sorted.waiting.append((place, call))
                 continue
             }

@@ -67,7 +67,7 @@ struct WalletPassage: Sendable {
         guard let request else { return .outcome(.failure(missing.explain(Refusal(refusal, result.decision)))) }
         let view = await inbox.view(key: request.key, requestIdentifier: received.requestIdentifier)
         let waiting = WaitingCall(Refusal(refusal, result.decision), request, in: inbox, as: view, webhook: webhook)
-        if let entry = waiting.approved { return await step(with: entry, of: waiting, received, call) }
+        if let entry = waiting.claimApproved() { return await step(with: entry, of: waiting, received, call) }
         if lacksGrant, isInInbox, let step = await stepToGrant() { return step }
         return .outcome(.failure(missing.explain(await waiting.wait())))
     }

@@ -7,6 +7,8 @@ import Synchronization
 final class PinnedOrigins: Sendable {
     private let origins = Mutex<[String]>([])
 
+    var all: [String] { origins.withLock { $0 } }
+
     func replace(with new: [String]) { origins.withLock { $0 = new } }
 
     /// The page that sends a request; nil unless it is one of these.

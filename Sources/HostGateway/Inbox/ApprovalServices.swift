@@ -11,7 +11,6 @@ struct ApprovalServices: Sendable {
     let inbox: SharedInbox
     let webhook: Webhook?
     let watcher: EnclaveWatcher
-    let pages = PinnedOrigins()
     let routes: [Route]
     let services: [any Service]
 
@@ -22,11 +21,11 @@ struct ApprovalServices: Sendable {
         if file != nil, file?.inbox == nil {
             logger.warning("the inbox will not outlive this gateway, because no file can be made beside AUDIT_FILE")
         }
-        inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: peers, logger: logger)
         webhook = try settings.webhook.map { settings throws(FileProblem) in
             try Webhook(settings, on: group, registry: registry, logger: logger)
         }
-        watcher = EnclaveWatcher(enclave: enclave, webhook: webhook, pages: pages, hadKey: file?.last != nil)
+        inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: peers, webhook: webhook, logger: logger)
+        watcher = EnclaveWatcher(enclave: enclave, webhook: webhook, inbox: inbox, hadKey: file?.last != nil)
         routes =
             InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook).routes
             + ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)).routes

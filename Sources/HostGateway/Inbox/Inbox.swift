@@ -28,6 +28,7 @@ final class Inbox: Sendable {
     private let kept = Mutex<[Kept]>([])
     /// Those that answered at the last look; nil before it.
     private let runs = Mutex<Set<[UInt8]>?>(nil)
+    private let knownRules = Mutex(RulesInForce.unknown)
     private let now: @Sendable () -> Int64
 
     /// - Parameter now: milliseconds since 1970.
@@ -48,6 +49,12 @@ final class Inbox: Sendable {
 
     /// Takes note of the runs that answer. The entries of others make room, if none is left.
     func note(runs: Set<[UInt8]>) { self.runs.withLock { $0 = runs } }
+
+    /// The rules at the last look. The entries that they outdate make room first.
+    var rules: RulesInForce {
+        get { knownRules.withLock { $0 } }
+        set { knownRules.withLock { $0 = newValue } }
+    }
 
     /// Adds an entry, or what it knows beyond the one that is here.
     ///
@@ -73,7 +80,7 @@ final class Inbox: Sendable {
             let same = twins.first { $0.identifier == new.identifier }
             if let open = twins.first(where: \.isOpen) ?? same { return (open, false) }
             var new = new
-            new.warning = kept.map(\.entry).filter { $0.payment == new.payment }.warning
+            new.warning = kept.map(\.entry).filter { $0.payment == new.payment }.warning(runs: runs, rules: rules)
             return add(new, to: &kept) ? (new, true) : nil
         }
     }
@@ -93,6 +100,29 @@ final class Inbox: Sendable {
         }
     }
 
+    /// Lets only this entry of a payment go on to its first signature: the approvals of the others become void. That
+    /// cannot wait for the signature, because two requests can be with the enclave at once.
+    ///
+    /// - Returns: the entries that have changed; nil if another one has claimed the payment.
+    func claimPayment(for entry: InboxEntry) -> [InboxEntry]? {
+        withCurrent { kept in
+            guard let current = kept.first(where: { $0.entry.identifier == entry.identifier })?.entry,
+                !current.signatures.isEmpty
+            else { return nil }
+            guard current.signedAt == nil else { return [] }
+            var changed: [InboxEntry] = []
+            for place in kept.indices {
+                var other = kept[place].entry
+                guard other.payment == entry.payment, other.identifier != entry.identifier, other.isUndecided,
+                    !other.signatures.isEmpty
+                else { continue }
+                other.voidApprovals()
+                if Self.replace(at: place, by: other, in: &kept) { changed.append(other) }
+            }
+            return changed
+        }
+    }
+
     private func withCurrent<Value: Sendable>(_ work: (inout [Kept]) throws -> Value) rethrows -> Value {
         try kept.withLock { kept in
             let now = now()
@@ -101,13 +131,16 @@ final class Inbox: Sendable {
         }
     }
 
-    /// Decided entries make room, the oldest first, and then those whose run has ended. New entries leave a third of
-    /// the bytes for approvals, and one caller can fill only half, so that a stolen key blocks no other caller.
+    /// Outdated entries make room, the oldest first, then decided ones, and then those whose run has ended. New entries
+    /// leave a third of the bytes for approvals, and one caller can fill only half, so that a stolen key blocks no
+    /// other caller.
     private func add(_ entry: InboxEntry, to kept: inout [Kept]) -> Bool {
         var entry = entry
         entry.isStale = false
         var all = (kept + [Kept(entry)]).sorted { $0.entry.precedes($1.entry) }
         let runs = runs.withLock { $0 }
+        let rules = rules
+        func isOutdated(_ one: Kept) -> Bool { rules.outdate(one.entry) }
         func hasEnded(_ one: Kept) -> Bool {
             guard let run = one.entry.text.flexible?.run, let runs else { return false }
             return !runs.contains(run) && run != entry.text.flexible?.run
@@ -116,12 +149,19 @@ final class Inbox: Sendable {
             let byteCount = some.map(\.byteCount).reduce(0, +)
             return some.count <= Self.mostEntries / share && byteCount <= Self.mostBytes * 2 / 3 / share
         }
-        let ofCaller = all.filter { $0.entry.text.caller == entry.text.caller && $0.entry.isOpen && !hasEnded($0) }
-        guard fit(ofCaller, in: 2) else { return false }
+        func isOfCaller(_ one: Kept) -> Bool {
+            one.entry.text.caller == entry.text.caller && one.entry.isOpen && !hasEnded(one)
+        }
+        // An outdated entry can open again, so it counts for its caller until it leaves.
+        while !fit(all.filter(isOfCaller), in: 2) {
+            guard let spare = all.firstIndex(where: { isOfCaller($0) && isOutdated($0) }) else { return false }
+            all.remove(at: spare)
+        }
         while !fit(all, in: 1) {
-            guard let spare = all.firstIndex(where: { !$0.entry.isOpen }) ?? all.firstIndex(where: hasEnded) else {
-                return false
-            }
+            let spares = [
+                all.firstIndex(where: isOutdated), all.firstIndex { !$0.entry.isOpen }, all.firstIndex(where: hasEnded),
+            ]
+            guard let spare = spares.compactMap(\.self).first else { return false }
             all.remove(at: spare)
         }
         kept = all
@@ -135,79 +175,5 @@ final class Inbox: Sendable {
         }
         kept[place] = new
         return true
-    }
-}
-
-/// What tells one payment from others, whatever its note, its rule and its order.
-struct Payment: Equatable, Sendable {
-    let caller: String?
-    /// Of its fixed bytes.
-    let hash: [UInt8]?
-    /// The id in `flexible`.
-    let identifier: String?
-}
-
-extension InboxEntry {
-    var payment: Payment { Payment(caller: text.caller, hash: text.hash, identifier: text.flexible?.identifier) }
-
-    /// Whether it can still lead to its first signature.
-    var isOpen: Bool { state == .waiting || state == .approved }
-
-    fileprivate func precedes(_ other: InboxEntry) -> Bool {
-        askedAt == other.askedAt ? identifier.lexicographicallyPrecedes(other.identifier) : askedAt < other.askedAt
-    }
-
-    /// Takes a person's approval in place of their earlier one.
-    mutating func add(_ approval: Approval) {
-        guard let place = approvals.firstIndex(where: { $0.signature.name == approval.signature.name }) else {
-            approvals = (approvals + [approval]).sorted { $0.signature.name < $1.signature.name }
-            return
-        }
-        let earlier = approvals[place]
-        if earlier.time == approval.time, earlier.signature == approval.signature {
-            approvals[place].isVoid = earlier.isVoid || approval.isVoid
-        } else if approval.time > earlier.time {
-            approvals[place] = approval
-        }
-    }
-
-    fileprivate func merged(with other: InboxEntry) -> InboxEntry {
-        var merged = self
-        for approval in other.approvals { merged.add(approval) }
-        merged.rejection = [rejection, other.rejection].compactMap(\.self).min { $0.time < $1.time }
-        merged.signedAt = [signedAt, other.signedAt].compactMap(\.self).min()
-        merged.transaction = transaction ?? other.transaction
-        return merged
-    }
-}
-
-extension [InboxEntry] {
-    /// Marks the entries that cannot lead to a signature, or need not. Two gateways can each make an entry for one
-    /// request at the same moment; then the older one counts.
-    ///
-    /// - Parameter runs: those that answer.
-    func markingStale(runs: Set<[UInt8]>) -> [InboxEntry] {
-        var taken: Set<[UInt8]> = []
-        return map { entry in
-            var entry = entry
-            let hasRun = entry.text.flexible.map { runs.contains($0.run) } ?? true
-            let isDecided = contains { twin in
-                guard twin.key == entry.key, twin.identifier != entry.identifier else { return false }
-                return twin.signedAt ?? twin.rejection?.time ?? .min > entry.askedAt
-            }
-            entry.isStale = !hasRun || entry.signedAt == nil && (isDecided || taken.contains(entry.key))
-            if entry.isOpen { taken.insert(entry.key) }
-            return entry
-        }
-    }
-
-    /// What the approvers of a further entry must know of these.
-    fileprivate var warning: String? {
-        let risk = "Approving it pays again, unless the first one and all its replacements can never be mined."
-        if let signed = last(where: { $0.signedAt != nil && $0.text.flexible != nil }) {
-            return "This payment was signed before\(signed.transaction.map { ", as \($0)" } ?? ""). \(risk)"
-        }
-        guard contains(where: { $0.text.flexible != nil && $0.count() >= $0.text.needed }) else { return nil }
-        return "This payment was approved before, for a run that does not answer and may have signed it. \(risk)"
     }
 }

@@ -108,8 +108,9 @@ extension InboxEntry {
         case .stale:
             throw RequestError(
                 .requestClosed,
-                message: "The run of this request does not answer, or another entry has taken its place.",
-                hint: "the caller must ask again; then approve the new entry")
+                message: "This request is stale: its rules have changed, its run does not answer, or another entry "
+                    + "has taken its place.",
+                hint: "the caller must ask again; then approve what renclave inbox lists")
         }
     }
 }

@@ -26,22 +26,43 @@ final class SharedInbox: ServiceLifecycle.Service {
     private static let identifier = "inbox"
 
     let own: Inbox
+    /// They are in the file too, so that a hosted console can learn that the enclave is locked.
+    let pages = PinnedOrigins()
+    let webhook: Webhook?
+    let recent = Mutex(RecentSignatures())
     private let peers: Peers?
     private let enclave: any JoiningEnclave
     private let file: InboxFile?
     private let logger: Logger
-    private let saved = Mutex<[InboxEntry]?>(nil)
+    private let saved = Mutex<InboxFile.Content?>(nil)
+    /// Ends when the enclave is first seen with rules.
+    private let firstRules = AsyncStream.makeStream(of: Void.self)
     private let disk = NIOThreadPool(numberOfThreads: 1)
     private let later = AsyncStream.makeStream(
         of: InboxEntry.self, bufferingPolicy: .bufferingNewest(Inbox.mostEntries))
 
-    init(file: InboxFile?, enclave: any JoiningEnclave, peers: Peers?, logger: Logger) {
-        own = Inbox(file?.entries ?? [])
+    init(file: InboxFile?, enclave: any JoiningEnclave, peers: Peers?, webhook: Webhook?, logger: Logger) {
+        own = Inbox(file?.content.entries ?? [])
+        pages.replace(with: file?.content.origins ?? [])
+        self.webhook = webhook
         self.file = file
         self.enclave = enclave
         self.peers = peers
         self.logger = logger
         if file != nil { disk.start() }
+    }
+
+    /// Whether a peer can have an entry that this gateway lacks.
+    var canMissEntries: Bool { peers != nil }
+
+    /// Takes note of the enclave's rules. While it has none, the last ones count.
+    func note(_ status: RulesStatus?) async {
+        guard let version = status?.version, let approving = status?.approving else { return }
+        own.rules = approving.callerDigests.map { RulesInForce(version: version, callerDigests: Set($0)) } ?? .unknown
+        firstRules.continuation.finish()
+        guard pages.all != approving.origins else { return }
+        pages.replace(with: approving.origins)
+        await save()
     }
 
     /// - Parameters:
@@ -50,24 +71,45 @@ final class SharedInbox: ServiceLifecycle.Service {
     func view(key: [UInt8]? = nil, asksPeers: Bool = true, requestIdentifier: String) async -> View {
         let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: requestIdentifier)
         var view = View(entries: [], ownRun: info?.rules?.approving?.run)
-        let query = key.map { "key=\(Hex.encode($0))" } ?? ""
+        await note(info?.rules)
+        let open = own.entries { (key == nil || $0.key == key) && $0.isOpen }
         let copies = await (asksPeers ? peers : nil)?.collect(requestIdentifier: requestIdentifier) { peer in
-            try? PeerCopy(await peer.ask(InboxCalls.list, query: query[...]), from: peer.endpoint)
+            try? await PeerCopy(from: peer, key: key).completed(with: open, at: peer, key: key)
         }
         for copy in copies ?? [] {
             if let run = copy.run { view.peerRuns[run] = copy.peer }
         }
         if asksPeers { own.note(runs: view.runs) }
-        let news = (copies ?? []).flatMap(\.entries).count { own.merge($0) }
+        let news = (copies ?? []).flatMap(\.entries).count { merge($0) }
         if news > 0 { await save() }
-        view.entries = own.entries { key == nil || $0.key == key }.markingStale(runs: view.runs)
+        view.entries = own.entries { key == nil || $0.key == key }.markingStale(runs: view.runs, rules: own.rules)
         return view
+    }
+
+    /// Opens the outdated entries of a request again, because the rules of this stamp have written the same text.
+    func renew(_ entries: [InboxEntry], under stamp: RulesStamp?, runs: Set<[UInt8]>) -> [InboxEntry] {
+        let rules = own.rules
+        var renewed: Set<[UInt8]> = []
+        let all = entries.map { entry in
+            guard rules.outdate(entry), let changed = own.change(entry.identifier, { $0.renew(stamp) }) else {
+                return entry
+            }
+            if changed.before != changed.after { renewed.insert(entry.identifier) }
+            return changed.after
+        }.markingStale(runs: runs, rules: rules)
+        for entry in all where renewed.contains(entry.identifier) {
+            publishLater(entry)
+            if entry.state == .waiting { webhook?.send(.waiting(entry)) }
+        }
+        return all
     }
 
     /// How many requests wait for people. It asks no peer, so it counts those of a run that has ended, but each only
     /// once.
     var waitingCount: Int {
-        Dictionary(grouping: own.entries, by: \.key).values.count { $0.last?.state == .waiting }
+        let rules = own.rules
+        let current = own.entries { !rules.outdate($0) }
+        return Dictionary(grouping: current, by: \.key).values.count { $0.last?.state == .waiting }
     }
 
     /// Returns when a changed entry is on the disk, and with all peers that answer.
@@ -90,7 +132,7 @@ final class SharedInbox: ServiceLifecycle.Service {
 
     /// Takes a peer's copy.
     func take(_ entry: InboxEntry) async {
-        if own.merge(entry) { await save() }
+        if merge(entry) { await save() }
     }
 
     private func save() async {
@@ -98,10 +140,10 @@ final class SharedInbox: ServiceLifecycle.Service {
         do {
             try await disk.runIfActive { [self] in
                 // One write serves all who have waited for it.
-                let entries = own.entries
-                guard saved.withLock({ $0 }) != entries else { return }
-                try file.write(entries)
-                saved.withLock { $0 = entries }
+                let content = InboxFile.Content(entries: own.entries, origins: pages.all)
+                guard saved.withLock({ $0 }) != content else { return }
+                try file.write(content)
+                saved.withLock { $0 = content }
             }
         } catch {
             logger.error("\(error)")
@@ -109,12 +151,29 @@ final class SharedInbox: ServiceLifecycle.Service {
     }
 
     func run() async {
+        if let damage = file?.damage {
+            logger.log(level: damage == .allCopies ? .error : .warning, "\(damage.sentence)")
+            await save()
+        }
+        async let resumed: Void = cancelWhenGracefulShutdown { await self.resume() }
         await withGracefulShutdownHandler {
             for await entry in later.stream { await publish(entry) }
         } onGracefulShutdown: {
             self.later.continuation.finish()
         }
+        await resumed
         try? await disk.shutdownGracefully()
+    }
+
+    /// Catches up with the peers, and tells again of the requests that waited before the start: a stop drops the events
+    /// that the webhook has not taken. No one can approve without rules, so it waits for them.
+    private func resume() async {
+        for await _ in firstRules.stream {}
+        guard !Task.isCancelled, peers != nil || webhook != nil else { return }
+        let earlier = Set(file?.content.entries.map(\.identifier) ?? [])
+        for entry in await view(requestIdentifier: Self.identifier).entries {
+            if entry.state == .waiting, earlier.contains(entry.identifier) { webhook?.send(.waiting(entry)) }
+        }
     }
 }
 
@@ -124,10 +183,25 @@ private struct PeerCopy: Sendable {
     let run: [UInt8]?
     let entries: [InboxEntry]
 
-    init(_ answer: [UInt8], from peer: PeerEndpoint) throws {
-        let body = try JSONBody(answer: answer, InboxCalls.list)
-        self.peer = peer
+    /// - Parameter key: of the entries that matter; nil for all.
+    init(from client: PeerClient, key: [UInt8]?) async throws {
+        let query = key.map { "key=\(Hex.encode($0))" } ?? ""
+        let body = try JSONBody(answer: await client.ask(InboxCalls.list, query: query[...]), InboxCalls.list)
+        peer = client.endpoint
         run = try body[InboxCalls.run]
         entries = try body[InboxCalls.entries].prefix(Inbox.mostEntries).compactMap { try? InboxEntry($0) }
+    }
+
+    /// The peer's answer after it has got the open entries that it lacks. Only it knows whether it has signed them.
+    func completed(with open: [InboxEntry], at client: PeerClient, key: [UInt8]?) async -> PeerCopy {
+        let known = Set(entries.map(\.identifier))
+        let missing = open.filter { !known.contains($0.identifier) }
+        guard !missing.isEmpty else { return self }
+        do {
+            for entry in missing { _ = try await client.ask(InboxCalls.copy, body: entry.json) }
+            return try await PeerCopy(from: client, key: key)
+        } catch {
+            return self
+        }
     }
 }

@@ -26,6 +26,7 @@ struct WaitingCall: Sendable {
     ) {
         var view = view
         view.entries.removeAll { $0.key != request.key }
+        view.entries = inbox.renew(view.entries, under: request.rules, runs: view.runs)
         self.refusal = refusal
         self.request = request
         self.view = view
@@ -33,12 +34,17 @@ struct WaitingCall: Sendable {
         self.webhook = webhook
     }
 
-    /// The newest entry whose approvals are enough.
-    var approved: InboxEntry? {
-        view.entries.last { entry in
+    /// The newest entry whose approvals are enough. If this instance is to sign it, no other entry of its payment can
+    /// be signed beside it.
+    func claimApproved() -> InboxEntry? {
+        let approved = view.entries.last { entry in
             !entry.isStale && entry.rejection == nil && !entry.signatures.isEmpty
                 && entry.count(with: request.inBody) >= entry.text.needed
         }
+        guard let approved, peer(for: approved) == nil else { return approved }
+        guard let others = inbox.own.claimPayment(for: approved) else { return nil }
+        for other in others { inbox.publishLater(other) }
+        return approved
     }
 
     /// The peer whose run must sign an entry; nil if this instance can.
@@ -91,33 +97,6 @@ struct WaitingCall: Sendable {
             unpublished.append(entry)
         }
         return refusal.waiting(in: entry, given: entry.count(with: request.inBody))
-    }
-}
-
-extension SharedInbox {
-    /// Closes the entries of a payment that is signed: with the approvals of one of them, with files, or under a budget
-    /// that has enough again. Approvals that it has not used up become void, or they could pay a second time.
-    ///
-    /// - Parameter used: the entry whose approvals it had.
-    /// - Returns: the entry, if this is its first signature.
-    func noteSignature(_ answer: [UInt8], _ decision: Decision, used: [UInt8]?) -> InboxEntry? {
-        let payment = Payment(
-            caller: decision.caller, hash: decision.fixedHash ?? decision.operation, identifier: decision.flexibleID)
-        var first: InboxEntry?
-        for entry in own.entries(where: { $0.identifier == used || $0.payment == payment && $0.isOpen }) {
-            let body = try? JSONBody(answer: answer, WalletRequest.Call.sign.declaration)
-            let changed = own.change(entry.identifier) { entry in
-                entry.signedAt = entry.signedAt ?? own.time
-                entry.transaction = entry.transaction ?? (try? body?[WalletCalls.answer.transactionID])
-                for place in entry.approvals.indices where entry.identifier != used {
-                    entry.approvals[place].isVoid = true
-                }
-            }
-            guard let changed, changed.before != changed.after else { continue }
-            publishLater(changed.after)
-            first = first ?? changed.after
-        }
-        return first
     }
 }
 

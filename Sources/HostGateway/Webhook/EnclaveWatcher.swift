@@ -6,8 +6,8 @@ import Protocol
 import ServiceLifecycle
 import Synchronization
 
-/// Looks at the enclave once a second. It tells the webhook what has changed, and keeps the origins of passkeys
-/// current.
+/// Looks at the enclave once a second. It tells the webhook what has changed, and the inbox which rules are in
+/// force.
 final class EnclaveWatcher: ServiceLifecycle.Service {
     private struct Seen {
         /// The enclave that had the key; empty if only the audit log tells of it.
@@ -17,14 +17,14 @@ final class EnclaveWatcher: ServiceLifecycle.Service {
 
     private let enclave: any JoiningEnclave
     private let webhook: Webhook?
-    private let pages: PinnedOrigins
+    private let inbox: SharedInbox
     private let seen: Mutex<Seen>
 
     /// - Parameter hadKey: whether an enclave had the key before this gateway started.
-    init(enclave: any JoiningEnclave, webhook: Webhook?, pages: PinnedOrigins, hadKey: Bool) {
+    init(enclave: any JoiningEnclave, webhook: Webhook?, inbox: SharedInbox, hadKey: Bool) {
         self.enclave = enclave
         self.webhook = webhook
-        self.pages = pages
+        self.inbox = inbox
         seen = Mutex(Seen(withKey: hadKey ? [] : nil))
     }
 
@@ -36,7 +36,7 @@ final class EnclaveWatcher: ServiceLifecycle.Service {
 
     func look() async {
         let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: "watcher")
-        if let origins = info?.rules?.approving?.origins { pages.replace(with: origins) }
+        await inbox.note(info?.rules)
         guard let webhook, !Task.isCancelled else { return }
         if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }

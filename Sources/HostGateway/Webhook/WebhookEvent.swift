@@ -11,7 +11,7 @@ struct WebhookEvent: Sendable {
 
     let type: String
     /// The same for each attempt.
-    let identifier: String
+    private(set) var identifier: String
     let body: [UInt8]
 
     private init(_ type: String, lines: [String], data: KeyValuePairs<String, JSONValue?>) {
@@ -39,7 +39,7 @@ struct WebhookEvent: Sendable {
                 }
             text.append(isInert && scalar.isVisible ? scalar : "·")
         }
-        return String(text)
+        return String(text) + (scalars.count < line.unicodeScalars.count ? " (CUT)" : "")
     }
 }
 
@@ -49,10 +49,13 @@ extension WebhookEvent {
     static func waiting(_ entry: InboxEntry) -> WebhookEvent {
         let (text, until) = (entry.text, Moment(milliseconds: entry.text.validUntil).text)
         let needed = text.needed == 1 ? "1 approval" : "\(text.needed) approvals"
-        return WebhookEvent(
+        var event = WebhookEvent(
             "approval.waiting", entry, "\(text.caller) needs \(needed) by \(until), under the rule \"\(text.rule)\".",
             end: [entry.warning, "To approve: renclave inbox approve \(Hex.encode(entry.identifier))"].compactMap(
                 \.self))
+        // Each start of a gateway tells it again. By this id, a receiver can drop the repeats.
+        event.identifier = "msg_\(Hex.encode(entry.identifier))" + (entry.rules.map { "v\($0.version)" } ?? "")
+        return event
     }
 
     static func approved(_ entry: InboxEntry) -> WebhookEvent {

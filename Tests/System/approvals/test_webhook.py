@@ -113,6 +113,24 @@ def test_an_event_is_repeated_with_its_id_and_the_log_does_not_have_the_url(offi
     assert "the status 500" in log and "secret-path" not in log
 
 
+def test_a_request_that_still_waits_is_told_again_after_a_restart_with_the_same_id(office, receiver):
+    office.load()
+    receiver.statuses = [500] * 1000
+    office.inbox.reject(office.ask(office.payment()), office.dora, "no")
+    waiting = office.ask(office.payment(flexible=True))
+
+    def identifiers():
+        return {identifier for identifier, kind in receiver.attempts if kind == "approval.waiting"}
+
+    wait_until("both have been tried", lambda: len(identifiers()) == 2)
+    office.instance.kill("gateway")
+    with Receiver().running() as second:
+        office.instance.settings["WEBHOOK_URL"] = f"{second.url}/hooks/secret-path?a=1"
+        office.instance.start("gateway")
+        assert second.take("approval.waiting")["data"]["request"] == waiting
+        assert second.taken & identifiers()
+
+
 def test_a_receiver_that_hangs_delays_no_signature_and_the_queue_is_bounded(office, receiver):
     office.load(Office.RULE | {"approvals": 1})
     receiver.is_open.clear()

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+import TextFormats
+
+/// What tells one payment from others, whatever its note, its rule and its order.
+struct Payment: Equatable, Sendable {
+    let caller: String?
+    /// Of its fixed bytes.
+    let hash: [UInt8]?
+    /// The id in `flexible`.
+    let identifier: String?
+}
+
+/// What the inbox knows of its enclave's rules.
+struct RulesInForce: Sendable {
+    /// They outdate nothing.
+    static let unknown = RulesInForce(version: 0, callerDigests: [])
+
+    let version: UInt64
+    let callerDigests: Set<[UInt8]>
+
+    /// Whether they may write another text for an entry's request, or refuse it. A peer can have newer rules.
+    func outdate(_ entry: InboxEntry) -> Bool {
+        guard entry.isUndecided, let stamp = entry.rules else { return false }
+        return stamp.version < version && !callerDigests.contains(stamp.digest)
+    }
+}
+
+extension InboxEntry {
+    var payment: Payment { Payment(caller: text.caller, hash: text.hash, identifier: text.flexible?.identifier) }
+
+    /// Whether it can still lead to its first signature.
+    var isOpen: Bool { state == .waiting || state == .approved }
+
+    /// Whether it is neither signed nor rejected. A stale entry can open again.
+    var isUndecided: Bool { signedAt == nil && rejection == nil }
+
+    /// Records the first signature of its payment.
+    mutating func noteSignature(at time: Int64, transaction identifier: String?) {
+        signedAt = signedAt ?? time
+        transaction = transaction ?? identifier
+    }
+
+    mutating func voidApprovals() {
+        for place in approvals.indices { approvals[place].isVoid = true }
+    }
+
+    /// Takes the stamp of newer rules that write the same text.
+    mutating func renew(_ stamp: RulesStamp?) {
+        guard let stamp, rules.map({ $0.version < stamp.version }) ?? true else { return }
+        rules = stamp
+    }
+
+    func precedes(_ other: InboxEntry) -> Bool {
+        askedAt == other.askedAt ? identifier.lexicographicallyPrecedes(other.identifier) : askedAt < other.askedAt
+    }
+
+    /// Takes a person's approval in place of their earlier one.
+    mutating func add(_ approval: Approval) {
+        guard let place = approvals.firstIndex(where: { $0.signature.name == approval.signature.name }) else {
+            approvals = (approvals + [approval]).sorted { $0.signature.name < $1.signature.name }
+            return
+        }
+        let earlier = approvals[place]
+        if earlier.time == approval.time, earlier.signature == approval.signature {
+            approvals[place].isVoid = earlier.isVoid || approval.isVoid
+        } else if approval.time > earlier.time {
+            approvals[place] = approval
+        }
+    }
+
+    func merged(with other: InboxEntry) -> InboxEntry {
+        var merged = self
+        for approval in other.approvals { merged.add(approval) }
+        merged.rejection = [rejection, other.rejection].compactMap(\.self).min { $0.time < $1.time }
+        merged.signedAt = [signedAt, other.signedAt].compactMap(\.self).min()
+        merged.transaction = transaction ?? other.transaction
+        merged.renew(other.rules)
+        return merged
+    }
+}
+
+extension [InboxEntry] {
+    /// Marks the entries that cannot lead to a signature, or need not. Two gateways can each make an entry for one
+    /// request at the same moment; then the older one counts.
+    ///
+    /// - Parameter runs: those that answer.
+    func markingStale(runs: Set<[UInt8]>, rules: RulesInForce = .unknown) -> [InboxEntry] {
+        var taken: Set<[UInt8]> = []
+        return map { entry in
+            var entry = entry
+            let hasRun = entry.text.flexible.map { runs.contains($0.run) } ?? true
+            let isDecided = contains { twin in
+                guard twin.key == entry.key, twin.identifier != entry.identifier else { return false }
+                return twin.signedAt ?? twin.rejection?.time ?? .min > entry.askedAt
+            }
+            let isReplaced = entry.signedAt == nil && (isDecided || taken.contains(entry.key))
+            entry.isStale = !hasRun || isReplaced || rules.outdate(entry)
+            if entry.isOpen { taken.insert(entry.key) }
+            return entry
+        }
+    }
+
+    /// What the approvers of a further entry must know of these entries of its payment. Without `flexible`, all give
+    /// the same transaction.
+    func warning(runs: Set<[UInt8]>, rules: RulesInForce) -> String? {
+        let entries = filter { $0.text.flexible != nil }.markingStale(runs: runs, rules: rules)
+        let risk = "Approving it pays again, unless the first one and all its replacements can never be mined."
+        if let signed = entries.last(where: { $0.signedAt != nil }) {
+            return "This payment was signed before\(signed.transaction.map { ", as \($0)" } ?? ""). \(risk)"
+        }
+        let approved = entries.filter { $0.count() >= $0.text.needed }
+        if !runs.isSuperset(of: approved.compactMap(\.text.flexible?.run)) {
+            return "This payment was approved before, for a run that does not answer and may have signed it. \(risk)"
+        }
+        guard let other = approved.last ?? entries.last(where: \.isOpen) else { return nil }
+        let progress = approved.isEmpty ? "already waits" : "was approved before,"
+        return "This payment \(progress) as the request \(Hex.encode(other.identifier)). Approving both can pay twice."
+    }
+}
