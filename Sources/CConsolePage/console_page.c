@@ -24,6 +24,7 @@ static const unsigned char script[] = {
 #embed "Page/inbox.js" suffix(,)
 #embed "Page/activity.js" suffix(,)
 #embed "Page/overview.js" suffix(,)
+#embed "Page/banners.js" suffix(,)
 #embed "Page/register.js" suffix(,)
 #embed "Page/main.js" suffix(,)
     0};

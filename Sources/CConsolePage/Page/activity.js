@@ -5,6 +5,7 @@
 
 const DAY_MS = 86_400_000;
 const CHART_DAYS = 14;
+const SHOWN_ACTIONS = 3;
 // No symbol is empty, so this stands for the number of signatures.
 const COUNT = "";
 
@@ -42,10 +43,10 @@ function bars(days, symbol) {
 }
 
 function dayTable(days) {
-  const heads = ["Day (UTC)", "Signatures", "Paid"].map((head) => el("th", { scope: "col" }, head));
+  const heads = ["Day (UTC)", "Signatures", "Signed"].map((head) => el("th", { scope: "col" }, head));
   const rows = [...days].reverse().map(([day, figures]) => {
-    const paid = [...figures].filter(([symbol]) => symbol).map(([symbol, amount]) => `${figure(amount)} ${symbol}`);
-    return el("tr", el("th", { scope: "row" }, day), el("td", figure(figures.get(COUNT) ?? 0)), el("td", listed(paid)));
+    const sums = [...figures].filter(([symbol]) => symbol).map(([symbol, amount]) => `${figure(amount)} ${symbol}`);
+    return el("tr", el("th", { scope: "row" }, day), el("td", figure(figures.get(COUNT) ?? 0)), el("td", listed(sums)));
   });
   return el("details.details", el("summary", "As a table"), el("table", el("thead", el("tr", heads)),
     el("tbody", rows)));
@@ -82,21 +83,23 @@ function amountOf({ amount, decimals, symbol, asset }) {
 
 function actionLine(action) {
   const [verb, name, to] = [asText(action.action), asText(action.name), asText(action.owner ?? action.to)];
-  const what = verb === "call" ? asText(action.method) : amountOf(action);
+  const what = verb === "call" ? asText(action.method ?? action.selector) : amountOf(action);
   return el("p", el("strong", verb.charAt(0).toUpperCase() + verb.slice(1), " ", foreign(what)),
-    to && [verb === "call" ? " of " : " to ", name && [foreign(name), " "], el("code", to)]);
+    to && [verb === "call" ? " of " : " to ", name && [foreign(name), " "], el("code", to)],
+    verb === "call" && amountOf(action) && [", with ", foreign(amountOf(action))]);
 }
 
 function signatureRow(entry) {
   const intent = asObject(entry.intent);
   const [actions, transaction] = [asObjects(intent.actions), asText(entry.transaction_id)];
   const origin = [asText(entry.caller), asText(entry.rule) && `rule “${asText(entry.rule)}”`, asText(intent.chain)];
+  const further = Math.max(0, actions.length - SHOWN_ACTIONS) + (asNumber(entry.earlier_actions) ?? 0);
   return el("li.signature", el("p.muted", moment(entry.time_ms)), el("div",
-    actions.length ? actions.slice(0, 3).map(actionLine) : el("p", foreign(asText(entry.text))),
-    actions.length > 3 && el("p.muted", `and ${counted(actions.length - 3, "further action")}`),
+    actions.length ? actions.slice(0, SHOWN_ACTIONS).map(actionLine) : el("p", foreign(asText(entry.text))),
+    further > 0 && el("p.muted", `and ${counted(further, "further action")}: see `, el("code", "renclave audit show")),
     el("p.muted", origin.filter(Boolean).map((part, place) => [place > 0 && " · ", foreign(part)])),
     asText(entry.note) && el("p.muted", "The caller’s note: “", foreign(asText(entry.note)), "”"),
-    transaction && el("p.muted.line", el("code", transaction))));
+    transaction && el("p.muted", el("code", transaction))));
 }
 
 function showActivity(activity) {
@@ -108,6 +111,8 @@ function showActivity(activity) {
     unchecked("Totals are rounded. Check with `renclave audit verify`."),
     asNumber(activity.since_ms) && el("p.notice", `Signatures before ${moment(activity.since_ms)} are not counted.`),
     el("section", el("h2", "By day"), chart(days)),
-    el("section", el("h2", "Recent signatures"), el("ol.card.rows", signatures.map(signatureRow))),
+    el("section", el("h2", "Recent signatures"),
+      el("p.source", "The log keeps no texts or data; the caller’s request has them."),
+      el("ol.card.rows", signatures.map(signatureRow))),
   ];
 }

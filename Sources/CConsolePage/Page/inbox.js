@@ -25,8 +25,8 @@ function readProgress(entry) {
   };
 }
 
-async function loadInbox() {
-  const [inbox, overview] = await Promise.all([call("/inbox"), call("/overview").catch(() => null)]);
+async function loadInbox(comingOverview) {
+  const [inbox, overview] = await Promise.all([call("/inbox"), comingOverview.catch(() => null)]);
   if (!Array.isArray(inbox.requests)) throw new Failure("The console cannot read the gateway’s inbox.");
   const [entries, all] = [new Map(), asObjects(inbox.requests)];
   for (const entry of all) {
@@ -53,7 +53,7 @@ function progressOf({ approval, state, approvers, approvals, rejection, transact
       rejection && row("Rejected by", foreign(rejection.name), ": “", foreign(rejection.reason), "”"),
       transaction && row("Transaction", el("code", transaction))),
     state === "approved" && el("p.muted", "The caller gets its signature when it asks again."),
-    state === "stale" && el("p.muted", "The caller must ask again. Then approve the new request."),
+    state === "stale" && el("p.muted", "The caller must ask again. Then approve the request that waits."),
   ];
 }
 
@@ -65,7 +65,7 @@ function whoCanApprove({ approval, approvers, approvals }, people) {
   if (approvals.filter((each) => each.isByPasskey).length >= approval.passkeys) {
     return no(`This rule counts only ${counted(approval.passkeys, "passkey")}, so no further one counts.`, command);
   }
-  if (!people) return no("The gateway does not tell who has a passkey. Refresh in a moment.");
+  if (!people) return no("The gateway does not tell who has a passkey. Its enclave may be locked.");
   const signers = people.filter(({ name }) => approvers.includes(name) && !approvals.some((by) => by.name === name));
   return signers.length ? { signers } : no("No one who can still approve has a passkey for this page.", command);
 }

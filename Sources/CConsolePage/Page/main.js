@@ -4,6 +4,7 @@
 // The views, and when they change.
 
 const POLL_MS = 10_000;
+// `load` gets the promise of the overview, which the banners need in every view.
 const VIEWS = {
   inbox: { title: "Inbox", load: loadInbox, show: showInbox },
   activity: { title: "Activity", load: () => call("/activity"), show: showActivity },
@@ -12,8 +13,8 @@ const VIEWS = {
     title: "Budgets", load: () => call("/budgets"), show: showBudgets,
     content: (answer) => el("div", showBudgets(answer)).textContent,
   },
-  instances: { title: "Instances", load: () => call("/overview"), show: showInstances },
-  rules: { title: "Rules", load: () => call("/overview"), show: showRules },
+  instances: { title: "Instances", load: (overview) => overview, show: showInstances },
+  rules: { title: "Rules", load: (overview) => overview, show: showRules },
   passkey: { title: "Passkey", show: showRegistration },
 };
 
@@ -25,8 +26,10 @@ let shown = null;
 // Only the answer to the last question is used.
 let turn = 0;
 let isAsking = false;
+// Those of the last answer. They appear together with its view, because they move it.
+let banners = [];
 
-const contentOf = (answer) => (view.content ?? JSON.stringify)(answer);
+const contentOf = (answer) => (view.content ?? JSON.stringify)(answer) + JSON.stringify(banners);
 
 // The button has a fixed size, so that its words move nothing.
 function offer(label, tone = "", spoken = "") {
@@ -37,6 +40,7 @@ function offer(label, tone = "", spoken = "") {
 
 function present(answer) {
   const hadFocus = area.contains(document.activeElement);
+  showBanners(banners);
   fill(area, view.show(answer));
   shown = contentOf(answer);
   offer("Refresh");
@@ -46,6 +50,7 @@ function present(answer) {
 function presentFailure(error) {
   shown = null;
   offer("Refresh");
+  showBanners(banners);
   fill(area, needsToken(error) ? tokenForm(() => update("asked"))
     : el("div.card.empty", { role: "alert" }, el("h2", "This view is not available"), el("p", sentence(error))));
   area.querySelector("input")?.focus();
@@ -70,7 +75,11 @@ async function update(cause) {
   isAsking = true;
   if (cause === "asked") area.setAttribute("aria-busy", "true");
   try {
-    const answer = await view.load();
+    const overview = call("/overview");
+    const noted = overview.then(bannersOf, () => []).then((found) => {
+      if (own === turn) banners = found;
+    });
+    const answer = await view.load(overview).finally(() => noted);
     if (own !== turn) return;
     if (cause === "asked") present(answer);
     else presentUnasked(answer, cause);

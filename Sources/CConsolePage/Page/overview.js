@@ -71,7 +71,7 @@ function showRules(overview) {
   const words = asObjects(asObject(overview.rules).words, 16_384);
   const lines = paragraphs(words.map((line) => ({ label: asText(line.label), text: asText(line.text) })));
   const source = unchecked("Check with `renclave rules show`.");
-  if (!overview.rules) return [source, empty("The enclave is locked", "It has rules only while it has its key.")];
+  if (!overview.rules) return [source, empty("The enclave is locked", "Members run `renclave unlock`.")];
   if (!lines.length) return [source, empty("No rules", "Members write some with `renclave rules new`.")];
   const [rules, groups] = [[], new Map()];
   for (const { label, texts } of lines) {

@@ -37,7 +37,10 @@ function showRegistration() {
     member.value = suggested = people.find((person) => person.name === name.value.trim())?.member ?? "";
   };
   name.addEventListener("input", suggest);
-  call("/overview").then((overview) => (people = readPeople(overview))).then(suggest, () => {});
+  call("/overview").then((overview) => {
+    people = readPeople(overview);
+    if (name.isConnected) showBanners(bannersOf(overview));
+  }).then(suggest, () => {});
   const register = async () => {
     const [person, fingerprint] = [name.value.trim(), member.value.trim().toLowerCase()];
     fill(problem);

@@ -58,8 +58,10 @@ function form(submit, ...children) {
   return el("form", { submit: send }, children);
 }
 
+const shortened = (text, most) => (text.length > most ? `${text.slice(0, most)} [CUT]` : text);
+
 // An answer can have any form. These give each value the expected one.
-const asText = (value) => (typeof value === "string" ? value.slice(0, 8192) : "");
+const asText = (value) => (typeof value === "string" ? shortened(value, 8192) : "");
 const asNumber = (value) => (Number.isFinite(value) ? value : null);
 const asObject = (value) => (value?.constructor === Object ? value : {});
 const asList = (value, most = 4096) => (Array.isArray(value) ? value.slice(0, most) : []);

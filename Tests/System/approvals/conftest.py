@@ -4,6 +4,7 @@
 
 import pytest
 from approvers import Office
+from browser import running_browser
 
 
 @pytest.fixture(scope="module")
@@ -19,3 +20,16 @@ def office(share, ceremony):
 def own_office(members, instance):
     """For one test. It has no rules yet."""
     return Office(members, instance)
+
+
+@pytest.fixture(scope="module")
+def chromium():
+    with running_browser() as browser:
+        yield browser
+
+
+@pytest.fixture
+def browser(chromium):
+    chromium.errors()
+    yield chromium
+    assert not chromium.errors()

@@ -10,7 +10,7 @@ import types
 
 import pytest
 from approvers import KeyHolder, Office
-from browser import hosting, running_browser, running_console
+from browser import hosting, running_console
 from evm import ETHER, Chain, Treasury
 from instances import find_executables, free_port
 from json_servers import HostileGateway
@@ -44,19 +44,6 @@ def identifier(text):
 
 def person(entry):
     return types.SimpleNamespace(entry=entry)
-
-
-@pytest.fixture(scope="module")
-def chromium():
-    with running_browser() as browser:
-        yield browser
-
-
-@pytest.fixture
-def browser(chromium):
-    chromium.errors()
-    yield chromium
-    assert not chromium.errors()
 
 
 @pytest.fixture(scope="module")

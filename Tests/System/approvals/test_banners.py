@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""What the console says above every view."""
+
+import time
+
+from approvers import Office, PasskeyHolder
+from browser import hosting, running_console
+from json_servers import HostileGateway
+
+
+def test_every_view_tells_of_a_trial_and_of_rules_that_end_within_two_weeks(browser, own_office, stack):
+    office = own_office
+    gateway = stack.enter_context(HostileGateway(office.instance).running())
+    console = stack.enter_context(running_console(office.trial, gateway.url))
+
+    def banners():
+        browser.open(console.url)
+        return browser.texts("#banners p")
+
+    def load(days):
+        office.load(valid_until=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + days * 86_400)))
+
+    load(15)
+    assert banners() == ["This is a trial. Do not use it for real money."]
+    load(13)
+    for view in "inbox", "activity", "budgets", "instances", "rules", "passkey":
+        browser.open(f"{console.origin}/#{view}")
+        assert "renclave rules approve" in browser.text("#banners", "The rules end on")
+        assert browser.text("#banners", "This is a trial")
+    gateway.changes["/overview"] = lambda answer: answer | {"attestation_root": "00" * 32, "rules_valid_until_ms": 1}
+    ended, = banners()
+    assert ended.startswith("The rules ended on")
+
+
+def test_after_a_restart_of_the_machine_the_hosted_page_says_locked_and_names_the_command(browser, own_office, stack):
+    office, instance = own_office, own_office.instance
+    office.trial.run("", f"mkdir site; renclave console --write site/index.html --url http://localhost:{instance.port}")
+    origin = stack.enter_context(hosting(office.trial.folder / "site"))
+    office.load(Office.RULE | {"approvers": ["alice", "fay"]}, people=[PasskeyHolder("fay", origin)])
+    browser.open(origin)
+    assert browser.text("#view", "Nothing waits") and "locked" not in browser.text("main")
+    instance.stop()
+    instance.start()
+    instance.wait()
+    for view in "inbox", "budgets":
+        browser.open(f"{origin}/#{view}")
+        assert "The enclave is locked, and signs nothing. Members must run renclave unlock." in browser.text("main")
