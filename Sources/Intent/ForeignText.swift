@@ -9,6 +9,8 @@ package enum ForeignText {
     static let width = 56
     /// A longer text is cut.
     static let mostLines = 8
+    /// Ends the row above a text or data that is cut.
+    static let cutMark = "; CUT, only its start is shown:"
 
     /// The text in quotation marks, with an escape for all but printable ASCII, so that different texts look different.
     package static func quoted(_ text: String) -> String {
@@ -26,14 +28,16 @@ package enum ForeignText {
         }
         if bytes.count <= width, case let short = quoted(text), fits(short, after: label) { return [(label, short)] }
         var lines = [""]
+        var hasLineEnded = false
         for scalar in text.unicodeScalars {
+            // A line begins only with its first character, so one line too many proves that something is left out.
             guard isWhole || lines.count <= mostLines else { break }
             let piece = escaped(scalar)
-            if lines[lines.count - 1].utf8.count + piece.utf8.count > width { lines.append("") }
+            if hasLineEnded || lines[lines.count - 1].utf8.count + piece.utf8.count > width { lines.append("") }
             lines[lines.count - 1] += piece
-            if scalar == "\n" { lines.append("") }
+            hasLineEnded = scalar == "\n"
         }
-        if lines.last == "" { lines.removeLast() }
+        if text.isEmpty { lines = [] }
         return marked(lines, label, "the caller's text, \(bytes.count) bytes", isWhole: isWhole)
     }
 
@@ -54,7 +58,7 @@ package enum ForeignText {
     private static func marked(_ lines: [String], _ label: String, _ what: String, isWhole: Bool) -> [Statement] {
         let isCut = !isWhole && lines.count > mostLines
         let shown = isCut ? Array(lines.prefix(mostLines)) : lines
-        return [(label, what + (isCut ? "; CUT, only its start is shown:" : ":"))] + shown.map { ("", "| \($0)") }
+        return [(label, what + (isCut ? cutMark : ":"))] + shown.map { ("", "| \($0)") }
     }
 }
 

@@ -17,6 +17,9 @@ package struct Screen {
 
     /// More movements than these are summed up by receiver, because they may not fit on a terminal.
     private static let fewMovements = 4
+    /// The limits of `words`.
+    private static let mostWordLines = 256
+    private static let mostWordColumns = 512
 
     private let intent: Intent
     private let speller: Speller
@@ -43,14 +46,14 @@ package struct Screen {
         }
     }
 
-    /// The screen that approvers sign, without the note. If the use is flexible, it is the same for every order and
-    /// every fee.
+    /// The screen that approvers sign, without the note. Nothing in it is cut, because they have nothing else to look
+    /// at. If the use is flexible, it is the same for every order and every fee.
     package static func parts(of use: WalletUse, names: Names) -> (details: [Statement], summary: [Statement]) {
         switch use.act {
         case .export(_, let fingerprint):
             return (rows(ofWalletIn: use), [row(ofAct: use.act), ("Recipient", Hex.encode(fingerprint))])
         case .sign(let intent):
-            var screen = Screen(intent: intent, speller: Speller(intent, names: names), isWhole: false)
+            var screen = Screen(intent: intent, speller: Speller(intent, names: names), isWhole: true)
             screen.maxFee = use.flexible?.maxFee
             var (details, summary) = (rows(ofWalletIn: use), [row(ofAct: use.act), ("Chain", intent.network.shown)])
             if let path = intent.path, let payer = intent.payer {
@@ -77,11 +80,19 @@ package struct Screen {
         return wallet
     }
 
-    /// The end of the screen, for the `words` of an answer.
+    /// Whether a text or data in these rows is cut.
+    package static func isCut(_ rows: [Statement]) -> Bool {
+        rows.contains { !$0.label.isEmpty && $0.text.hasSuffix(ForeignText.cutMark) }
+    }
+
+    /// The end of the screen, for the `words` of an answer. If that is not all, its first line says so.
     package static func words(of use: WalletUse, names: Names) -> [String] {
-        rows(of: use, names: names).suffix(256).map { label, text in
-            String((label.isEmpty ? text : "\(label): \(text)").unicodeScalars.prefix(512))
-        }
+        let rows = rows(of: use, names: names)
+        let lines = rows.suffix(mostWordLines).map { $0.label.isEmpty ? $0.text : "\($0.label): \($0.text)" }
+        let shown = lines.map { String($0.unicodeScalars.prefix(mostWordColumns)) }
+        guard isCut(rows) || rows.count > mostWordLines || shown != lines else { return shown }
+        return ["CUT: this is not all that is signed. With --whole, renclave wallet sign and approve-operation show it"]
+            + shown.suffix(mostWordLines - 1)
     }
 
     /// A caller's note, which no one checks.

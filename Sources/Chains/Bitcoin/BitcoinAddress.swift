@@ -45,10 +45,14 @@ extension BitcoinFormat {
         return Base32.bech32(witnessPrefix, version: script[0] == 0 ? 0 : script[0] - 0x50, Array(script[2...]))
     }
 
+    /// Of a script without an address.
+    static let shownScriptBytes = 83
+
     /// A script as an intent has it. A long one is cut, because a caller chose its length.
     func neutral(_ script: [UInt8]) -> Address {
         if let text = address(of: script) { return Address(bytes: script, text: text) }
-        let cut = script.count > 83 ? "… (\(script.count) bytes)" : ""
-        return Address(bytes: script, text: "the script \(Hex.encode(Array(script.prefix(83))))\(cut)")
+        let cut = script.count > Self.shownScriptBytes ? "… (\(script.count) bytes)" : ""
+        return Address(
+            bytes: script, text: "the script \(Hex.encode(Array(script.prefix(Self.shownScriptBytes))))\(cut)")
     }
 }

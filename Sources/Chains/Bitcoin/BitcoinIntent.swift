@@ -32,7 +32,7 @@ struct SignablePSBT: Signable {
             actions: spending.outputs.enumerated().flatMap { $1.actions(format, place: "outputs[\($0)]") },
             features: spending.foreignCoins.isEmpty ? [] : [.foreignInputs],
             order: [Detail("Lock time", "\(transaction.lockTime); version \(transaction.version)")],
-            details: spending.details)
+            details: spending.details + spending.longScripts)
         self.original = original
         self.spending = spending
         namedPath = request.namedPath
@@ -108,6 +108,12 @@ struct SignablePSBT: Signable {
 }
 
 extension BitcoinSpending {
+    /// The scripts of which the line of their payment shows only the start.
+    fileprivate var longScripts: [Detail] {
+        outputs.enumerated().filter { !$1.isMemo && $1.script.count > BitcoinFormat.shownScriptBytes }
+            .map { Detail("Script of outputs[\($0)]", data: $1.script) }
+    }
+
     fileprivate var details: [Detail] {
         func source(_ index: Int) -> Wording {
             let input = psbt.transaction.inputs[index]
@@ -126,8 +132,10 @@ extension BitcoinSpending {
 extension BitcoinSpending.Output {
     private static let opReturn: UInt8 = 0x6A
 
+    fileprivate var isMemo: Bool { script.first == Self.opReturn && paid == 0 }
+
     fileprivate func actions(_ format: BitcoinFormat, place: String) -> [Action] {
-        if script.first == Self.opReturn, paid == 0 { return [.memo(Memo(data, in: .output))] }
+        if isMemo { return [.memo(Memo(data, in: .output))] }
         let receiver = Receiver(format.neutral(script))
         func transfer(_ satoshis: UInt64) -> Transfer {
             Transfer(

@@ -42,7 +42,8 @@ extension RefusalMessage {
             self.init(
                 reason: Reason.approvalRequired.rawValue,
                 message:
-                    "The rule \"\(error.rule ?? "")\" demands \(error.needed) approvals; the call has \(error.given).",
+                    "The rule \"\(error.rule ?? "")\" demands \(error.needed) approvals; the call has \(error.given)."
+                    + (error.request == nil ? " It is too long for the inbox." : ""),
                 field: nil,
                 hint: "each member runs renclave approve-operation with this answer; then send the same request with "
                     + "\"approvals\" and \"valid_until_ms\"",

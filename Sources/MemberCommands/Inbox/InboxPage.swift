@@ -24,6 +24,7 @@ struct InboxPage {
         let text = entry.text
         var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
         rows += text.summary.map { ($0.label, $0.text) }
+        if !text.details.isEmpty { rows.append(("Details", "left out here; renclave inbox approve ID shows them")) }
         if let note = text.note { rows.append(("Caller's note", ForeignText.quoted(note))) }
         rows += Self.progress(of: entry)
         if let warning = entry.warning { rows.append(("WARNING", warning)) }

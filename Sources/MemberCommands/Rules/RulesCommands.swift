@@ -51,7 +51,7 @@ struct RulesCheckCommand: MemberCommand {
                 hint: "Remove \"passphrase\", and put that id into \"wallet_id\". renclave wallet account "
                     + "--wallet-id any shows it.")
         }
-        var (rows, isPermitted) = (file.rules.screen(of: use), false)
+        var (rows, isPermitted) = (file.rules.screen(of: use, isWhole: true), false)
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
             let deciding = file.rules.rule(for: use, by: name)
             let verdict = deciding.map { rule in

@@ -72,5 +72,6 @@ extension LabelledLines {
     init(screen rows: [Statement]) {
         self.init(rows)
         widestLabel = Screen.labelColumns
+        if Screen.isCut(rows) { add("CUT", "This is not all that is signed. To see all, add --whole.") }
     }
 }
