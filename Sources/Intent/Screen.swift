@@ -135,6 +135,9 @@ package struct Screen {
         if intent.features.contains(.trades) {
             reasons.append("this trades on the ledger: others can keep nearly all that is paid")
         }
+        if intent.features.contains(.largeAccessLists) {
+            reasons.append("a rollup adds a fee for the LARGE access list, which no limit counts")
+        }
         return reasons.map { ("WARNING", $0) }
     }
 

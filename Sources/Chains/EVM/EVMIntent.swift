@@ -71,8 +71,7 @@ extension EthereumTransaction {
 
     fileprivate var fee: Fee {
         let forGas = price.times(gas.low)
-        let remark: Wording = hasLargeAccessList ? "; a rollup adds a fee for the LARGE access list" : ""
-        guard case .blobs(let price, let hashes) = extra else { return Fee(forGas, isExact: false, remark: remark) }
+        guard case .blobs(let price, let hashes) = extra else { return Fee(forGas, isExact: false, remark: "") }
         return Fee(
             forGas + price.times(Self.gasPerBlob * UInt64(hashes.count)), isExact: false, remark: ", with its blobs")
     }

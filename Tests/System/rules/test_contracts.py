@@ -196,5 +196,10 @@ def test_a_large_access_list_needs_its_word_or_approvals(treasury):
         assert "does not permit large_access_lists" in treasury.refusal(transaction=large)
     treasury.load(limits | {"also": ["large_access_lists"]})
     treasury.sign(transaction=payment(1, 32))
-    treasury.load(limits, {"approvals": 2})
-    assert "a rollup adds a fee for the LARGE access list" in treasury.screen(transaction=payment(1, 32))
+    treasury.load(limits, {"approvals": 2, "also": ["blobs"]})
+    blobs = {name: value for name, value in payment(1, 32).items() if name != "gasPrice"} | {
+        "type": 3, "maxFeePerGas": 1000, "maxPriorityFeePerGas": 1, "maxFeePerBlobGas": 1,
+        "blobVersionedHashes": ["0x" + "01" * 32]}
+    for more in {}, {"flexible": {"id": "large", "max_fee": "0.02 ETH"}}, {"transaction": blobs}:
+        screen = treasury.screen(**{"transaction": payment(1, 32)} | more)
+        assert "WARNING a rollup adds a fee for the LARGE access list" in screen
