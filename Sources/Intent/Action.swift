@@ -96,11 +96,14 @@ package struct Delegation: Sendable {
     package let instruction: Instruction?
     /// Completes "It …".
     package let words: Wording
+    /// Whether it is found in an instruction that stays unread. See ``Intent/withoutSideEffects``.
+    package let isSideEffect: Bool
 
-    package init(to target: Address?, instruction: Instruction?, _ words: Wording) {
+    package init(to target: Address?, instruction: Instruction?, _ words: Wording, isSideEffect: Bool = false) {
         self.target = target
         self.instruction = instruction
         self.words = words
+        self.isSideEffect = isSideEffect
     }
 }
 
@@ -159,10 +162,13 @@ package struct Unread: Sendable {
     package let reach: Reach
     /// A sentence for members, without a full stop.
     package let why: String
+    /// Whether it only comes with something that is read. See ``Intent/withoutSideEffects``.
+    package let isSideEffect: Bool
 
-    package init(_ detail: Detail, reach: Reach, why: String) {
+    package init(_ detail: Detail, reach: Reach, why: String, isSideEffect: Bool = false) {
         self.detail = detail
         self.reach = reach
         self.why = why
+        self.isSideEffect = isSideEffect
     }
 }

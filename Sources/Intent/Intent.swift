@@ -77,6 +77,24 @@ package final class Intent: Sendable {
     /// The same intent, as a rule reads it that knows more of a contract than the chain's reader.
     package func read(as actions: [Action]) -> Intent { with(payer: payer, actions: actions) }
 
+    /// The same intent without what the author of a rule easily overlooks. It tells which rule was meant for a
+    /// transaction, and must never be the ground for permitting one.
+    package var withoutSideEffects: Intent {
+        guard case .transaction(let fee, let lifetime, let claim) = subject else { return self }
+        let plainFee = Fee(fee.withoutSideEffects, isExact: fee.isExact, remark: fee.remark)
+        let plainActions = actions.filter { action in
+            switch action {
+            case .delegate(let delegation): !delegation.isSideEffect
+            case .unread(let unread): !unread.isSideEffect
+            case .pay, .allow, .change, .stake, .unstake, .trust, .call, .deploy, .memo: true
+            }
+        }
+        return Intent(
+            network: network, chainID: chainID, path: path, payer: payer,
+            subject: .transaction(plainFee, lifetime, claim), actions: plainActions,
+            features: features.subtracting([.largeAccessLists]), order: order, details: details)
+    }
+
     private func with(payer: Address?, actions: [Action]) -> Intent {
         Intent(
             network: network, chainID: chainID, path: path, payer: payer, subject: subject, actions: actions,
@@ -91,11 +109,14 @@ package struct Fee: Sendable {
     package let isExact: Bool
     /// Follows the amount on a screen, such as `, paid by …`.
     package let remark: Wording
+    /// The amount without what an unread part burns.
+    fileprivate let withoutSideEffects: Amount
 
-    package init(_ amount: Amount, isExact: Bool, remark: Wording) {
+    package init(_ amount: Amount, isExact: Bool, remark: Wording, withoutSideEffects: Amount? = nil) {
         self.amount = amount
         self.isExact = isExact
         self.remark = remark
+        self.withoutSideEffects = withoutSideEffects ?? amount
     }
 }
 

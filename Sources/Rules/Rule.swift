@@ -50,6 +50,10 @@ package final class Rule: Sendable {
 
     package var conditions: [any Condition] { places + effects }
 
+    func condition<Kind: Condition>(_: Kind.Type) -> Kind? {
+        conditions.lazy.compactMap { $0 as? Kind }.first
+    }
+
     /// How many people must approve each operation.
     package var approvals: Int { scope.approvals }
 
@@ -117,6 +121,38 @@ package final class Rule: Sendable {
     package var statements: [Statement] {
         conditions.flatMap(\.statements) + [("approvals", approvals == 0 ? "none" : "\(approvals) for each operation")]
             + approvalTerms.statements
+    }
+}
+
+// MARK: Side effects
+
+// A caller can add a side effect at will. That must not take a request past the rule for it, to one that demands less.
+// `docs/rules.md` lists the side effects.
+extension Rule {
+    /// Whether this rule may decide in the place of an earlier one.
+    func demandsAsMuch(as earlier: Rule) -> Bool {
+        guard earlier.approvals > 0 else { return earlier.budgets.isEmpty || approvals > 0 || !budgets.isEmpty }
+        return approvals >= earlier.approvals && approvalTerms.areWithin(earlier.approvalTerms)
+    }
+
+    /// Whether every condition holds, or fails only by a side effect.
+    func isMeant(for use: WalletUse, by caller: String) -> Bool {
+        guard let intent = use.intent else { return false }
+        let plain = use.with(intent.withoutSideEffects)
+        guard Self.firstFailure(of: places, after: 0, plain, caller) == nil else { return false }
+        let read = reading(plain)
+        return effects.allSatisfy { $0.objection(to: read, by: caller) == nil || failsBySideEffect($0, read) }
+    }
+
+    /// The two side effects that depend on the rule: a hand-over by one of its programs, and zero of a token that it
+    /// has no budget for.
+    private func failsBySideEffect(_ failed: any Condition, _ use: WalletUse) -> Bool {
+        guard let intent = use.intent else { return false }
+        if failed is Delegations, let programs = condition(Programs.self) {
+            return intent.delegations.allSatisfy(programs.lists(programOf:))
+        }
+        guard let budgets = failed as? Budgets else { return false }
+        return budgets.uncounted(in: intent).allSatisfy { $0.amount == .zero }
     }
 }
 

@@ -119,7 +119,7 @@ package final class SigningRules: Sendable {
             hint: "raise \"version\" and \"valid_until\", then run renclave rules approve and renclave rules load")
     }
 
-    /// The first rule of which every condition holds.
+    /// The rule that decides while no budget is short.
     package func rule(for use: WalletUse, by caller: String) -> Rule? {
         match(use, by: caller)?.rule
     }
@@ -132,18 +132,51 @@ package final class SigningRules: Sendable {
         fileprivate let place: Int
     }
 
-    /// The first rule that matches.
+    /// The first rule that matches, unless it has a ``barrier(to:by:)``.
     ///
     /// - Parameter short: a match whose budgets have too little left. Only a later rule with approvals or with budgets
     ///   can take its place.
     package func match(_ use: WalletUse, by caller: String, after short: Match? = nil) -> Match? {
+        if case .match(let match) = search(use, by: caller, after: short) { match } else { nil }
+    }
+
+    private enum Finding {
+        case match(Match)
+        /// The first rule that matches demands less than an earlier one, which fails only by a side effect.
+        case barred(Rule, by: Rule)
+        case nothing
+    }
+
+    private func search(_ use: WalletUse, by caller: String, after short: Match?) -> Finding {
+        // No rule before `short` barred it, so none bars a rule that demands as much.
+        var failed: [Rule] = []
         for place in index.candidates(for: use, by: caller) where place > short?.place ?? -1 {
-            guard short == nil || rules[place].approvals > 0 || !rules[place].budgets.isEmpty else { continue }
-            if let read = rules[place].match(use, by: caller) {
-                return Match(rule: rules[place], use: owners.named(in: read), place: place)
+            let rule = rules[place]
+            if let short, !rule.demandsAsMuch(as: short.rule) { continue }
+            guard let read = rule.match(use, by: caller) else {
+                failed.append(rule)
+                continue
             }
+            if let stricter = failed.first(where: { !rule.demandsAsMuch(as: $0) && $0.isMeant(for: use, by: caller) }) {
+                return .barred(rule, by: stricter)
+            }
+            return .match(Match(rule: rule, use: owners.named(in: read), place: place))
         }
-        return nil
+        return .nothing
+    }
+
+    /// The rule that keeps the first matching one from deciding, and why; nil if there is no such rule.
+    package func barrier(to use: WalletUse, by caller: String) -> (rule: Rule, failure: Rule.Failure)? {
+        guard case .barred(let later, let rule) = search(use, by: caller, after: nil),
+            let failure = rule.firstFailure(for: use, by: caller)
+        else { return nil }
+        let demand =
+            rule.approvals > 0 ? "as many approvals, and no further approvers or passkeys" : "budgets or approvals"
+        let advice =
+            "The later rule \"\(later.name)\" matches, but demands less. "
+            + "Move it before \"\(rule.name)\", or give it \(demand)"
+        let objection: Wording = "\(failure.objection). \(advice)"
+        return (rule, Rule.Failure(place: failure.place, condition: failure.condition, objection: objection))
     }
 
     /// A match, and all that can decide in its place. Only the last one can be without budgets.
@@ -153,6 +186,7 @@ package final class SigningRules: Sendable {
 
     /// Of the caller's rules for this chain, the one that gets furthest; nil if it has no such rule.
     package func nearest(to use: WalletUse, by caller: String) -> (rule: Rule, failure: Rule.Failure)? {
+        if let barrier = barrier(to: use, by: caller) { return barrier }
         var nearest: (rule: Rule, failure: Rule.Failure)?
         for rule in rules where rule.isFor(use) {
             guard let failure = rule.firstFailure(for: use, by: caller), failure.condition != Callers.name else {

@@ -17,7 +17,7 @@ struct SolanaEffects {
     /// Whether it creates, closes or wraps, other than creating the account that it pays tokens to.
     private(set) var handlesAccounts = false
     /// The addresses that become accounts of programs. One of them can be the wallet's own.
-    private(set) var created: [(account: Address, by: Instruction)] = []
+    private(set) var created: [(account: Address, by: Instruction, isUnread: Bool)] = []
 
     private let signers: [SolanaAccount]
     private let steps: [(instruction: SolanaInstruction, meaning: Meaning)]
@@ -57,7 +57,7 @@ struct SolanaEffects {
             }
         case .handOver(let account):
             addDetails(of: steps[index].instruction)
-            handOver(account, place)
+            handOver(account, place, isUnread: false)
         case .memo(let text): actions.append(.memo(Memo(text, in: .instruction)))
         case .advanceNonce(let account): details.append(Detail("Durable nonce", "\(account)"))
         case .unitLimit(let units): details.append(Detail(ofFee: "Compute units", "\(units)"))
@@ -65,15 +65,15 @@ struct SolanaEffects {
         case .memoryLimit(let bytes): details.append(Detail("Memory limit", "\(bytes) bytes"))
         case .unknown:
             let instruction = steps[index].instruction
-            if let account = instruction.accountHandedOver { handOver(account, place) }
-            if let account = instruction.accountCreated { created.append((account.neutral, place)) }
+            if let account = instruction.accountHandedOver { handOver(account, place, isUnread: true) }
+            if let account = instruction.accountCreated { created.append((account.neutral, place, isUnread: true)) }
             addUnread(index, place, why: "an unknown instruction can move all that its signers own")
         }
     }
 
-    private mutating func handOver(_ account: SolanaAccount, _ place: Instruction) {
+    private mutating func handOver(_ account: SolanaAccount, _ place: Instruction, isUnread: Bool) {
         let words: Wording = "gives \(account) to another program or authority"
-        actions.append(.delegate(Delegation(to: nil, instruction: place, words)))
+        actions.append(.delegate(Delegation(to: nil, instruction: place, words, isSideEffect: isUnread)))
     }
 
     // MARK: Payments
@@ -134,7 +134,7 @@ struct SolanaEffects {
     /// fee.
     private mutating func create(_ new: SolanaInstruction.NewAccount, at index: Int, _ place: Instruction) {
         handleAccount("Create", "the account \(new.address) with \(new.bytes) bytes, of the program \(new.program)")
-        created.append((new.address.neutral, place))
+        created.append((new.address.neutral, place, isUnread: false))
         guard let controller = controller(of: new, after: index) else {
             pay(new.lamports, to: Receiver(new.address.neutral), place, ", a new account")
             return addUnread(index, place, why: "no one can tell who controls a new account")

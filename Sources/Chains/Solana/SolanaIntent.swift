@@ -13,7 +13,7 @@ struct SignableSolanaTransaction: Signable {
     let intent: Intent
     private let transaction: SolanaTransaction
     private let path: DerivationPath
-    private let created: [(account: Address, by: Instruction)]
+    private let created: [(account: Address, by: Instruction, isUnread: Bool)]
 
     init(_ request: SigningRequest) throws {
         transaction = try SolanaTransaction(request.content)
@@ -38,7 +38,9 @@ struct SignableSolanaTransaction: Signable {
     func intent(signedBy address: Address) -> Intent {
         let handOvers = created.filter { $0.account == address }.map { creation in
             Action.delegate(
-                Delegation(to: nil, instruction: creation.by, "makes the wallet's own address an account of a program"))
+                Delegation(
+                    to: nil, instruction: creation.by, "makes the wallet's own address an account of a program",
+                    isSideEffect: creation.isUnread))
         }
         return intent.signed(by: address).read(as: intent.actions + handOvers)
     }

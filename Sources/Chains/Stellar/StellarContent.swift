@@ -62,7 +62,8 @@ struct StellarContent {
         guard !isNext else { return }
         effects.unread(
             Detail("minSeqNum", "\(lowest)"),
-            why: "with minSeqNum, the account's sequence jumps to \(sequence); a high one locks the account for good")
+            why: "with minSeqNum, the account's sequence jumps to \(sequence); a high one locks the account for good",
+            isSideEffect: true)
     }
 
     private mutating func add(_ operation: StellarOperation, place: String, bytes: [UInt8]) throws {

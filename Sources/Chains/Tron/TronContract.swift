@@ -48,6 +48,7 @@ struct TronContract {
     let permission: UInt64
     /// In sun, beyond bandwidth and energy.
     let price: UInt64
+    let hasKnownType: Bool
     private(set) var effects = Effects()
 
     init(_ bytes: [UInt8]) throws {
@@ -63,6 +64,7 @@ struct TronContract {
         owner = try message.address(Self.typesWithOwnerSecond.contains(type) ? 2 : 1, "owner_address")
         self.permission = permission
         price = Self.prices[type, default: 0]
+        hasKnownType = kind != nil
         if let kind {
             try read(kind, &message, value)
             try message.requireNoOther()

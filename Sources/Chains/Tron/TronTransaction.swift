@@ -71,9 +71,11 @@ struct TronTransaction: AccountTransaction {
             effects.details.append(Detail("Permission", "\(contract.permission)"))
         }
         owner = contract.owner
+        let unreadPrice = contract.hasKnownType ? 0 : contract.price
         fee = Fee(
             Amount(raw.feeLimit + burned), isExact: false,
-            remark: ", of which \(Money(coins: raw.feeLimit)) are the limit for energy")
+            remark: ", of which \(Money(coins: raw.feeLimit)) are the limit for energy",
+            withoutSideEffects: Amount(raw.feeLimit + burned - unreadPrice))
         order = [
             Detail("Block", data: raw.block + raw.hash),
             Detail("Expires", "\(raw.expiration) ms after 1970; made at \(raw.timestamp)"),

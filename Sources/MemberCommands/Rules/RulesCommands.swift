@@ -59,8 +59,10 @@ struct RulesCheckCommand: MemberCommand {
                 return rule.budgets.isEmpty ? "permitted" : "permitted while its budgets have enough left"
             }
             rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))
+            let barrier = file.rules.barrier(to: use, by: name)
             rows += file.rules.rules.map { rule in
-                guard let failure = rule.firstFailure(for: use, by: name) else {
+                let failure = rule === barrier?.rule ? barrier?.failure : rule.firstFailure(for: use, by: name)
+                guard let failure else {
                     return ("  \(rule.name)", rule.name == deciding?.name ? "decides" : "matches, but comes later")
                 }
                 return ("  \(rule.name)", "fails: \(failure.condition). \(file.rules.text(failure.objection, to: use))")

@@ -73,21 +73,31 @@ package struct ApprovalTerms: Equatable, Sendable {
     package let names: Set<String>?
     /// How many approvals may come from passkeys.
     package let mostPasskeys: Int
+    private let namesOutsider: Bool
 
     init(_ object: JSONBody, _ scope: RuleScope, approvers: [Approver]) throws {
         if Self.fields.contains(where: { object[$0] != nil }) {
             _ = try object.required("approvals", hint: "it says how many of the approvers must approve")
         }
-        names = try object["approvers"]?.set { try $0.approverName() }
+        let names = try object["approvers"]?.set { try $0.approverName() }
+        self.names = names
         mostPasskeys = try object["passkeys"]?.number(in: 0...scope.approvals) ?? 0
         if let names, names.count < scope.approvals {
             throw try object.required("approvers").refusal(.badRules, "names fewer people than must approve")
         }
-        let namesOutsider = approvers.contains { $0.member == nil && names?.contains($0.name) == true }
+        namesOutsider = approvers.contains { $0.member == nil && names?.contains($0.name) == true }
         guard !scope.kinds.isDisjoint(with: [.export, .delegate]), namesOutsider || mostPasskeys > 0 else { return }
         throw try object.required(namesOutsider ? "approvers" : "passkeys").refusal(
             .badRules, "does not hold for export and delegate, which only members approve, with their own keys",
             hint: "give those a rule of their own")
+    }
+
+    /// Whether they count no further people, and no more passkeys.
+    func areWithin(_ other: ApprovalTerms) -> Bool {
+        guard mostPasskeys <= other.mostPasskeys else { return false }
+        guard let permitted = other.names else { return !namesOutsider }
+        guard let names else { return false }
+        return names.isSubset(of: permitted)
     }
 
     /// What members see of it.

@@ -71,14 +71,18 @@ package struct Budgets: ContentCondition {
 
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard !scope.budgets.isEmpty, let intent = use.intent else { return nil }
+        return uncounted(in: intent).first.map { "None of its budgets counts \($0)" }
+    }
+
+    /// What an intent costs beyond the budgets of a rule that has some.
+    func uncounted(in intent: Intent) -> [Money] {
         var costs = intent.spending
         if let fee = intent.fee, !scope.has(FeeLimit.self) { costs.append(Money(fee.amount, .coin)) }
-        let uncounted = costs.first { cost in
+        return costs.filter { cost in
             // Zero of a token can be worth much: ERC-721 has the selectors of ERC-20, with an id for the amount.
             let isNothing = cost.asset == .coin && cost.amount == .zero
             return !isNothing && !scope.budgets.cover(cost.asset, on: intent.network, chainID: intent.chainID)
         }
-        return uncounted.map { "None of its budgets counts \($0)" }
     }
 
     package var statements: [Statement] { scope.budgets.map { ("budget", "\"\($0.name)\": \($0.words)") } }

@@ -42,6 +42,13 @@ package struct Programs: ContentCondition {
         return nil
     }
 
+    /// Whether the field has the program that carries out a hand-over.
+    func lists(programOf delegation: Delegation) -> Bool {
+        guard let instruction = delegation.instruction else { return false }
+        guard let permitted else { return true }
+        return permitted.contains(instruction.program)
+    }
+
     package var statements: [Statement] {
         guard permitted?.isEmpty != true else { return [] }
         return [

@@ -88,7 +88,8 @@ package struct Allowed: Condition {
     package func objection(to use: WalletUse, by caller: String) -> Wording? {
         let subject = OperationKind(subjectOf: use)
         if kinds.contains(subject) { return nil }
-        if subject == subjectOfDelegate, use.intent?.delegations.isEmpty == false { return nil }
+        let delegations = use.intent?.delegations ?? []
+        if subject == subjectOfDelegate, delegations.contains(where: { !$0.isSideEffect }) { return nil }
         return "It does not allow \(subject.word)"
     }
 

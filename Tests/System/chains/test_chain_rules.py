@@ -97,6 +97,10 @@ class Company:
             self.shared.members.load(self.shared.instance, *self.rules(name), **NAMES)
             self.loaded = name
 
+    def load_rules(self, *rules, **fields):
+        self.loaded = None
+        self.shared.members.load(self.shared.instance, *(self.subjects | rule for rule in rules), **fields)
+
     def load_budgets(self):
         """Only the tool delivers a grant."""
         members, self.loaded = self.shared.members, None
@@ -121,6 +125,13 @@ class Company:
 @pytest.fixture(scope="module")
 def company(share, development_ceremony):
     return Company(share(development_ceremony))
+
+
+@pytest.fixture(scope="module")
+def dora(company):
+    """An approver who is no member."""
+    made = company.shared.trial.run("", "renclave key generate dora --no-passphrase --json")
+    return {"name": "dora", "public_key": json.loads(made.stdout)["public_key"]}
 
 
 @pytest.mark.parametrize("chain", ACCOUNTS)
@@ -194,6 +205,43 @@ def test_a_hand_over_with_unread_parts_needs_both_words(company, rules, says):
     for chain, transaction in hand_overs_with_unread_parts():
         reason = "approval_required" if rules == "both" else "not_permitted"
         assert says in company.refuses(chain, transaction, reason)["error"]
+
+
+def with_side_effects():
+    """Transactions, each with the rule that it fails only by a side effect."""
+    for chain, transaction in hand_overs_with_unread_parts():
+        yield chain, transaction, {"allows": ["delegate"]}
+    builder = ACCOUNTS["stellar"].builder().set_min_sequence_number(0).set_min_sequence_age(1)
+    jump = builder.append_payment_op(ANN["stellar"], stellar_account.XLM, "1").build()
+    jump.transaction.sequence = 9
+    yield "stellar", jump.to_xdr(), {}
+    witness = ACCOUNTS["tron"].transaction(ACCOUNTS["tron"].contract("WitnessCreateContract"), fee_limit=0)
+    yield "tron", witness, {"allows": ["unread"], "max_fee": "1 TRX"}
+
+
+def test_a_side_effect_does_not_lead_to_a_rule_with_fewer_approvals(company):
+    for chain, transaction, rule in with_side_effects():
+        first = {"name": "first", "chain": chain, "approvals": 2} | rule
+        later = {"name": "later", "chain": chain, "allows": ["delegate", "unread"], "approvals": 1}
+        company.load_rules(first, later)
+        assert 'Move it before "first"' in company.refuses(chain, transaction)["error"]
+        for rules in (first, later | {"approvals": 2}), (later, first), (first | {"max_fee": "1"}, later):
+            company.load_rules(*rules)
+            run = company.wallet.call("/sign", chain=chain, transaction=transaction, dry_run=True)
+            assert (run["decision"], run["rule"]) == ("approval_required", "later")
+
+
+@pytest.mark.parametrize("first,later,reason", [
+    ({}, {"passkeys": 1}, "not_permitted"), ({"passkeys": 1}, {}, "approval_required"),
+    ({}, {"approvers": ["dora"]}, "not_permitted"), ({}, {"approvers": ["bob"]}, "approval_required"),
+    ({"approvers": ["bob"]}, {}, "not_permitted"),
+    ({"approvers": ["bob"]}, {"approvers": ["alice", "bob"]}, "not_permitted"),
+    ({"approvers": ["bob", "dora"]}, {"approvers": ["dora"]}, "approval_required")])
+def test_a_side_effect_does_not_lead_to_further_approvers_or_passkeys(company, dora, first, later, reason):
+    *_, (chain, transaction, limit) = with_side_effects()
+    rule = {"chain": chain, "allows": ["unread"], "approvals": 1}
+    company.load_rules({"name": "first"} | rule | limit | first, {"name": "later"} | rule | later, approvers=[dora])
+    company.refuses(chain, transaction, reason)
 
 
 def test_the_memos_of_xrp_do_not_stand_for_the_tag(company):

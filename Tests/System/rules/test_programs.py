@@ -261,6 +261,30 @@ def test_no_list_of_programs_and_no_unread_stands_for_delegate(cluster, rule):
         assert "needs delegate" in cluster.refusal(*instructions)
 
 
+def test_delegate_and_a_program_permit_its_unread_hand_over_only_with_transaction(cluster):
+    advance = system.advance_nonce_account({"nonce_pubkey": cluster.nonce, "authorized_pubkey": cluster.payer})
+    (authorize, _, _), *_, (create, _, _) = hand_overs(cluster.payer)
+    rule = {"allows": ["delegate"], "programs": [str(STAKE), str(system.ID)], "approvals": 1}
+    for instructions in [advance, *authorize], [advance, *create]:
+        cluster.load(rule)
+        assert "does not allow transaction" in cluster.refusal(*instructions)
+        cluster.load(rule, rule | {"allows": ["delegate", "transaction"], "approvals": 2})
+        run = cluster.wallet.call("/sign", dry_run=True, **cluster.request(instructions))
+        assert (run["decision"], run["rule"]) == ("approval_required", "rule 1")
+
+
+@pytest.mark.parametrize("first", [{"programs": ["*"], "also": ["accounts"]}, {"allows": ["unread"]}])
+@pytest.mark.parametrize("approvals", [1, 2])
+def test_a_hand_over_does_not_pass_the_rule_for_its_program_to_fewer_approvals(cluster, first, approvals):
+    cluster.load(first | {"approvals": 2}, {"allows": ["delegate", "unread"], "approvals": approvals})
+    for instructions, _, _ in hand_overs(cluster.payer):
+        is_read = instructions == [system.assign({"pubkey": cluster.payer, "owner": THIEF})]
+        is_barred = approvals == 1 and ("programs" in first or not is_read)
+        run = cluster.wallet.call("/sign", dry_run=True, **cluster.request(instructions))
+        assert (run["decision"], run.get("rule")) == (
+            ("not_permitted", None) if is_barred else ("approval_required", "rule 1"))
+
+
 def test_other_instructions_of_those_programs_need_no_delegate(cluster):
     cluster.load({"programs": ["*"], "approvals": 2})
     deactivate, batch_that_pays_6 = (STAKE, b"\5\0\0\0"), (TOKEN, b"\xff\3\x09\3" + b"\6" * 8)

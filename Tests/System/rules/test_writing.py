@@ -59,6 +59,41 @@ def test_a_safe_with_budgets_moves_no_other_token_not_even_the_one_with_the_id_z
         assert "None of its budgets counts 0" in wallet.refuses("not_permitted", "/sign", **request)["error"]
 
 
+def test_zero_of_a_token_does_not_lead_past_a_rule_with_budgets(trial, instance, members):
+    example = EXAMPLES["safe-treasury"]
+    rule = {name: value for name, value in example["rules"][0].items() if name not in ("to", "max_amount")}
+    free = {name: value for name, value in rule.items() if name not in ("budgets", "max_value")} | {"name": "free"}
+    wallet = load_example(members, instance, example | {"rules": [rule, free]})
+    request = exposure(trial, "rules.json")["requests"][0]["request"]
+    request["typed_data"]["message"] |= {
+        "to": "0x" + "77" * 20, "value": 1, "data": "0x095ea7b3" + ("66" * 20).zfill(64) + "00" * 32}
+    assert '"free" matches, but demands less' in wallet.refuses("not_permitted", "/sign", **request)["error"]
+
+
+def test_a_large_access_list_does_not_lead_past_a_rule_with_budgets(trial, instance, members):
+    counted, large = SMALL | {"chain_ids": [1], "budgets": ["ether"]}, {"also": ["large_access_lists"]}
+    rules = [counted | large | {"name": "tiny", "max_value": "1"}, counted,
+             SMALL | large | {"name": "free"}, SUBJECTS | {"name": "members", "approvals": 2}]
+    budgets = [{"name": "ether", "limit": "0.000000000000000001 ETH", "window": "24h"}]
+    wallet = load_example(members, instance, {"rules": rules, "assets": ASSETS, "budgets": budgets})
+    accesses = [{"address": PROXY, "storageKeys": []}] * 33
+    wallet.refuses("approval_required", "/sign", **payment(1, accessList=accesses))  # "tiny" matches, and is short
+    request, way_out = payment(2, accessList=accesses), 'Move it before "small", or give it budgets or approvals'
+    assert way_out in wallet.refuses("not_permitted", "/sign", **request)["error"]
+    trial.write("request.json", request | {"seed_type": "hot", "seed_data": "1"})
+    assert way_out in " ".join(trial.run("", "renclave rules check rules.json request.json", 1).stdout.split())
+
+
+def test_rules_and_a_log_of_version_9_still_open(ruled):
+    def run(command):
+        old = ROOT / "Tests/Vectors/files/9/rules"
+        return ruled.trial.run("", f"cd '{old}'; renclave {command} --quorum trial.quorum").stdout
+
+    assert "payouts: permitted" in run("rules check rules.json request.json")  # with a large access list
+    assert "All " in run("audit verify audit.jsonl --receipt answer.json")
+    assert 'of LbUiWL3xVV8hTFYBVdbTNrpDo41NKS6o3LHHuDzjfcY ("Ann")' in " ".join(run("audit show audit.jsonl").split())
+
+
 def test_the_schema_has_the_fields_that_the_enclave_reads(ruled):
     for kind, field in ("rule", "rules"), ("asset", "assets"), ("address", "addresses"), ("caller", "callers"):
         document = EXAMPLES["safe-treasury"] | {field: [{"?": 1}]}
