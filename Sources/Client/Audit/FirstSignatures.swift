@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 package import AuditLog
+import Intent
 import Primitives
 import Protocol
+import TextFormats
 
 /// Joins the entries of each signature, and finds those that repeat an earlier one. A chain executes a transaction
 /// once, however often it is signed.
@@ -33,11 +35,23 @@ package struct FirstSignatures: Sendable {
         guard entry.event.kind != .actions else { return .nothing }
         defer { parts = [] }
         guard entry.event.kind == .signature, !parts.isEmpty else { return .nothing }
+        guard let identity = Self.identity(of: entry) else { return .first(parts) }
+        return seen.insert(identity).inserted ? .first(parts) : .repeated
+    }
+
+    /// An id alone is not enough: a transaction of Bitcoin has the same one on a test network, with another wallet,
+    /// and with false amounts of its inputs. Names and symbols are left out, because new rules can change them.
+    private static func identity(of entry: AuditEntry) -> UInt128? {
+        let event = entry.event
         // Typed data, and a transaction that others must still sign, have no id.
-        let identifier = entry.event.facts.transaction.map { Array($0.utf8) } ?? entry.event.decision.operation
+        let identifier = event.facts.transaction ?? event.decision.operation.map { Hex.encode($0) }
         // Entries of earlier releases have no amounts that could count twice.
-        guard let identifier, entry.event.facts.intent != nil else { return .first(parts) }
-        let hash = SHA256.digest(identifier).prefix(16).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
-        return seen.insert(hash).inserted ? .first(parts) : .repeated
+        guard let identifier, event.facts.intent != nil else { return nil }
+        var facts: [String?] = [identifier, event.facts.wallet.map { Hex.encode($0) }]
+        for movement in entry.movements {
+            facts += [movement.place, movement.action, movement.receiver, movement.asset, movement.amount?.description]
+        }
+        let text = facts.map { $0 ?? "" }.joined(separator: "\0")
+        return SHA256.digest(Array(text.utf8)).prefix(16).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
     }
 }

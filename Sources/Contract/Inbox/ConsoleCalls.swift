@@ -78,7 +78,7 @@ package enum ConsoleCalls {
     /// One transaction's part of a ``Day``.
     package enum Counted {
         /// Names the transaction.
-        package static let identifier = Field("id", Text(), "Its id on the chain, or else the hash of its operation.")
+        package static let identifier = Field("id", Text(), "A hash of its id, chain, wallet and amounts.")
         static let fields = Fields([identifier] + Fields(Day.keys).all)
     }
 

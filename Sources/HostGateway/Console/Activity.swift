@@ -71,7 +71,8 @@ struct Activity: Sendable {
         let day = String(Moment(milliseconds: time).rfc3339.prefix(10))
         var sums = Day(count: 1)
         for (amount, symbol) in (earlier + entry.actions).compactMap(\.payment) { sums.add(amount, of: symbol) }
-        if let identifier = entry.identifier {
+        let identifier = entry.identifier
+        if let identifier {
             guard countedIdentifiers.insert(identifier).inserted else { return }
             counted.append((identifier, day, sums))
             if counted.count > Self.mostCounted { countedIdentifiers.remove(counted.removeFirst().identifier) }
@@ -81,7 +82,7 @@ struct Activity: Sendable {
         if !earlier.isEmpty, let end = line.lastIndex(of: UInt8(ascii: "}")) {
             line.insert(contentsOf: ",\"earlier_actions\":\(earlier.count)".utf8, at: end)
         }
-        signatures.append((time, entry.identifier, line))
+        signatures.append((time, identifier, line))
         trim()
     }
 
@@ -167,8 +168,16 @@ extension JSONValue {
 
     fileprivate var time: Int64? { number("time_ms").flatMap { $0 < 1 << 47 ? Int64($0) : nil } }
 
-    /// The same for each signature of one transaction.
-    fileprivate var identifier: String? { text("transaction_id") ?? text("operation") }
+    /// The same for each signature of one transaction. `FirstSignatures` of the tool compares the same facts.
+    fileprivate var identifier: String? {
+        guard let transaction = member("transaction_id") ?? member("operation") else { return nil }
+        let intent = member("intent")
+        var facts = [transaction, member("wallet_id"), intent?.member("chain"), intent?.member("chain_id")]
+        for movement in actions + [intent?.member("fee") ?? .null] {
+            facts += ["action", "to", "asset", "amount"].map { movement.member($0) }
+        }
+        return Hex.encode(Array(JSONValue.array(facts.map { $0 ?? .null }).compact().sha256.prefix(16)))
+    }
 
     fileprivate var actions: [JSONValue] {
         if case .array(let actions) = member("intent")?.member("actions") { actions } else { [] }

@@ -123,10 +123,16 @@ private struct Copy {
     }
 
     private static func hash(of lines: ArraySlice<[UInt8]>) -> [UInt8] {
-        let bytes = lines.flatMap(\.self)
+        lines.flatMap(\.self).sha256
+    }
+}
+
+extension [UInt8] {
+    /// The gateway links no `Primitives`.
+    var sha256: [UInt8] {
         var hash = [UInt8](repeating: 0, count: 32)
         // The array has its count, and the hash 32 bytes.
-        unsafe renclave_token_hash(bytes, bytes.count, &hash)
+        unsafe renclave_token_hash(self, count, &hash)
         return hash
     }
 }

@@ -93,6 +93,27 @@ def test_what_is_signed_again_counts_once_also_in_a_later_period(share, developm
     assert "signed before" in shown and "Totals" not in shown
 
 
+def test_the_same_id_on_a_test_network_hides_no_payment_and_a_new_name_adds_none(share, development_ceremony):
+    shared, phrase = share(development_ceremony), "abandon " * 11 + "about"
+    wallet = shared.members.caller(shared.instance, phrase=phrase, seed_phrase=phrase)
+    real, template = (psbt_of(wallet, random.Random(1), [86], coin) for coin in (0, 1))
+    decoy = PSBT(real.tx)
+    for name in "witness_utxo", "taproot_bip32_derivations", "taproot_internal_key", "bip32_derivations":
+        setattr(decoy.inputs[0], name, getattr(template.inputs[0], name))
+    psbts = {"bitcoin_testnet": decoy, "bitcoin": real}
+    assert len({wallet.call("/sign", chain=chain, transaction=psbt.to_string())["transaction_id"]
+                for chain, psbt in psbts.items()}) == 1
+    rule = {"name": "coins", "callers": ["payouts"], "wallets": [wallet.call("/wallets")["wallet_id"]],
+            "chain": "bitcoin", "max_value": "1000000000", "max_fee": "100000"}
+    shared.members.load(shared.instance, rule, addresses=[
+        {"name": "Ann", "chain": "bitcoin", "address": real.tx.vout[0].script_pubkey.address()}])
+    wallet.call("/sign", chain="bitcoin", transaction=real.to_string())
+    table = shared.trial.run("", "renclave audit show first.jsonl --csv").stdout
+    assert [row["chain"] for row in csv.DictReader(io.StringIO(table)) if row["action"] == "fee"] == [*psbts]
+    activity = json.loads(ask(shared.instance.port, "GET", "/activity")[2])
+    assert [each["intent"]["chain"] for each in reversed(activity["signatures"])] == [*psbts]
+
+
 def test_entries_are_filtered_by_time_wallet_caller_and_asset(day):
     def count(options):
         return sum(json.loads(line)["kind"] == "signature" for line in day.show(f"--json {options}").splitlines())
