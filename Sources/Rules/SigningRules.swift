@@ -39,6 +39,8 @@ package final class SigningRules: Sendable {
 
     /// The symbols and names for people.
     package var vocabularyStatements: [Statement] { vocabulary.statements }
+    /// The owners and tokens whose accounts any caller's screens can name.
+    package var ownerStatements: [Statement] { owners.statements }
 
     /// - Throws: ``RequestError`` with the reason `badRules`.
     package convenience init(_ bytes: [UInt8], addresses: any AddressFormats) throws {

@@ -24,6 +24,14 @@ struct TokenOwners: Sendable {
         tokens = Set(networks.flatMap(names.assets(on:)).compactMap(\.contract)).union(contracts)
     }
 
+    /// All that ``named(in:)`` depends on, in a fixed order.
+    var statements: [Statement] {
+        func lines(_ label: String, _ addresses: Set<Address>) -> [Statement] {
+            addresses.map(\.description).sorted().map { (label, $0) }
+        }
+        return lines("Owner", owners) + lines("Token", tokens)
+    }
+
     /// The operation with each owner that the rules know.
     func named(in use: WalletUse) -> WalletUse {
         guard let intent = use.intent, intent.transfers.contains(where: { accounts(of: $0) != nil }) else { return use }

@@ -10,14 +10,15 @@ extension SigningRules {
     /// These lines of a rule can change without changing any text that approvers sign.
     private static let labelsOutsideTexts = ["callers", "budget", "approvers"]
 
-    /// For each caller that a rule with approvals names: the stamp of its key, its rules, and all symbols and names.
+    /// For each caller that a rule with approvals names: the stamp of its key, its rules, and all symbols, names and
+    /// owners of token accounts.
     ///
     /// The inbox has no request's body, so it cannot have a request judged again. It compares stamps instead. No
     /// signature depends on them.
     var stamps: [String: RulesStamp] {
         let asking = callers.filter { caller in rules.contains { $0.approvals > 0 && $0.isFor(caller: caller.name) } }
         guard !asking.isEmpty else { return [:] }
-        let vocabulary = Self.digest(of: vocabularyStatements)
+        let vocabulary = Self.digest(of: vocabularyStatements + ownerStatements)
         let digests = rules.map { rule in
             Self.digest(of: [("", rule.name)] + rule.statements.filter { !Self.labelsOutsideTexts.contains($0.label) })
         }

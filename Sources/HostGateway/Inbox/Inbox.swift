@@ -80,9 +80,25 @@ final class Inbox: Sendable {
             let same = twins.first { $0.identifier == new.identifier }
             if let open = twins.first(where: \.isOpen) ?? same { return (open, false) }
             var new = new
-            new.warning = kept.map(\.entry).filter { $0.payment == new.payment }.warning(runs: runs, rules: rules)
+            new.warning = new.warning ?? kept.map(\.entry).warning(for: new, runs: runs)
             return add(new, to: &kept) ? (new, true) : nil
         }
+    }
+
+    /// Entries as people see them. A stored warning tells only what was known when its entry was made, so this adds
+    /// those for twins that have come since.
+    func addingWarnings(to shown: [InboxEntry], runs: Set<[UInt8]>) -> [InboxEntry] {
+        let byPayment = Dictionary(grouping: entries { $0.text.flexible != nil }, by: \.payment)
+        return shown.map { entry in
+            var entry = entry
+            entry.warning = entry.warning ?? byPayment[entry.payment]?.warning(for: entry, runs: runs)
+            return entry
+        }
+    }
+
+    /// The same for one.
+    func addingWarning(to entry: InboxEntry, runs: Set<[UInt8]>) -> InboxEntry {
+        addingWarnings(to: [entry], runs: runs)[0]
     }
 
     /// Changes one entry.

@@ -6,12 +6,14 @@ import Protocol
 import TextFormats
 
 /// What tells one payment from others, whatever its note, its rule and its order.
-struct Payment: Equatable, Sendable {
+struct Payment: Hashable, Sendable {
     let caller: String?
     /// Of its fixed bytes.
     let hash: [UInt8]?
     /// The id in `flexible`.
     let identifier: String?
+
+    var isFlexible: Bool { identifier != nil }
 }
 
 /// What the inbox knows of its enclave's rules.
@@ -24,7 +26,9 @@ struct RulesInForce: Sendable {
 
     /// Whether they may write another text for an entry's request, or refuse it. A peer can have newer rules.
     func outdate(_ entry: InboxEntry) -> Bool {
-        guard entry.isUndecided, let stamp = entry.rules else { return false }
+        guard entry.isUndecided, version != Self.unknown.version else { return false }
+        // Nothing tells under which rules an earlier release has written its text.
+        guard let stamp = entry.rules else { return true }
         return stamp.version < version && !callerDigests.contains(stamp.digest)
     }
 }
@@ -78,6 +82,7 @@ extension InboxEntry {
         merged.rejection = [rejection, other.rejection].compactMap(\.self).min { $0.time < $1.time }
         merged.signedAt = [signedAt, other.signedAt].compactMap(\.self).min()
         merged.transaction = transaction ?? other.transaction
+        merged.warning = warning ?? other.warning
         merged.renew(other.rules)
         return merged
     }
@@ -104,20 +109,35 @@ extension [InboxEntry] {
         }
     }
 
-    /// What the approvers of a further entry must know of these entries of its payment. Without `flexible`, all give
-    /// the same transaction.
-    func warning(runs: Set<[UInt8]>, rules: RulesInForce) -> String? {
-        let entries = filter { $0.text.flexible != nil }.markingStale(runs: runs, rules: rules)
-        let risk = "Approving it pays again, unless the first one and all its replacements can never be mined."
-        if let signed = entries.last(where: { $0.signedAt != nil }) {
-            return "This payment was signed before\(signed.transaction.map { ", as \($0)" } ?? ""). \(risk)"
+    /// What the approvers of an entry must know of the other entries of its payment. Without `flexible`, all give the
+    /// same transaction.
+    func warning(for entry: InboxEntry, runs: Set<[UInt8]>) -> String? {
+        guard entry.isUndecided, entry.text.flexible != nil else { return nil }
+        let twins = filter { $0.payment == entry.payment && $0.identifier != entry.identifier }
+        if let signed = twins.last(where: { $0.signedAt != nil }) {
+            return PaymentWarning.signed(as: signed.transaction)
         }
-        let approved = entries.filter { $0.count() >= $0.text.needed }
-        if !runs.isSuperset(of: approved.compactMap(\.text.flexible?.run)) {
-            return "This payment was approved before, for a run that does not answer and may have signed it. \(risk)"
-        }
-        guard let other = approved.last ?? entries.last(where: \.isOpen) else { return nil }
-        let progress = approved.isEmpty ? "already waits" : "was approved before,"
-        return "This payment \(progress) as the request \(Hex.encode(other.identifier)). Approving both can pay twice."
+        let approved = twins.filter { $0.count() >= $0.text.needed }
+        guard runs.isSuperset(of: approved.compactMap(\.text.flexible?.run)) else { return PaymentWarning.silentRun }
+        if let twin = approved.last { return PaymentWarning.twin(twin, "was approved before,") }
+        // A stale entry can open again, but never beside another one of the same request.
+        return twins.last { $0.isUndecided && $0.key != entry.key }.map { PaymentWarning.twin($0, "already waits") }
+    }
+}
+
+/// The words for an entry that may pay a second time.
+enum PaymentWarning {
+    private static let risk =
+        "Approving it pays again, unless the first one and all its replacements can never be mined."
+
+    static let silentRun =
+        "This payment was approved before, for a run that does not answer and may have signed it. \(risk)"
+
+    static func signed(as transaction: String?) -> String {
+        "This payment was signed before\(transaction.map { ", as \($0)" } ?? ""). \(risk)"
+    }
+
+    fileprivate static func twin(_ twin: InboxEntry, _ progress: String) -> String {
+        "This payment \(progress) as the request \(Hex.encode(twin.identifier)). Approving both can pay twice."
     }
 }

@@ -94,7 +94,7 @@ struct InboxRoutes: Sendable {
                 .busy, message: "The inbox is full.", hint: "approve with files: renclave approve-operation")
         }
         await inbox.publish(changed.after)
-        return changed
+        return (changed.before, inbox.own.addingWarning(to: changed.after, runs: view.runs))
     }
 }
 

@@ -5,26 +5,34 @@ import Contract
 import Protocol
 import Synchronization
 
-/// The last payments that this instance has signed without the inbox. A peer can have an entry for one of them that has
-/// not come here yet, such as one made while this gateway was down.
+/// The last payments that this instance has signed without the inbox. The caller can ask for one of them again, and a
+/// peer can have an entry for one that has not come here yet, such as one made while this gateway was down.
 struct RecentSignatures: Sendable {
     typealias Signature = (payment: Payment, time: Int64, transaction: String?)
 
-    private static let capacity = 4096
+    private struct Ring: Sendable {
+        private static let capacity = 4096
 
-    private var signatures: [Signature] = []
-    private var oldest = 0
+        private(set) var signatures: [Signature] = []
+        private var oldest = 0
 
-    mutating func add(_ signature: Signature) {
-        guard signatures.count == Self.capacity else { return signatures.append(signature) }
-        signatures[oldest] = signature
-        oldest = (oldest + 1) % Self.capacity
+        mutating func add(_ signature: Signature) {
+            guard signatures.count == Self.capacity else { return signatures.append(signature) }
+            signatures[oldest] = signature
+            oldest = (oldest + 1) % Self.capacity
+        }
     }
 
-    /// An entry that is younger than a signature asks for a second one.
-    func signature(of entry: InboxEntry) -> Signature? {
-        let payment = entry.payment
-        return signatures.first { $0.time > entry.askedAt && $0.payment == payment }
+    /// Only these can pay twice, so the others must not push them out.
+    private var flexible = Ring()
+    private var exact = Ring()
+
+    mutating func add(_ signature: Signature) {
+        if signature.payment.isFlexible { flexible.add(signature) } else { exact.add(signature) }
+    }
+
+    func signature(of payment: Payment, after time: Int64 = .min) -> Signature? {
+        (payment.isFlexible ? flexible : exact).signatures.first { $0.time > time && $0.payment == payment }
     }
 }
 
@@ -41,8 +49,9 @@ extension SharedInbox {
         func transaction() -> String? {
             try? JSONBody(answer: answer, WalletRequest.Call.sign.declaration)[WalletCalls.answer.transactionID]
         }
-        if used == nil, canMissEntries {
-            let signature = (payment, own.time, transaction())
+        if used == nil, payment.isFlexible || canMissEntries {
+            // Reading the response costs time, and only a warning needs the id.
+            let signature = (payment, own.time, payment.isFlexible ? transaction() : nil)
             recent.withLock { $0.add(signature) }
         }
         let closed = own.entries { $0.identifier == used || $0.payment == payment && $0.signedAt == nil }
@@ -50,12 +59,25 @@ extension SharedInbox {
         return closed.first { $0.identifier == used } ?? closed.last
     }
 
+    /// The entry with a warning, if this instance has signed its payment without the inbox before it was made.
+    func warningOfRecentSignature(_ entry: InboxEntry) -> InboxEntry {
+        guard entry.isUndecided, entry.payment.isFlexible, entry.warning == nil,
+            let signature = recent.withLock({ $0.signature(of: entry.payment) }), signature.time <= entry.askedAt
+        else { return entry }
+        var entry = entry
+        entry.warning = PaymentWarning.signed(as: signature.transaction)
+        return entry
+    }
+
     /// Adds a peer's copy of an entry, and closes it if this instance has signed its payment meanwhile.
     ///
     /// - Returns: whether anything has changed.
     func merge(_ entry: InboxEntry) -> Bool {
         guard own.merge(entry) else { return false }
-        if entry.signedAt == nil, let signature = recent.withLock({ $0.signature(of: entry) }),
+        own.merge(warningOfRecentSignature(entry))
+        // An entry that is younger than a signature asks for a second one.
+        if entry.signedAt == nil,
+            let signature = recent.withLock({ $0.signature(of: entry.payment, after: entry.askedAt) }),
             let closed = close(entry, at: signature.time, transaction: signature.transaction, keepsApprovals: false)
         {
             webhook?.send(.signed(closed))

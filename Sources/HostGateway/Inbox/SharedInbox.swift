@@ -83,6 +83,8 @@ final class SharedInbox: ServiceLifecycle.Service {
         let news = (copies ?? []).flatMap(\.entries).count { merge($0) }
         if news > 0 { await save() }
         view.entries = own.entries { key == nil || $0.key == key }.markingStale(runs: view.runs, rules: own.rules)
+        // A peer would store them, and finds them out itself.
+        if asksPeers { view.entries = own.addingWarnings(to: view.entries, runs: view.runs) }
         return view
     }
 
@@ -99,7 +101,7 @@ final class SharedInbox: ServiceLifecycle.Service {
         }.markingStale(runs: runs, rules: rules)
         for entry in all where renewed.contains(entry.identifier) {
             publishLater(entry)
-            if entry.state == .waiting { webhook?.send(.waiting(entry)) }
+            if entry.state == .waiting { webhook?.send(.waiting(own.addingWarning(to: entry, runs: runs))) }
         }
         return all
     }

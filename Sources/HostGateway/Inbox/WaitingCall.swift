@@ -86,7 +86,7 @@ struct WaitingCall: Sendable {
             inbox.own.time, inbox.own.entries { $0.key == request.key }.compactMap(\.signedAt).max() ?? 0)
         guard let new = try? InboxEntry(request, at: time), new.text.validUntil - time >= Self.shortestLife,
             let (entry, isNew) = inbox.own.enter(
-                new, runs: view.runs.union([new.text.flexible?.run].compactMap(\.self)))
+                inbox.warningOfRecentSignature(new), runs: view.runs.union([new.text.flexible?.run].compactMap(\.self)))
         else { return refusal }
         guard entry.signedAt == nil else { return refusal.signedBefore }
         if entry.approvers != request.approvers {
@@ -96,7 +96,8 @@ struct WaitingCall: Sendable {
             webhook?.send(.waiting(entry))
             unpublished.append(entry)
         }
-        return refusal.waiting(in: entry, given: entry.count(with: request.inBody))
+        let shown = inbox.own.addingWarning(to: entry, runs: view.runs)
+        return refusal.waiting(in: shown, given: entry.count(with: request.inBody))
     }
 }
 

@@ -9,6 +9,7 @@ import shutil
 from approvers import Inbox, Office
 from instances import ROOT, ask, wait_until
 from rules_trial import SMALL, Members, information, payment
+from solders.keypair import Keypair
 
 RECEIVER = {"addresses": [{"name": "Ann", "chain": "ethereum", "address": "0x" + "11" * 20}]}
 
@@ -36,6 +37,26 @@ def test_a_rejected_payment_that_a_budget_signs_is_recorded_and_a_retry_has_the_
         assert f"signed before, as {signed}" in office.inbox[again]["warning"]
     refused = office.trial.run(office.instance.url, f"renclave inbox approve {again} --as alice --yes", 1)
     assert "--despite-warning" in refused.stderr
+
+
+def test_a_retry_of_a_payment_that_a_budget_signed_at_once_has_the_warning(own_office):
+    office = own_office
+    office.load_budget("1.5 ETH")
+    request = office.payment(flexible=True)
+    signed = office.wallet.call("/sign", **request)["transaction_id"]
+    retry = with_nonce(request, 1)
+    assert f"signed before, as {signed}" in office.inbox[office.ask(retry)]["warning"]
+    assert "warning" not in office.inbox[office.ask(retry | {"flexible": retry["flexible"] | {"id": "another"}})]
+
+
+def test_the_first_entry_for_a_payment_names_the_second_until_that_is_rejected(office):
+    request = office.payment(flexible=True)
+    first, second = office.ask(request), office.ask(with_higher_fee(request))
+    assert second in office.inbox[first]["warning"]
+    assert second in office.wallet.refuses("approval_required", "/sign", **request)["error"]
+    assert second in office.inbox.approve(first, office.dora)["warning"]
+    office.inbox.reject(second, office.dora, "twice")
+    assert "warning" not in office.inbox[first]
 
 
 def test_a_second_entry_for_one_payment_names_the_first(office):
@@ -74,6 +95,30 @@ def test_new_rules_make_entries_stale_and_one_whose_text_stays_opens_again_with_
     office.wallet.call("/sign", **other)
 
 
+def test_an_owner_of_token_accounts_in_the_rule_of_another_caller_makes_entries_stale(own_office):
+    office = own_office
+    office.load()
+    waiting = office.ask(office.payment())
+    office.load(Office.RULE, {"name": "solana", "callers": ["slow"], "chain": "solana",
+                              "to": [str(Keypair.from_seed(bytes(32)).pubkey())], "approvals": 1})
+    assert office.inbox[waiting]["state"] == "stale"
+
+
+def test_an_entry_without_a_stamp_is_stale_until_its_caller_asks_again(own_office):
+    office = own_office
+    office.load()
+    waiting = office.ask(request := office.payment())
+    entry = office.inbox.approve(waiting, office.dora)
+    office.instance.stop("gateway")
+    unstamped = {name: value for name, value in entry.items() if name != "rules"}
+    office.trial.write("first.jsonl.inbox", f'{{"renclave_inbox":1}}\n{json.dumps(unstamped)}\n')
+    (office.trial.folder / "first.jsonl.inbox.copy").unlink()
+    office.instance.start("gateway")
+    office.instance.wait()
+    assert office.inbox[waiting]["state"] == "stale"
+    assert office.inbox[office.ask(request)] == entry
+
+
 def test_the_entries_of_a_stolen_key_make_room_once_it_is_replaced(own_office):
     office = own_office
     office.load()
@@ -88,7 +133,8 @@ def test_the_entries_of_a_stolen_key_make_room_once_it_is_replaced(own_office):
     assert b"renclave_approvals_waiting 1\n" in ask(office.instance.port, "GET", "/metrics")[2]
 
 
-def test_a_fleet_counts_a_transaction_once_and_closes_an_entry_that_its_signer_never_had(trial, stack):
+def start_two(trial, stack):
+    """An office at the instance that was unlocked, and a second instance."""
     holder, other = (trial.instance(name, AUDIT_FILE=str(trial.folder / f"{name}.jsonl")) for name in ("one", "two"))
     # The holder reaches no one else, so it cannot catch up by itself.
     holder.settings["PEERS"] = other.settings["PEERS"] = holder.url
@@ -98,7 +144,29 @@ def test_a_fleet_counts_a_transaction_once_and_closes_an_entry_that_its_signer_n
     other.settings["EXPECTED_QUORUM_KEY"] = office.members.quorum_key
     stack.enter_context(other.running())
     wait_until("it has the rules", lambda: information(other).get("rules", {}).get("version"))
+    return office, other
+
+
+def test_entries_for_one_payment_that_were_made_during_an_outage_name_each_other(trial, stack):
+    office, other = start_two(trial, stack)
     inbox, wallet = Inbox(other), office.members.caller(other)
+    known, unknown = office.payment(flexible=True), office.payment(flexible=True)
+    firsts = [office.ask(known)]
+    assert [*inbox.all()] == firsts
+    firsts.append(office.ask(unknown))
+    office.instance.stop("gateway")
+    seconds = [office.ask(with_higher_fee(request), wallet) for request in (known, unknown)]
+    assert inbox[firsts[0]]["state"] == "stale" and firsts[0] in inbox[seconds[0]]["warning"]
+    office.instance.start("gateway")
+    office.instance.wait()
+    for entries in inbox.all(), office.inbox.all():
+        for first, second in zip(firsts, seconds):
+            assert second in entries[first]["warning"] and first in entries[second]["warning"]
+
+
+def test_a_fleet_counts_a_transaction_once_and_closes_an_entry_that_its_signer_never_had(trial, stack):
+    office, other = start_two(trial, stack)
+    holder, inbox, wallet = office.instance, Inbox(other), office.members.caller(other)
     inbox.approve(office.ask(payment(10**18), wallet), office.dora, office.erik)
     for each in wallet, office.wallet:
         each.call("/sign", **payment(10**18))
@@ -109,13 +177,17 @@ def test_a_fleet_counts_a_transaction_once_and_closes_an_entry_that_its_signer_n
     holder.kill("gateway")
     request = office.payment(flexible=True)
     waiting = office.ask(request, wallet)
+    exact = office.payment(nonce=5)
+    waiting_exact = office.ask(exact, wallet)
     holder.start("gateway")
     holder.wait()
-    office.load_budget("2 ETH")
+    office.load_budget("3 ETH")
+    office.wallet.call("/sign", **exact)
     signed = office.wallet.call("/sign", **request)
     entry = inbox[waiting]
     assert (entry["state"], entry.get("transaction_id")) == ("signed", signed["transaction_id"])
     assert inbox.try_to_approve(waiting, office.dora)[1]["reason"] == "request_closed"
+    assert inbox[waiting_exact]["state"] == "signed"
 
 
 def test_a_damaged_file_is_logged_and_restored_from_its_copy(own_office):
