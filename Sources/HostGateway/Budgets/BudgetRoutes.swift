@@ -100,9 +100,10 @@ final class BudgetRoutes: Sendable {
         await freeze.show()
         do {
             return Answer(body: try await ask(.grant, received).json)
-        } catch let refusal as Refusal where refusal.reason == Reason.otherRun.rawValue {
+        } catch {
+            // The grant may be for a peer, also if this enclave is locked, down, or behind with the rules.
             let taken = await fromPeers(received) { try await $0.ask(BudgetCalls.grant, body: received.body) }
-            guard let status = taken.first.flatMap({ try? SignedText(json: $0) }) else { throw refusal }
+            guard let status = taken.first.flatMap({ try? SignedText(json: $0) }) else { throw error }
             return Answer(body: status.json)
         }
     }

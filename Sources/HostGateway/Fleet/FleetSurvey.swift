@@ -33,7 +33,7 @@ struct FleetSurvey: Sendable {
     /// The silent peers that are expected back.
     private(set) var away: Set<PeerEndpoint> = []
     private var silent: Set<PeerEndpoint> = []
-    /// Whether a gateway lacks an enclave that has answered lately. That has ended, unless the gateway is just starting.
+    /// Whether a gateway lacks an enclave that has answered lately. That has ended, unless the gateway is starting.
     private(set) var missesEnclave = false
 
     /// For an instance without peers.

@@ -72,6 +72,12 @@ def test_members_at_two_gateways_approve_the_same_run_also_at_the_same_time(flee
     assert left(fleet.first)[0] == "6 ETH"
 
 
+def test_a_gateway_without_its_enclave_passes_the_grant_to_a_peer(fleet):
+    fleet.first.end("enclave")
+    fleet.grant(fleet.first, fleet.alice)
+    assert "is held by" in fleet.grant(fleet.first, fleet.bob)
+
+
 def test_approvals_for_two_runs_are_named_with_the_way_out(fleet):
     crash_holder(fleet)
     places = (fleet.machines[1], fleet.alice), (fleet.machines[2], fleet.bob)
