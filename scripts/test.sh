@@ -32,7 +32,8 @@ checks=(
     'scripts/test/containers.sh'
     'scripts/test/packaging.sh'
 )
-target='make test' swift_options=() python_options=(-n auto --maxprocesses 8)
+# Tests of faults wait much of their time, so pytest gets more workers than there are cores.
+target='make test' swift_options=() python_options=(-n "$(($(nproc) + 2))" --maxprocesses 8)
 if [[ ${1:-} == --long ]]; then
     target='make test-long'
     export RENCLAVE_LONG=1 RENCLAVE_SCREENS=${RENCLAVE_SCREENS:-70}
