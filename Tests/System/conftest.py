@@ -16,7 +16,8 @@ import tempfile
 
 import pytest
 
-pytest.register_assert_rewrite("audit_chain", "people", "rules_trial", "wallet_chains", "wallet_trial", "world")
+pytest.register_assert_rewrite(
+    "audit_chain", "chain_trial", "people", "rules_trial", "wallet_chains", "wallet_trial", "world")
 from people import Company, Person
 from rules_trial import Members
 from wallet_trial import PRODUCTION, Trial

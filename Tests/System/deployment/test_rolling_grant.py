@@ -39,6 +39,8 @@ def replace_each(run, is_ready, replace):
             pay(place)
 
     run(0, START.format(root=ROOT))
+    wait_until("all have the rules", lambda: all(
+        "daily" in run(place, "renclave rules show || true") for place in range(3)), 0.1)
     for place in range(3):
         wait_until("all are ready", lambda: all(map(is_ready, range(3))), 0.1)
         done = threading.Event()

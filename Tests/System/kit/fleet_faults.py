@@ -5,6 +5,7 @@
 import contextlib
 import datetime
 import json
+import os
 import resource
 import signal
 from collections.abc import Iterator
@@ -77,6 +78,7 @@ def fill_disk(instance: Instance) -> None:
 def stalled(instance: Instance, name: str) -> Iterator[None]:
     process = instance.processes[name]
     process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, process.pid, os.WSTOPPED)  # its threads stop one by one
     try:
         yield
     finally:
