@@ -4,7 +4,7 @@
 
 import pytest
 
-pytest.register_assert_rewrite(*(
+pytest.register_assert_rewrite("chain_company", *(
     f"{family}_account" for family in ("tron", "xrp", "stellar", "cosmos", "aptos", "sui")))
 from chain_trial import PHRASE
 from wallet_trial import Wallet

@@ -5,133 +5,29 @@
 import csv
 import io
 import json
-import random
 
-import aptos_account
-import cosmos_account
 import pytest
-import stellar_account
-import stellar_sdk
-import sui_account
 import tron_account
 import xrp_account
-from chain_trial import PHRASE
-from cosmpy.protos.cosmwasm.wasm.v1.tx_pb2 import MsgExecuteContract
+from chain_company import (
+    ACCOUNTS,
+    ANN,
+    EXCHANGE,
+    STAKED,
+    THIEF,
+    TOKENS,
+    WITH_MEMOS,
+    Company,
+    coins,
+    limits,
+)
 from instances import ROOT
 from rules_trial import entries
-
-ACCOUNTS = {account.chain: account for account in (
-    tron_account.TronAccount(), xrp_account.XRPAccount(), stellar_account.StellarAccount(),
-    cosmos_account.CosmosAccount(), aptos_account.AptosAccount(), sui_account.SuiAccount())}
-ANN, EXCHANGE, THIEF = ({chain: account.stranger(random.Random(seed)) for chain, account in ACCOUNTS.items()}
-                        for seed in range(3))
-# The name and the decimals of the token with the symbol USD, and another token.
-TOKENS = {"tron": (tron_account.USDT, 6, THIEF["tron"]), "cosmos": (cosmos_account.USDC, 6, "uusd"),
-          "xrp": (f"USD.{xrp_account.ISSUER}", 15, f"USD.{THIEF['xrp']}"),
-          "stellar": (f"USDC:{stellar_account.ISSUER}", 7, f"USDC:{THIEF['stellar']}"),
-          "aptos": (aptos_account.USDC, 6, THIEF["aptos"])}
-WITH_MEMOS, STAKED = ("tron", "xrp", "stellar", "cosmos"), {
-    "tron": ANN["tron"], "cosmos": ACCOUNTS["cosmos"].validator(random.Random(0))}
-NAMES = {
-    "assets": [{"symbol": "USD", "chain": chain, "contract": token}
-               | ({} if chain in ("xrp", "stellar") else {"decimals": decimals})
-               for chain, (token, decimals, _) in TOKENS.items()],
-    "addresses": [{"name": f"Ann on {chain}", "chain": chain, "address": ANN[chain]} for chain in ACCOUNTS] + [
-        {"name": f"Exchange on {chain}", "chain": chain, "address": EXCHANGE[chain], "memo": "104577"}
-        for chain in WITH_MEMOS]}
-
-
-def coins(chain, amount):
-    return amount * 10**ACCOUNTS[chain].coin[1]
-
-
-def limits(chain, **fields):
-    symbol = ACCOUNTS[chain].coin[0]
-    return {"chain": chain, "max_value": f"100 {symbol}", "max_fee": f"20 {symbol}"} | fields
-
-
-def dollars(chain, **fields):
-    method = {"contract": "USD", "method": "transfer(address,uint256)"} if chain == "tron" else {}
-    return {"chain": chain, "max_amount": "50 USD", "max_fee": limits(chain)["max_fee"]} | method | fields
-
-
-def named(chain):
-    """Rules for coins and dollars to the named addresses."""
-    to = [entry["name"] for entry in NAMES["addresses"] if entry["chain"] == chain]
-    return [limits(chain, to=to)] + ([dollars(chain, to=to)] if chain in TOKENS else [])
-
-
-RULES = {
-    "named": [rule for chain in ACCOUNTS for rule in named(chain)],
-    "anyone": [*map(limits, ACCOUNTS), *map(dollars, TOKENS)],
-    "more": [limits("tron", memo=True, also=["staking"]),
-             limits("cosmos", memo=True, also=["staking"], chain_ids=["cosmoshub-4"]),
-             *(limits(chain, memo=True, also=["trust_lines", "trades"]) for chain in ("xrp", "stellar"))],
-    "unread": [{"chain": chain, "allows": ["unread"], "approvals": 2}
-               for chain in (*ACCOUNTS, "ethereum", "solana", "bitcoin_regtest")],
-    "delegate": [{"chain": chain, "allows": ["delegate"], "approvals": 2} for chain in ACCOUNTS],
-    "both": [{"chain": chain, "allows": ["delegate", "unread"], "approvals": 2} for chain in ACCOUNTS],
-    "method": [{"chain": "tron", "contract": EXCHANGE["tron"], "method": "deposit(address to,uint256 amount)",
-                "arguments": {"to": {"in": ["self"]}, "amount": {"max": "50 USD", "spends": "USD"}},
-                "max_fee": "20 TRX"}],
-    "heir": [{"chain": "xrp", "allows": ["delegate"], "to": ["Exchange on xrp"], "approvals": 2}],
-    "budgets": [{"chain": chain, "budgets": [chain]} for chain in ACCOUNTS] + [
-        dollars(chain, budgets=["dollars"]) for chain in TOKENS]}
-BUDGETS = [{"name": chain, "limit": f"100 {account.coin[0]}", "window": "24h"} for chain, account in ACCOUNTS.items()]
-BUDGETS += [{"name": "dollars", "limit": "50 USD", "window": "24h"}]
-
-
-class Company:
-    """One instance. Rules are loaded only if a test wants others than the one before it."""
-
-    def __init__(self, shared):
-        self.shared, self.loaded = shared, None
-        self.wallet = shared.members.caller(shared.instance, seed_phrase=PHRASE)
-        self.subjects = {"callers": ["payouts"], "wallets": [self.wallet.call("/wallets")["wallet_id"]]}
-
-    def rules(self, name):
-        return [{"name": f"{name} {place}"} | self.subjects | rule for place, rule in enumerate(RULES[name])]
-
-    def load(self, name):
-        if name != self.loaded:
-            self.shared.members.load(self.shared.instance, *self.rules(name), **NAMES)
-            self.loaded = name
-
-    def load_rules(self, *rules, **fields):
-        self.loaded = None
-        self.shared.members.load(self.shared.instance, *(self.subjects | rule for rule in rules), **fields)
-
-    def load_budgets(self):
-        """Only the tool delivers a grant."""
-        members, self.loaded = self.shared.members, None
-        members.version += 1
-        members.trial.write("rules.json", members.document(*self.rules("budgets"), budgets=BUDGETS, **NAMES))
-        members.trial.run(self.shared.instance.url, "for name in alice bob; do renclave rules approve rules.json "
-                          "--as $name --yes; done; renclave rules load rules.json")
-
-    def sign(self, chain, transaction, **fields):
-        answer = self.wallet.call("/sign", chain=chain, transaction=transaction, **fields)
-        ACCOUNTS[chain].verify(transaction, answer)
-        return answer
-
-    def refuses(self, chain, transaction, reason="not_permitted"):
-        return self.wallet.refuses(reason, "/sign", chain=chain, transaction=transaction)
-
-    def sign_approved(self, chain, transaction):
-        wanted = self.refuses(chain, transaction, "approval_required")
-        self.sign(chain, transaction, **self.shared.members.approvals(wanted))
 
 
 @pytest.fixture(scope="module")
 def company(share, development_ceremony):
     return Company(share(development_ceremony))
-
-
-@pytest.fixture(scope="module")
-def dora(company):
-    """An approver who is no member."""
-    made = company.shared.trial.run("", "renclave key generate dora --no-passphrase --json")
-    return {"name": "dora", "public_key": json.loads(made.stdout)["public_key"]}
 
 
 @pytest.mark.parametrize("chain", ACCOUNTS)
@@ -163,85 +59,6 @@ def test_a_payment_to_an_exchange_needs_its_memo(company, chain):
     company.sign(chain, account.payment(EXCHANGE[chain], 5, TOKENS[chain][0], memo="104577"))
     for to, memo in (EXCHANGE, "104578"), (EXCHANGE, ""), (ANN, "104577"):
         company.refuses(chain, account.payment(to[chain], 5, **{"memo": memo} if memo else {}))
-
-
-def test_a_payment_on_stellar_cannot_make_the_sequence_jump(company):
-    def payment(sequence, lowest):
-        builder = ACCOUNTS["stellar"].builder().set_min_sequence_number(lowest).set_min_sequence_age(1)
-        envelope = builder.append_payment_op(ANN["stellar"], stellar_account.XLM, "0.0000001").build()
-        envelope.transaction.sequence = sequence
-        return envelope.to_xdr()
-
-    company.load("named")
-    company.sign("stellar", payment(8, 7))
-    for sequence, lowest in (2**63 - 1, 0), (9, 7), (0, -1):
-        assert "locks the account for good" in company.refuses("stellar", payment(sequence, lowest))["error"]
-    company.load("unread")
-    company.sign_approved("stellar", payment(9, 7))
-
-
-def hand_overs_with_unread_parts():
-    xrp, stellar, cosmos, sui = (ACCOUNTS[chain] for chain in ("xrp", "stellar", "cosmos", "sui"))
-    inner = {"Account": xrp.address, "Fee": "0", "Flags": 2**30, "SigningPubKey": "", "Sequence": 8}
-    yield "xrp", xrp.transaction("Batch", Flags=0x10000, RawTransactions=[
-        {"RawTransaction": inner | {"TransactionType": "Payment", "Destination": THIEF["xrp"], "Amount": str(10**12)}},
-        {"RawTransaction": inner | {"TransactionType": "SetRegularKey"}}])
-    for more in {"SetFlag": 6}, {"Domain": "ab"}, {"Flags": 0x10000}:
-        yield "xrp", xrp.transaction("AccountSet", ClearFlag=10, **more)
-    signer = stellar_sdk.Signer.ed25519_public_key(ANN["stellar"], 1)
-    immutable = stellar_sdk.AuthorizationFlag.AUTHORIZATION_IMMUTABLE
-    for more in ({"set_flags": immutable}, {"clear_flags": immutable}, {"home_domain": "example.org"},
-                 {"inflation_dest": THIEF["stellar"]}, {"source": THIEF["stellar"]}):
-        yield "stellar", stellar.builder().append_set_options_op(signer=signer, **more).build().to_xdr()
-    yield "cosmos", cosmos.transaction(MsgExecuteContract(
-        sender=cosmos.address, msg=b"/cosmos.authz.v1beta1.MsgGrant", funds=[cosmos.coins(10**12)]))
-    program = sui_account.move_call(sui_account.ProgrammableTransactionBuilder(), "0x5::pool::drain")
-    yield "sui", sui.transaction(sui_account.move_call(program, "0x2::address_alias::enable"))
-
-
-@pytest.mark.parametrize("rules,says", [("delegate", "under unread"), ("unread", "needs delegate"), ("both", "approv")])
-def test_a_hand_over_with_unread_parts_needs_both_words(company, rules, says):
-    company.load(rules)
-    for chain, transaction in hand_overs_with_unread_parts():
-        reason = "approval_required" if rules == "both" else "not_permitted"
-        assert says in company.refuses(chain, transaction, reason)["error"]
-
-
-def with_side_effects():
-    """Transactions, each with the rule that it fails only by a side effect."""
-    for chain, transaction in hand_overs_with_unread_parts():
-        yield chain, transaction, {"allows": ["delegate"]}
-    builder = ACCOUNTS["stellar"].builder().set_min_sequence_number(0).set_min_sequence_age(1)
-    jump = builder.append_payment_op(ANN["stellar"], stellar_account.XLM, "1").build()
-    jump.transaction.sequence = 9
-    yield "stellar", jump.to_xdr(), {}
-    witness = ACCOUNTS["tron"].transaction(ACCOUNTS["tron"].contract("WitnessCreateContract"), fee_limit=0)
-    yield "tron", witness, {"allows": ["unread"], "max_fee": "1 TRX"}
-
-
-def test_a_side_effect_does_not_lead_to_a_rule_with_fewer_approvals(company):
-    for chain, transaction, rule in with_side_effects():
-        first = {"name": "first", "chain": chain, "approvals": 2} | rule
-        later = {"name": "later", "chain": chain, "allows": ["delegate", "unread"], "approvals": 1}
-        company.load_rules(first, later)
-        assert 'Move it before "first"' in company.refuses(chain, transaction)["error"]
-        for rules in (first, later | {"approvals": 2}), (later, first), (first | {"max_fee": "1"}, later):
-            company.load_rules(*rules)
-            run = company.wallet.call("/sign", chain=chain, transaction=transaction, dry_run=True)
-            assert (run["decision"], run["rule"]) == ("approval_required", "later")
-
-
-@pytest.mark.parametrize("first,later,reason", [
-    ({}, {"passkeys": 1}, "not_permitted"), ({"passkeys": 1}, {}, "approval_required"),
-    ({}, {"approvers": ["dora"]}, "not_permitted"), ({}, {"approvers": ["bob"]}, "approval_required"),
-    ({"approvers": ["bob"]}, {}, "not_permitted"),
-    ({"approvers": ["bob"]}, {"approvers": ["alice", "bob"]}, "not_permitted"),
-    ({"approvers": ["bob", "dora"]}, {"approvers": ["dora"]}, "approval_required")])
-def test_a_side_effect_does_not_lead_to_further_approvers_or_passkeys(company, dora, first, later, reason):
-    *_, (chain, transaction, limit) = with_side_effects()
-    rule = {"chain": chain, "allows": ["unread"], "approvals": 1}
-    company.load_rules({"name": "first"} | rule | limit | first, {"name": "later"} | rule | later, approvers=[dora])
-    company.refuses(chain, transaction, reason)
 
 
 def test_the_memos_of_xrp_do_not_stand_for_the_tag(company):
