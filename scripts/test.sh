@@ -37,7 +37,7 @@ target='make test' swift_options=() python_options=(-n "$(($(nproc) + 2))" --max
 if [[ ${1:-} == --long ]]; then
     target='make test-long'
     export RENCLAVE_LONG=1 RENCLAVE_SCREENS=${RENCLAVE_SCREENS:-70}
-    export RENCLAVE_SIMULATION_SEEDS=${RENCLAVE_SIMULATION_SEEDS:-18}
+    export RENCLAVE_SIMULATION_SEEDS=${RENCLAVE_SIMULATION_SEEDS:-36}
     export RENCLAVE_SIMULATION_STEPS=${RENCLAVE_SIMULATION_STEPS:-30}
     checks=('scripts/test/openapi.sh --phases fuzzing,stateful')
     # The identifier of a test ends with the name of its file.
