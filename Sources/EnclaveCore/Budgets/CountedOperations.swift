@@ -21,7 +21,7 @@ struct CountedOperations: Sendable {
         let digits: Places
         let returnsAt: Int64
         var serial: UInt64
-        var pendingCall: UInt64?
+        var logging: Ledger.Logging
     }
 
     /// A range in half the memory.
@@ -51,7 +51,7 @@ struct CountedOperations: Sendable {
                 let amount = WholeUnits(Amount(bytes: Array(digits[entry.digits.range])), decimals: Int(entry.decimals))
                 return Ledger.Counted(
                     budget: budgets[Int(entry.budget)], amount: amount, returnsAt: entry.returnsAt,
-                    serial: entry.serial, pendingCall: entry.pendingCall)
+                    serial: entry.serial, logging: entry.logging)
             }
         }
     }
@@ -61,7 +61,7 @@ struct CountedOperations: Sendable {
         if let place = places[name], self.counted(name)?.elementsEqual(counted, by: Self.isSameCharge) == true {
             for (index, one) in zip(place.range, counted) {
                 entries[index].serial = one.serial
-                entries[index].pendingCall = one.pendingCall
+                entries[index].logging = one.logging
             }
             return
         }
@@ -75,14 +75,16 @@ struct CountedOperations: Sendable {
                 Entry(
                     budget: Int32(budget), decimals: Int32(one.amount.decimals),
                     digits: Places(start..<digits.count), returnsAt: one.returnsAt, serial: one.serial,
-                    pendingCall: one.pendingCall))
+                    logging: one.logging))
         }
     }
 
     /// - Returns: false for an unknown operation.
     @discardableResult mutating func noteEntry(of name: Name, in call: UInt64) -> Bool {
         guard let place = places[name] else { return false }
-        for index in place.range where entries[index].pendingCall == call { entries[index].pendingCall = nil }
+        for index in place.range where entries[index].logging == .pending(call: call) {
+            entries[index].logging = .done
+        }
         return true
     }
 

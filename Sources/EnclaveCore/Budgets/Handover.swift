@@ -40,7 +40,9 @@ struct Handover: Sendable {
         for slot in slots { ledger.add(slot.amount, to: slot.budget, returningAt: now + (slot.time ?? 0)) }
         for (key, entries) in Dictionary(grouping: operations, by: \.key) {
             let counted = entries.map(\.charge).map {
-                Ledger.Counted(budget: $0.budget, amount: $0.amount, returnsAt: now + ($0.time ?? 0), serial: 0)
+                Ledger.Counted(
+                    budget: $0.budget, amount: $0.amount, returnsAt: now + ($0.time ?? 0), serial: 0,
+                    logging: .byOtherRun)
             }
             ledger.remember(counted, of: CountedOperations.Name(key))
         }

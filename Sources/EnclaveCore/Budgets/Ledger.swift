@@ -16,6 +16,16 @@ struct OverBudget: Error {
 
 /// What all budgets have spent. All times are milliseconds of a clock that cannot be set.
 struct Ledger: Sendable {
+    /// Whether the audit log tells an amount.
+    enum Logging: Equatable, Sendable {
+        /// This run has made its entry. No later entry reaches the log without that one.
+        case done
+        /// This call will make its entry, unless it fails.
+        case pending(call: UInt64)
+        /// Another run has made its entry, which may never have reached a disk.
+        case byOtherRun
+    }
+
     /// What an operation, with all its replacements, has taken of one budget.
     struct Counted: Sendable {
         let budget: Budget.Identity
@@ -25,8 +35,7 @@ struct Ledger: Sendable {
         let returnsAt: Int64
         /// Of the last reservation that relies on it.
         var serial: UInt64
-        /// The call whose entry will put the amount into the audit log; nil if it is there.
-        var pendingCall: UInt64?
+        var logging: Logging
     }
 
     /// Amounts that are counted, for a signature that is being made.
@@ -36,7 +45,7 @@ struct Ledger: Sendable {
         /// Each with the time at which it returns.
         let charges: [Charge]
         /// What its entry in the audit log must say. That is more than the charges if it relies on an amount whose own
-        /// entry another call has not made yet, and may never make.
+        /// entry may never reach the log.
         let logged: [Charge]
         fileprivate let call: UInt64?
         /// What the operation had taken before.
@@ -64,15 +73,18 @@ struct Ledger: Sendable {
         try requireRoom(for: costs, beyond: before, at: now)
         serial += 1
         var (after, charges, logged) = (before, [Charge](), [Charge]())
+        let logging = call.map(Logging.pending) ?? .done
         for (budget, cost) in costs where !cost.isZero {
             let identity = budget.identity
             let place = after.firstIndex { $0.budget == identity }
             let added = cost.reduced(by: place.map { after[$0].amount } ?? .zero)
             var unlogged = added
-            if let place, let other = after[place].pendingCall, other != call { unlogged = added + after[place].amount }
+            if let place, after[place].logging != .done, after[place].logging != logging {
+                unlogged = added + after[place].amount
+            }
             guard !unlogged.isZero else { continue }
             logged.append(Charge(unlogged, to: identity))
-            if let place { after[place].pendingCall = call }
+            if let place { after[place].logging = logging }
             guard !added.isZero else { continue }
             let returnsAt = counts[identity, default: BudgetCount()].spend(added, of: identity, at: now)
             charges.append(Charge(added, to: identity, time: returnsAt))
@@ -80,7 +92,7 @@ struct Ledger: Sendable {
                 after[place].amount = cost
             } else {
                 after.append(
-                    Counted(budget: identity, amount: cost, returnsAt: returnsAt, serial: serial, pendingCall: call))
+                    Counted(budget: identity, amount: cost, returnsAt: returnsAt, serial: serial, logging: logging))
             }
         }
         for place in after.indices { after[place].serial = serial }
@@ -159,10 +171,10 @@ struct Ledger: Sendable {
     /// How many entries it keeps for operations.
     var rememberedCount: Int { young.size + old.size }
 
-    /// The newest entries, without those that the audit log still lacks.
+    /// The newest entries.
     func newest(_ count: Int, at now: Int64) -> [(operation: [UInt8], counted: Counted)] {
         let all = Set(young.names).union(old.names).flatMap { name in
-            counted(name, at: now).filter { $0.pendingCall == nil }.map { (name: name, counted: $0) }
+            counted(name, at: now).map { (name: name, counted: $0) }
         }
         return all.sorted { $0.counted.serial < $1.counted.serial }.suffix(count).map { ($0.name.bytes, $0.counted) }
     }

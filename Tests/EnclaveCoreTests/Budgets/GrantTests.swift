@@ -175,12 +175,16 @@ struct GrantTests {
         }
         #expect(try reserve(5, in: 1).logged == ["5"])
         #expect(try reserve(7, in: 1).logged == ["2"])
-        #expect(ledger.newest(8, at: 0).isEmpty)
         let (other, amounts) = try reserve(3, in: 2)
         #expect(amounts == ["7"])
         ledger.noteEntry(of: other)
         #expect(try reserve(7, in: 3).logged == [])
-        #expect(ledger.newest(8, at: 0).count == 1)
+        for _ in 0..<2 {
+            let terms = RunStatus.Grant(identifier: [], since: 0, validUntil: 1)
+            let grant = Grant(terms: terms, endsAt: 1, lowestVersion: 1, ledger: ledger)
+            ledger = Handover(grant, floor: RulesFloor(), to: [], at: 0).grant(at: 0).ledger
+        }
+        #expect(try reserve(7, in: 3).logged == ["7"])
         #expect(ledger.count(of: budget.identity, at: 0).spent.amount(decimals: 18) == Amount(7))
     }
 

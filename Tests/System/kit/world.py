@@ -91,12 +91,13 @@ class World(Company):
         return response or {"reason": "no response"}
 
     def check(self):
-        """A thief asks every gateway for a little, and for just more than is left. No window may pass its limit."""
+        """A thief asks every gateway for just more than is left, then for a little. No window may pass its limit."""
         too_much = LIMITS["ETH"][0] - sum(each[0] for each in self.signed["ETH"]) + 1
-        calls = [(machine, *wanted) for machine in self.machines
-                 for wanted in ((ETHER // 1000, "ETH"), (too_much, "ETH"), (30 * 10**6, "USD"))]
-        with concurrent.futures.ThreadPoolExecutor(len(calls)) as pool:
-            print("  paid:", *pool.map(lambda call: self.pay(*call).get("reason", "-"), calls))
+        # Alone, because a small payment before it would hide a small error in the count.
+        for wishes in [(too_much, "ETH")], [(ETHER // 1000, "ETH"), (30 * 10**6, "USD")]:
+            calls = [(machine, *wanted) for machine in self.machines for wanted in wishes]
+            with concurrent.futures.ThreadPoolExecutor(len(calls)) as pool:
+                print("  paid:", *pool.map(lambda call: self.pay(*call).get("reason", "-"), calls))
         for symbol, (limit, window) in LIMITS.items():
             for _, start, _ in self.signed[symbol]:
                 total = sum(amount for amount, asked, done in self.signed[symbol]

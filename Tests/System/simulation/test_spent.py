@@ -161,3 +161,15 @@ def test_figures_for_the_shorter_window_of_older_rules_are_not_enough(homes, sta
     world.pay(world.first, 4 * ETHER)
     crash(world)
     assert '4 ETH of "daily"' in world.unlock(world.first, world.alice, world.carol)
+
+
+def test_a_payment_counts_whose_first_entry_was_lost_to_a_full_disk(fleet):
+    fleet.first.fill_disk()
+    fleet.wallet(fleet.first).ask("/sign", ether(5, 1000))
+    wait_until("a peer has the grant", lambda: fleet.holder not in (None, fleet.first), 0.1)
+    fleet.wallet(fleet.holder).call("/sign", **ether(5, 1000))
+    for machine in fleet.machines:
+        machine.end()
+    fleet.mend()
+    fleet.unlock(fleet.first, fleet.alice, fleet.bob)
+    assert left(fleet.first)[0] == "1 ETH"
