@@ -24,7 +24,7 @@ extension EnclaveError.Code {
         case .sealedSeedRequired: .sealedSeedRequired
         case .manifestMismatch: .manifestMismatch
         case .lowerNonce: .lowerNonce
-        case .otherQuorumKey: .otherQuorumKey
+        case .otherQuorumKey, .stateOfOtherKey: .otherQuorumKey
         case .otherNamespace: .otherNamespace
         case .otherManifestSet: .otherManifestSet
         case .shareSetChanged: .shareSetChanged
@@ -40,6 +40,10 @@ extension EnclaveError.Code {
         case .keyMismatch: .keyMismatch
         case .unknownApprover: .unknownMember
         case .badApproval, .badApprovalTime: .badApproval
+        case .unlistedMachine, .removedMachine: .unlistedMachine
+        case .otherLevel: .otherLevel
+        case .ownMachine: .ownMachine
+        case .stateUnwritable: .stateUnwritable
         case .busy: .busy
         case .entropyFailed: .entropyFailed
         case .outOfSecureMemory: .outOfSecureMemory

@@ -96,6 +96,11 @@ package enum Reason: String, CaseIterable, Sendable {
     case handoverLate = "handover_late"
     case handoverForOtherRun = "handover_for_other_run"
     case clockWentBack = "clock_went_back"
+    case unlistedMachine = "unlisted_machine"
+    case otherLevel = "other_level"
+    case ownMachine = "own_machine"
+    case stateUnwritable = "state_unwritable"
+    case floorUnknown = "floor_unknown"
     case rateLimited = "rate_limited"
     case auditUnavailable = "audit_unavailable"
     case headersTooLarge = "headers_too_large"
@@ -132,12 +137,14 @@ package enum Reason: String, CaseIterable, Sendable {
             .otherManifestSet, .shareSetChanged, .badAttestation, .untrustedAttestation, .expiredAttestation,
             .staleAttestation, .badNonce, .notASetupDocument, .debugEnclave, .badSignature, .badCiphertext,
             .sealedSeedRequired, .badWallet, .badPhrase, .missingUTXO, .wrongUTXO, .foreignKey, .badSighash,
-            .messageIsTransaction, .badRules:
+            .messageIsTransaction, .badRules, .unlistedMachine, .otherLevel, .ownMachine:
             422
         case .rateLimited: 429
         case .headersTooLarge: 431
         case .internal: 500
-        case .auditUnavailable, .enclaveUnavailable, .busy, .entropyFailed, .outOfSecureMemory, .clockWentBack: 503
+        case .auditUnavailable, .enclaveUnavailable, .busy, .entropyFailed, .outOfSecureMemory, .clockWentBack,
+            .stateUnwritable, .floorUnknown:
+            503
         case .enclaveTimeout, .requestTimeout: 504
         }
     }

@@ -94,6 +94,18 @@ package struct EnclaveError: Error, Codable, Equatable, Sendable {
         case badApproval = 43
         /// The time until which approvals are valid is over, or too far ahead.
         case badApprovalTime = 44
+        /// The manifest does not list the machine.
+        case unlistedMachine = 45
+        /// A later manifest has removed this machine.
+        case removedMachine = 46
+        /// The manifest or the document is of another level.
+        case otherLevel = 47
+        /// The receiver of the key has the giver's identity.
+        case ownMachine = 48
+        /// The server stores the state of another quorum key.
+        case stateOfOtherKey = 49
+        /// The server cannot write its state.
+        case stateUnwritable = 50
     }
 
     package let code: Code

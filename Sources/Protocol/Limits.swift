@@ -137,6 +137,9 @@ package enum Limits {
     /// Milliseconds by which the clock of another machine may be ahead.
     package static let clockSkewMilliseconds: Int64 = 60_000
 
+    /// A server's state that is older gives neither the key nor the grant.
+    package static let storedStateMilliseconds: Int64 = 3_600_000
+
     /// Bytes of a forwarded key, or of the signature over it: more than any valid one needs.
     package static let forwardedKeyBytes = 1...1024
 

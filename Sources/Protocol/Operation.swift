@@ -187,6 +187,11 @@ extension EnclaveOperation {
 
     /// Sign many requests under one caller's signature. Each needs the state that ``wallet`` would need.
     package static var batch: EnclaveOperation<BatchRequest, BatchResult> { .init("batch", 25, in: Phase.working) }
+
+    /// Tell or add to what a server stores.
+    package static var machine: EnclaveOperation<MachineRequest, WalletResult> {
+        .init("machine", 26, resultTag: 17, in: Phase.working, on: .general)
+    }
 }
 
 /// The list of all operations.
@@ -199,6 +204,6 @@ package enum Operations {
         Named.injectShares, Named.bootStandard, Named.manifest, Named.shareManifest, Named.generateAttestation,
         Named.exportChallenge, Named.exportKey, Named.injectKey, Named.sealSeed, Named.changeMembers, Named.wallet,
         Named.loadRules, Named.rules, Named.entries, Named.head, Named.members, Named.learnMembers, Named.run,
-        Named.batch,
+        Named.batch, Named.machine,
     ]
 }

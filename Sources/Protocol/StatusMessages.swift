@@ -25,6 +25,8 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
     package enum AttestationKind: String, Codable, CaseIterable, Sendable {
         case emulated
         case nitro
+        /// The root of one machine, which the members have approved.
+        case server
     }
 
     /// The active sandbox mechanisms.
@@ -103,6 +105,8 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
     package let rules: RulesStatus?
     /// How often the members have changed, as far as the enclave knows; absent for never.
     package let memberChanges: UInt32?
+    /// The text of a server's `MachineStatus`; absent on other levels.
+    package let machine: [UInt8]?
 
     package init(
         version: String,
@@ -117,7 +121,8 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
         quorum: QuorumStatus?,
         sandbox: SandboxStatus,
         rules: RulesStatus? = nil,
-        memberChanges: UInt32? = nil
+        memberChanges: UInt32? = nil,
+        machine: [UInt8]? = nil
     ) {
         self.version = version
         self.enclaveIdentifier = enclaveIdentifier
@@ -132,5 +137,6 @@ package struct EnclaveInfo: Codable, Equatable, Sendable {
         self.sandbox = sandbox
         self.rules = rules
         self.memberChanges = memberChanges
+        self.machine = machine
     }
 }

@@ -50,6 +50,8 @@ package struct EnclaveInformation: FieldSet {
         "rules", Object(RulesCalls.Status.keys).optional, "With the quorum key: what the enclave signs.")
     package let memberChanges = Field(
         "member_changes", Whole<UInt32>().optional, "How often the members have changed, if the enclave knows of any.")
+    package let machine = Field(
+        "machine", Object(MachineStatus.Keys.keys).optional, "On a server: what the enclave has stored.")
 
     /// A state, and when it began.
     package struct Entry: FieldSet {

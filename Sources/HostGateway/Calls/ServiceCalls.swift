@@ -155,6 +155,9 @@ struct ServiceCalls: Sendable {
             object.write(EnclaveInformation.Sandbox.keys.landlock, info.sandbox.landlockABI)
         }
         object.write(keys.memberChanges, info.memberChanges)
+        if let machine = info.machine.flatMap({ try? MachineStatus(text: $0) }) {
+            object.write(keys.machine) { machine.write(to: &$0) }
+        }
         guard let rules = info.rules else { return }
         object.write(keys.rules) { object in
             let keys = RulesCalls.Status.keys

@@ -70,6 +70,12 @@ extension EnclaveError {
         .badCiphertext: "The forwarded key cannot be decrypted with this enclave's setup key, or is invalid.",
         .keyMismatch: "The forwarded key is not the one that the manifest names.",
         .badApprovalTime: "The approvals have expired, or \"valid_until_ms\" is more than 7 days ahead.",
+        .unlistedMachine: "The manifest does not list the enclave's machine.",
+        .removedMachine: "The members have removed this machine.",
+        .otherLevel: "The manifest is for another level than the enclave's.",
+        .ownMachine: "Both enclaves have the same identity, so one machine is a copy of the other.",
+        .stateOfOtherKey: "This server stores the state of another quorum key.",
+        .stateUnwritable: "The enclave cannot write its state file.",
         .busy: "The enclave is busy; try again soon.",
         .entropyFailed: "The random source failed its test, so nothing was created; the next request tests it again.",
         .outOfSecureMemory: "The enclave has no free locked memory; try again soon.",
@@ -112,6 +118,12 @@ extension EnclaveError {
             "an approval is valid only for the same rules with the same line ends, or for the same wallet, content "
             + "and valid_until_ms",
         .badApprovalTime: "for a new time, send the request without \"approvals\" and \"valid_until_ms\"",
+        .unlistedMachine: "members add it with renclave ceremony machines --add NAME.machine, and renclave approve",
+        .removedMachine: "on that machine, root erases the state with renclave server forget",
+        .otherLevel: "run the executable that the members approved, with the same AUTO_UNLOCK",
+        .ownMachine: "give each machine an identity of its own, with renclave server init",
+        .stateOfOtherKey: "unlock that key; or, on that machine, root erases the state with renclave server forget",
+        .stateUnwritable: "free space in STATE_DIRECTORY, or repair the disk, and repeat the call",
         .unknownOperation:
             "if the enclave is older than the gateway, update it, or leave out the field that it does not know",
         .malformedMessage:

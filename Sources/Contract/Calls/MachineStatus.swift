@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// What a server says about its stored state. Its identity signs it, so a locked enclave has one too.
+package struct MachineStatus: Equatable, Sendable {
+    /// A server's part in the grant.
+    package enum Grant: String, CaseIterable, Sendable {
+        case none
+        /// The enclave is locked. The grant returns if the key arrives before ``Stored/freshUntil``.
+        case stored
+        /// The run has it, perhaps ended.
+        case held
+    }
+
+    /// What both copies on the disk have.
+    package struct Stored: Equatable, Sendable {
+        /// The fingerprint.
+        package var quorumKey: [UInt8]
+        /// Of the newest approved manifest.
+        package var manifestHash: [UInt8]
+        package var manifestNonce: UInt32
+        /// Of the newest rules that it has had, or the version that is void; 0 if it has had none.
+        package var rulesVersion: Int64 = 0
+        package var isFrozen = false
+        /// Milliseconds since 1970; nil if the state gives neither key nor grant.
+        package var freshUntil: Int64?
+
+        package init(quorumKey: [UInt8], manifestHash: [UInt8], manifestNonce: UInt32) {
+            self.quorumKey = quorumKey
+            self.manifestHash = manifestHash
+            self.manifestNonce = manifestNonce
+        }
+    }
+
+    /// Milliseconds since 1970.
+    package let time: Int64
+    /// As in the audit log; nil while the enclave is locked.
+    package var run: [UInt8]?
+    /// nil if the machine has no state that it can read.
+    package var stored: Stored?
+    package var grant = Grant.none
+    /// The setting `AUTO_UNLOCK`.
+    package var autoUnlock = false
+    /// Whether this run got the key from the disk.
+    package var hasUnlockedItself = false
+    /// Whether it signs nothing until its gateway lets it resume.
+    package var awaitsFloor = false
+    package var isWritable = true
+    /// What is wrong with the state, and the way out.
+    package var problem: String?
+
+    package init(time: Int64) {
+        self.time = time
+    }
+}
+
+// MARK: As JSON
+
+extension MachineStatus {
+    struct Keys: FieldSet {
+        static let keys = Keys()
+
+        let time = Field("time_ms", Whole<Int64>(), "The enclave's time.")
+        let run = Field("run", Digits(16).optional, "Absent while the enclave is locked.")
+        let stored = Field("stored", Object(StoredKeys.keys).optional, "Absent without a state that can be read.")
+        let grant = Field("grant", Choice<Grant>(), "`none`, `held`, or `stored` while the enclave is locked.")
+        let autoUnlock = Field("auto_unlock", Truth(), "The setting `AUTO_UNLOCK`.")
+        let hasUnlockedItself = Field("unlocked_itself", Truth(), "Whether this run got the key from the disk.")
+        let awaitsFloor = Field("awaits_floor", Truth(), "Whether it refuses to sign with `floor_unknown`.")
+        let isWritable = Field("writable", Truth(), "Whether the last write succeeded.")
+        let problem = Field("problem", Text().optional, "What is wrong with the state, and the way out.")
+    }
+
+    struct StoredKeys: FieldSet {
+        static let keys = StoredKeys()
+
+        let quorumKey = Field("quorum_key_fingerprint", Digits(32), "The key that the state belongs to.")
+        let manifestHash = Field("manifest_hash", Digits(32), "Of the newest approved manifest.")
+        let manifestNonce = Field("manifest_nonce", Whole<UInt32>(), "Of that manifest.")
+        let rulesVersion = Field("rules_version", Whole<Int64>(), "Of the newest rules, or the version that is void.")
+        let isFrozen = Field("frozen", Truth(), "Whether that version is void.")
+        let freshUntil = Field(
+            "fresh_until_ms", Whole<Int64>().optional, "After this time, the state gives neither key nor grant.")
+    }
+
+    /// Reads the text. Its signature is not verified.
+    package init(text: [UInt8]) throws(RequestError) {
+        try self.init(JSONBody(answer: text, Fields(Keys.keys)))
+    }
+
+    /// Reads the fields, also in the response of `GET /enclave/info`.
+    package init(_ body: JSONBody) throws(RequestError) {
+        let keys = Keys.keys
+        self.init(time: try body[keys.time])
+        run = try body[keys.run]
+        stored = try body[keys.stored].map { body throws(RequestError) in
+            let keys = StoredKeys.keys
+            var stored = try Stored(
+                quorumKey: body[keys.quorumKey], manifestHash: body[keys.manifestHash],
+                manifestNonce: body[keys.manifestNonce])
+            stored.rulesVersion = try body[keys.rulesVersion]
+            stored.isFrozen = try body[keys.isFrozen]
+            stored.freshUntil = try body[keys.freshUntil]
+            return stored
+        }
+        grant = try body[keys.grant]
+        autoUnlock = try body[keys.autoUnlock]
+        hasUnlockedItself = try body[keys.hasUnlockedItself]
+        awaitsFloor = try body[keys.awaitsFloor]
+        isWritable = try body[keys.isWritable]
+        problem = try body[keys.problem]
+    }
+
+    /// What the machine signs.
+    package var text: [UInt8] {
+        var object = JSONObject()
+        write(to: &object)
+        return object.finished()
+    }
+
+    /// Writes the fields.
+    package func write(to object: inout JSONObject) {
+        let keys = Keys.keys
+        object.write(keys.time, time)
+        if let run { object.write(keys.run, run) }
+        if let stored {
+            object.write(keys.stored) { object in
+                let keys = StoredKeys.keys
+                object.write(keys.quorumKey, stored.quorumKey)
+                object.write(keys.manifestHash, stored.manifestHash)
+                object.write(keys.manifestNonce, stored.manifestNonce)
+                object.write(keys.rulesVersion, stored.rulesVersion)
+                object.write(keys.isFrozen, stored.isFrozen)
+                object.write(keys.freshUntil, stored.freshUntil)
+            }
+        }
+        object.write(keys.grant, grant)
+        object.write(keys.autoUnlock, autoUnlock)
+        object.write(keys.hasUnlockedItself, hasUnlockedItself)
+        object.write(keys.awaitsFloor, awaitsFloor)
+        object.write(keys.isWritable, isWritable)
+        object.write(keys.problem, problem)
+    }
+}
