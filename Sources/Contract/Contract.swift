@@ -38,6 +38,7 @@ package enum Contract {
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,
         ChangeMembers.call, PresentMembers.call, PresentMembers.tell,
+        MachineCalls.show, MachineCalls.manifest, MachineCalls.storedManifest, MachineCalls.freeze, MachineCalls.resume,
         NetworkAPI.status, NetworkAPI.test, NetworkAPI.lastTest,
     ]
 }

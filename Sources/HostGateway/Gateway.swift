@@ -143,6 +143,7 @@ package enum Gateway {
             startedAt: .now,
             isUnprotected: settings.isUnprotected,
             budgets: BudgetMetrics(registry: registry),
+            machine: MachineMetrics(registry: registry),
             joining: joining,
             drain: drain,
             lastNetworkTest: { network.test.last }
@@ -150,12 +151,13 @@ package enum Gateway {
         var members = MemberCalls(timeout: timeout)
         if let peers { members.announce = { await peers.announce($0) } }
         let passage = WalletPassage(
-            timeout: timeout, holder: budgets.holder, inbox: approvals.inbox, webhook: approvals.webhook)
+            timeout: timeout, holder: budgets.holder, resumption: budgets.resumption, inbox: approvals.inbox,
+            webhook: approvals.webhook)
         return RouteTable(
             service.routes + SeedCalls(timeout: timeout).routes
                 + WalletRoutes(timeout: timeout, passage: passage, freeze: budgets.freeze, watcher: approvals.watcher)
                 .routes
-                + RulesOffers().routes + budgets.routes.routes + approvals.routes
+                + RulesOffers().routes + budgets.routes + approvals.routes
                 + GenesisCalls(timeout: timeout).routes + members.routes
                 + [SharesCall(timeout: timeout).route] + ForwardingCalls(timeout: timeout).routes + network.routes
         )

@@ -43,7 +43,7 @@ package enum BootStandard {
         body: .required(Fields(ManifestKeys.request)), sample: "@boot.json", answer: .object(Fields(answer)),
         reasons: [
             .wrongState, .badCommitments, .badManifest, .pivotMismatch, .measurementMismatch, .notEnoughApprovals,
-            .manifestMismatch,
+            .manifestMismatch, .otherQuorumKey, .lowerNonce, .unlistedMachine, .otherLevel, .stateUnwritable,
         ],
         roles: [.member], needsEntry: true)
 

@@ -49,6 +49,7 @@ package enum BudgetCalls {
         reasons: [
             .wrongState, .unknownMember, .badApproval, .notEnoughApprovals, .otherRun, .grantUsed, .grantEnded,
             .grantInForce, .olderRules, .badRules, .rulesExpired, .otherQuorumKey, .otherNamespace, .clockWentBack,
+            .stateUnwritable,
         ], roles: [.member, .peer], needsEntry: false)
 
     /// What members have left with the gateway.
@@ -58,7 +59,8 @@ package enum BudgetCalls {
     /// What gateways and members know of freezes.
     package static let freezes = Field(
         "freezes", List(Object(SignedText.Keys.keys)).optional,
-        "Statuses of runs that were frozen, or that had rules in force after a freeze; unchecked.")
+        "Statuses of runs that were frozen, or that had rules in force after a freeze, and orders to freeze; unchecked."
+    )
 
     /// `POST /budgets/offers`.
     package static let offer = Call(
@@ -74,7 +76,7 @@ package enum BudgetCalls {
 
     /// `POST /freeze/offers`.
     package static let offerFreeze = Call(
-        .post, "/freeze/offers", "Leaves the status of a frozen run with the gateway, for the member who unlocks last.",
+        .post, "/freeze/offers", "Leaves a freeze with the gateway, for the member who unlocks last.",
         body: .required(Fields(SignedText.Keys.keys)), sample: "@status.json", answer: .object(Fields([freezes])),
         access: .gateway, roles: [.member], needsEntry: false)
 
@@ -83,14 +85,14 @@ package enum BudgetCalls {
         .post, "/budgets/challenge",
         "Lets the enclave expect the grant from a peer for 60 seconds, and gives its status.",
         body: .optional(.none), answer: .object(Fields(Fields(SignedText.Keys.keys).all + [mostBytes])),
-        reasons: [.wrongState, .grantInForce, .auditUnavailable], roles: [.peer], needsEntry: false
-    )
+        reasons: [.wrongState, .grantInForce, .auditUnavailable, .floorUnknown, .stateUnwritable], roles: [.peer],
+        needsEntry: false)
 
     /// `POST /budgets/handover`.
     package static let handover = Call(
         .post, "/budgets/handover", "Gives the enclave the grant that a peer has dropped, with its counts.",
         body: .required(Fields(SignedText.Keys.keys)), sample: "@handover.json", answer: status,
-        reasons: [.wrongState, .badSignature, .handoverUsed, .handoverLate, .handoverForOtherRun],
+        reasons: [.wrongState, .badSignature, .handoverUsed, .handoverLate, .handoverForOtherRun, .stateUnwritable],
         roles: [.peer], needsEntry: false)
 
     /// `POST /freeze`.
@@ -98,7 +100,8 @@ package enum BudgetCalls {
         .post, "/freeze",
         "Voids a version of the rules, here and at all peers. It needs an order, or a run that is frozen.",
         body: .required(Fields([order, runs, nonce])), sample: "@freeze.json", answer: .object(Fields([runs])),
-        reasons: [.wrongState, .unknownMember, .badApproval, .badSignature], roles: [.member, .peer], needsEntry: false)
+        reasons: [.wrongState, .unknownMember, .badApproval, .badSignature, .stateUnwritable], roles: [.member, .peer],
+        needsEntry: false)
 }
 
 /// JSON as a text, because a signature covers its exact bytes.

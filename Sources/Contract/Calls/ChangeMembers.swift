@@ -11,7 +11,8 @@ package enum ChangeMembers {
         body: .required(Fields(request)), sample: "@change.json", answer: .object(Fields(answer)),
         reasons: [
             .wrongState, .badManifest, .otherQuorumKey, .otherNamespace, .lowerNonce, .measurementMismatch,
-            .unknownMember, .badApproval, .notEnoughApprovals, .badCommitments, .entropyFailed,
+            .unknownMember, .badApproval, .notEnoughApprovals, .badCommitments, .entropyFailed, .unlistedMachine,
+            .otherLevel, .stateUnwritable,
         ],
         roles: [.member], needsEntry: true)
 
@@ -75,7 +76,7 @@ package enum PresentMembers {
         answer: .object(Fields(ManifestKeys.answer)),
         reasons: [
             .wrongState, .badManifest, .manifestMismatch, .otherQuorumKey, .otherNamespace, .lowerNonce,
-            .badCommitments,
+            .badCommitments, .stateUnwritable,
         ],
         roles: [.member, .peer], needsEntry: false)
 }

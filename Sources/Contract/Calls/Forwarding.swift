@@ -12,7 +12,7 @@ package enum ShareManifest {
         answer: .wrapped("ShareManifestResponse", Fields(answer)),
         reasons: [
             .wrongState, .badCommitments, .badManifest, .pivotMismatch, .measurementMismatch, .notEnoughApprovals,
-            .manifestMismatch, .otherQuorumKey,
+            .manifestMismatch, .otherQuorumKey, .lowerNonce, .unlistedMachine, .otherLevel, .stateUnwritable,
         ],
         roles: [.peer], needsEntry: true)
 
@@ -59,6 +59,7 @@ package enum ExportKey {
             .wrongState, .badAttestation, .untrustedAttestation, .expiredAttestation, .badNonce, .staleAttestation,
             .notASetupDocument, .badManifest, .manifestMismatch, .measurementMismatch, .debugEnclave, .otherQuorumKey,
             .otherNamespace, .otherManifestSet, .shareSetChanged, .lowerNonce, .notEnoughApprovals, .entropyFailed,
+            .ownMachine, .unlistedMachine, .otherLevel, .stateUnwritable,
         ],
         roles: [.peer], needsEntry: true)
 
@@ -118,7 +119,7 @@ package enum InjectKey {
         .post, "/enclave/inject-key", "Loads the quorum key that another enclave exported.",
         body: .required(Fields(ForwardedKey.keys)), sample: "@key.json",
         answer: .wrapped("InjectKeyResponse", Fields(answer)),
-        reasons: [.wrongState, .badSignature, .badCiphertext, .keyMismatch],
+        reasons: [.wrongState, .badSignature, .badCiphertext, .keyMismatch, .stateUnwritable],
         roles: [.peer], needsEntry: true)
 
     /// The answer.

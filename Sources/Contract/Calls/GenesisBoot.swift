@@ -14,7 +14,8 @@ package enum GenesisBoot {
         body: .either(forms.flat, or: forms.envelope), sample: "@genesis.json",
         answer: .object(Fields(answer)),
         reasons: [
-            .badPublicKey, .duplicateMember, .pivotMismatch, .wrongState, .entropyFailed,
+            .badPublicKey, .duplicateMember, .pivotMismatch, .wrongState, .entropyFailed, .otherQuorumKey,
+            .unlistedMachine, .otherLevel, .stateUnwritable,
         ],
         roles: [], needsEntry: true)
 

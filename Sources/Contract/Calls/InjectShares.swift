@@ -12,7 +12,7 @@ package enum InjectShares {
         body: .required(Fields(request)), sample: "@shares.json", answer: .object(Fields(answer)),
         reasons: [
             .wrongState, .manifestNotApproved, .namespaceMismatch, .unknownMember, .badShare, .shareStillEncrypted,
-            .sealedShareRequired, .approvalRequired, .badApproval, .keyMismatch,
+            .sealedShareRequired, .approvalRequired, .badApproval, .keyMismatch, .stateUnwritable,
         ],
         roles: [.member], needsEntry: true)
 

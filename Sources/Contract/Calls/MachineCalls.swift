@@ -3,7 +3,7 @@
 
 import Protocol
 
-/// The calls for what servers store. Each reaches this instance and its peers, also while they are locked.
+/// The calls for what servers store. They also work while the enclaves are locked.
 package enum MachineCalls {
     /// The signed statuses of machines.
     package static let machines = Field(
@@ -32,6 +32,18 @@ package enum MachineCalls {
             .wrongState, .otherLevel, .badManifest, .badCommitments, .otherQuorumKey, .otherNamespace,
             .otherManifestSet, .shareSetChanged, .lowerNonce, .notEnoughApprovals, .stateUnwritable,
         ], roles: [.member, .peer], needsEntry: false)
+
+    /// `GET /machines/manifest`.
+    package static let storedManifest = Call(
+        .get, "/machines/manifest", "Gives the newest approved manifest that this server has stored.",
+        answer: .object(Fields([envelope, commitments])), reasons: [.wrongState, .otherLevel, .noManifest],
+        roles: [.monitor, .member, .peer], needsEntry: false)
+
+    /// `POST /machines/resume`.
+    package static let resume = Call(
+        .post, "/machines/resume", "Lets this server sign by its stored rules without waiting for a peer.",
+        body: .optional(.none), answer: statuses, reasons: [.wrongState, .otherLevel, .floorUnknown],
+        roles: [.member], needsEntry: false)
 
     /// `POST /machines/freeze`.
     package static let freeze = Call(

@@ -33,8 +33,7 @@ package enum RulesCalls {
         answer: .object(Fields([version, Field("hash", Digits(32), "The SHA-256 of the document."), receipt])),
         reasons: [
             .wrongState, .badRules, .olderRules, .rulesExpired, .otherQuorumKey, .otherNamespace, .unknownMember,
-            .badApproval,
-            .notEnoughApprovals,
+            .badApproval, .notEnoughApprovals, .stateUnwritable,
         ],
         roles: [.member], needsEntry: true)
 
@@ -113,6 +112,7 @@ extension [Reason] {
 
     /// The further reasons of calls that a rule must permit.
     static let anyOperation: [Reason] = [
-        .rulesRequired, .frozen, .notPermitted, .approvalRequired, .unknownMember, .badApproval,
+        .rulesRequired, .frozen, .notPermitted, .approvalRequired, .unknownMember, .badApproval, .floorUnknown,
+        .stateUnwritable,
     ]
 }

@@ -67,7 +67,7 @@ package enum Service {
             package static let keys = Check()
 
             package let name = Field(
-                "name", Word("gateway", "enclave", "state", "quorum_key"),
+                "name", Word("gateway", "enclave", "state", "quorum_key", "rules", "audit", "machine"),
                 "What is checked. Checks that do not apply are left out.")
             package let isPassed = Field("ok", Truth(), "Whether it passed.")
             package let finding = Field("reason", Text(), "The result, for people.")

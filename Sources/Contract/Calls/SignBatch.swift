@@ -24,5 +24,6 @@ package enum SignBatch {
         body: .required(Fields([requests] + WalletCalls.sourceFields.all)),
         sample: #"'{"wallet":"rw1_…","requests":[{"chain":"ethereum","message":"hello"}]}'"#,
         answer: .object(Fields([results, RulesCalls.receipt])),
-        reasons: [.wrongState, .frozen, .noGrant] + .anyCaller, roles: [.seed], needsEntry: true)
+        reasons: [.wrongState, .frozen, .noGrant, .floorUnknown, .stateUnwritable] + .anyCaller, roles: [.seed],
+        needsEntry: true)
 }

@@ -23,15 +23,9 @@ final class BudgetRoutes: Sendable {
     }
 
     var routes: [Route] {
-        func route(_ call: Call, _ work: @escaping @Sendable (Received) async throws -> Answer) -> Route {
-            Route(call) { received in
-                if call.method == .post { try call.check(received.body) }
-                return .task { try await work(received) }
-            }
-        }
-        return [
-            route(BudgetCalls.show, show), route(BudgetCalls.grant, grant),
-            route(BudgetCalls.challenge) { [self] received in
+        [
+            Route(checking: BudgetCalls.show, show), Route(checking: BudgetCalls.grant, grant),
+            Route(checking: BudgetCalls.challenge) { [self] received in
                 try await handover?.requireFitToHold()
                 let status = try await ask(.challenge, received)
                 return .json { object in
@@ -39,8 +33,8 @@ final class BudgetRoutes: Sendable {
                     object.write(BudgetCalls.mostBytes, bodyBytes)
                 }
             },
-            route(BudgetCalls.handover) { [self] in Answer(body: try await ask(.take, $0).json) },
-            route(BudgetCalls.freeze, freezeFleet),
+            Route(checking: BudgetCalls.handover) { [self] in Answer(body: try await ask(.take, $0).json) },
+            Route(checking: BudgetCalls.freeze, freezeFleet),
         ] + GrantOffers(peers: peers, freeze: freeze).routes
     }
 
@@ -86,9 +80,7 @@ final class BudgetRoutes: Sendable {
     }
 
     private func show(_ received: Received) async throws -> Answer {
-        var request = JSONObject()
-        if let nonce = try received.nonce() { request.write(BudgetCalls.nonce, nonce) }
-        let runs = try await runs(.status, BudgetCalls.show, received, request.finished())
+        let runs = try await runs(.status, BudgetCalls.show, received, received.nonceAsBody())
         let statuses = runs.compactMap(\.status)
         return .json { object in
             (statuses.holder ?? statuses.first)?.writeSummary(to: &object)
@@ -122,6 +114,13 @@ extension Received {
             Limits.headNonceBytes.contains(nonce.count)
         else { throw .badNonceInQuery }
         return nonce
+    }
+
+    /// The same as JSON for the enclave.
+    func nonceAsBody() throws(RequestError) -> [UInt8] {
+        var body = JSONObject()
+        if let nonce = try nonce() { body.write(BudgetCalls.nonce, nonce) }
+        return body.finished()
     }
 }
 

@@ -3,27 +3,33 @@
 
 import ServiceLifecycle
 
-/// The gateway's parts for budgets and the freeze.
+/// The gateway's parts for budgets and the freeze, and for servers, which store both.
 struct BudgetServices: Sendable {
     let freeze: FreezeKeeper
     /// Both are nil without peers.
     let holder: GrantHolder?
     private let handover: GrantHandover?
-    let routes: BudgetRoutes
+    let resumption: Resumption
+    let routes: [Route]
 
     init(enclave: any JoiningEnclave, peers: Peers?, file: FreezeFile?, audit: AuditWriter?, settings: GatewaySettings)
     {
-        freeze = FreezeKeeper(enclave: enclave, file: file)
+        let freeze = FreezeKeeper(enclave: enclave, file: file)
+        self.freeze = freeze
+        let follower = peers.map { MachineFollower(peers: $0, enclave: enclave, freeze: freeze) }
+        resumption = Resumption(enclave: enclave, freeze: freeze, follower: follower)
         holder = peers.map { GrantHolder(peers: $0, enclave: enclave, timeout: .milliseconds(settings.enclaveTimeout)) }
         handover = peers.map { GrantHandover(peers: $0, enclave: enclave, audit: audit) }
-        routes = BudgetRoutes(
+        let budgets = BudgetRoutes(
             enclave: enclave, peers: peers, handover: handover, freeze: freeze, bodyBytes: settings.bodyBytes)
+        let machines = MachineRoutes(enclave: enclave, peers: peers, freeze: freeze, resumption: resumption)
+        routes = budgets.routes + machines.routes
     }
 
     /// The services that stop after the ports have closed.
     var behindListeners: [any Service] {
-        guard let holder, let handover else { return [freeze] }
-        return [freeze, holder, GrantHandover.AfterServing(handover: handover)]
+        guard let holder, let handover else { return [freeze, resumption] }
+        return [freeze, resumption, holder, GrantHandover.AfterServing(handover: handover)]
     }
 
     /// The service that gets the signal to stop first.

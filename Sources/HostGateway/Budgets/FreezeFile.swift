@@ -10,7 +10,7 @@ struct KeptFreeze: Equatable, Sendable {
     var notice: SignedText?
     /// Of a run that had higher rules in force afterwards.
     var lifting: SignedText?
-    /// Of frozen runs, from members or peers. No enclave has verified them yet.
+    /// Of frozen runs, and orders of members. No enclave with the key has verified them yet.
     var offers: [SignedText] = []
 
     /// -1 without a freeze.

@@ -10,6 +10,8 @@ import Synchronization
 final class FreezeKeeper: ServiceLifecycle.Service {
     private static let interval = Duration.milliseconds(500)
     private static let identifier = "freeze"
+    /// The enclave will never take a text that it refuses so.
+    private static let finalReasons = [Reason.badSignature, .badApproval, .unknownMember, .outOfRange].map(\.rawValue)
 
     private let enclave: any JoiningEnclave
     private let file: FreezeFile?
@@ -45,7 +47,7 @@ final class FreezeKeeper: ServiceLifecycle.Service {
 
     /// Takes a freeze from a member or a peer, for an enclave that is still locked.
     func offer(_ signed: SignedText) {
-        guard signed.status?.isFrozen == true else { return }
+        guard signed.voidVersion != nil else { return }
         change { $0.offers.offer([signed], within: FreezeFile.mostBytes / 2) }
     }
 
@@ -56,9 +58,12 @@ final class FreezeKeeper: ServiceLifecycle.Service {
 
     /// Shows the freeze again if the enclave lacks it, and takes note if higher rules have lifted it.
     func show() async {
-        guard knowsFreeze, let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier),
-            own.phase == .applicationReady, let lowest = own.rules?.lowestVersion
+        guard knowsFreeze, let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier)
         else { return }
+        guard own.phase == .applicationReady, let lowest = own.rules?.lowestVersion else {
+            if let stored = own.machineStatus?.stored { _ = await store(beyond: stored) }
+            return
+        }
         for offer in kept.offers {
             guard let status = await send([offer]) else { continue }
             change { kept in
@@ -75,6 +80,22 @@ final class FreezeKeeper: ServiceLifecycle.Service {
         if isBehind || isNewlyLifted { await learn(from: [notice]) }
     }
 
+    /// Lets a server store the freezes that it lacks, with or without its key.
+    ///
+    /// - Returns: whether it has all that are valid.
+    func store(beyond stored: MachineStatus.Stored) async -> Bool {
+        for signed in statuses {
+            guard let void = signed.voidVersion, stored.lacksFreeze(of: void) else { continue }
+            do {
+                try await enclave.askMachine(.freeze, Self.body(with: [signed]), requestIdentifier: Self.identifier)
+            } catch {
+                guard Self.finalReasons.contains(Refusal(error).reason) else { return false }
+                change { $0.forget(signed) }
+            }
+        }
+        return true
+    }
+
     func run() async {
         await cancelWhenGracefulShutdown {
             while (try? await Task.sleep(for: Self.interval)) != nil {
@@ -86,17 +107,22 @@ final class FreezeKeeper: ServiceLifecycle.Service {
     }
 
     /// - Returns: the enclave's status afterwards; nil if it has not taken them.
-    private func send(_ runs: [SignedText]) async -> SignedText? {
-        var body = JSONObject()
-        body.write(BudgetCalls.runs, texts: runs)
+    private func send(_ texts: [SignedText]) async -> SignedText? {
         do {
-            return try await enclave.perform(.freeze, body.finished(), requestIdentifier: Self.identifier)
-        } catch let refusal as Refusal where refusal.reason == Reason.badSignature.rawValue && runs.count == 1 {
-            change { $0.forget(runs[0]) }
-            return nil
+            return try await enclave.perform(.freeze, Self.body(with: texts), requestIdentifier: Self.identifier)
         } catch {
+            if texts.count == 1, Self.finalReasons.contains(Refusal(error).reason) { change { $0.forget(texts[0]) } }
             return nil
         }
+    }
+
+    private static func body(with texts: [SignedText]) -> [UInt8] {
+        var body = JSONObject()
+        if let order = texts.first(where: { $0.freezeOrder != nil }) {
+            body.write(BudgetCalls.order) { order.write(to: &$0) }
+        }
+        body.write(BudgetCalls.runs, texts: texts.filter { $0.freezeOrder == nil })
+        return body.finished()
     }
 
     private func change(_ work: (inout KeptFreeze) -> Void) {

@@ -32,6 +32,7 @@ final class GrantHandover: Sendable {
     func requireFitToHold() async throws {
         guard !stops.load(ordering: .relaxed) else { throw RequestError(.busy, message: "This gateway is stopping.") }
         guard await !lacksAuditLog() else { throw AuditWriter.unavailable }
+        if let obstacle = try? await information(within: .seconds(1)).machineStatus?.obstacle { throw obstacle }
     }
 
     /// Only development signs without `AUDIT_FILE`.
@@ -83,13 +84,28 @@ final class GrantHandover: Sendable {
             return peers.logger.warning(
                 "the enclave does not answer, so a grant that it may hold is not handed over", metadata: hint)
         }
+        if own.machine != nil { await waitForExpectedGrant() }
         guard await !handOver(from: own) else { return }
+        guard own.machine == nil else {
+            return peers.logger.notice(
+                "the grant for the budgets stays on this machine, whose enclave must have its key again within an hour")
+        }
         peers.logger.warning("no peer can take the grant for the budgets; it ends with this enclave", metadata: hint)
+    }
+
+    /// If a whole fleet of servers stops at once, a grant on its way must still reach a disk.
+    private func waitForExpectedGrant() async {
+        let end = ContinuousClock.now + .seconds(1)
+        while ContinuousClock.now < end, (try? await information(within: .seconds(1)))?.run?.custody == .expected {
+            guard (try? await Task.sleep(for: Self.pause)) != nil else { return }
+        }
     }
 
     /// - Returns: false if the enclave still holds a grant.
     private func handOver(from own: EnclaveInfo) async -> Bool {
         guard own.run?.grant != nil else { return true }
+        // A server gives only what it can erase from its disk, and a challenge in vain would block the peer's ticket.
+        if let machine = own.machineStatus, !machine.isWritable { return false }
         return await peers.withClients(requestIdentifier: Self.identifier) { clients in
             for peer in await receivers(among: clients, for: own) {
                 guard let challenge = try? await peer.ask(BudgetCalls.challenge),
@@ -110,7 +126,8 @@ final class GrantHandover: Sendable {
         while true {
             let ready = await clients.collect(until: { _ in false }) { peer -> (peer: PeerClient, version: Int64)? in
                 guard let theirs = try? await peer.information(), theirs.phase == .applicationReady,
-                    theirs.fingerprint == own.quorum?.fingerprint, theirs.enclaveIdentifier != own.enclaveIdentifier
+                    theirs.fingerprint == own.quorum?.fingerprint, theirs.enclaveIdentifier != own.enclaveIdentifier,
+                    theirs.machine?.obstacle == nil
                 else { return nil }
                 return (peer, theirs.rulesVersion ?? 0)
             }.sorted { $0.version > $1.version }

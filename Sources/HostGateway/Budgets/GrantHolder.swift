@@ -76,6 +76,8 @@ final class GrantHolder: ServiceLifecycle.Service {
                 outcome = .unavailable(.cannotSign(holder: holder))
             case .moving: outcome = .unavailable(.grantMoves)
             case .perhapsAway(let peer): outcome = .unavailable(.grantMayBe(at: peer))
+            case .rejoining(let peer): outcome = .unavailable(.grantIsStored(at: peer))
+            case .locked(let peer): return .missing(.stored(lockedPeer: peer))
             case .perhapsGone, .ended, .nowhere:
                 let missing: MissingGrant =
                     if case .perhapsGone(let peer) = place { .perhapsAt(silentPeer: peer) } else { .lost }
@@ -90,11 +92,14 @@ final class GrantHolder: ServiceLifecycle.Service {
         return outcome
     }
 
-    /// A holder that cannot write its audit log is about to hand the grant over.
+    /// A holder that cannot write its audit log is about to hand the grant over, and one that has just restarted
+    /// is about to resume.
     private func answer(ofHolder holder: PeerEndpoint, to received: Received, _ call: Call) async -> Answer? {
         guard let answer = await answer(of: holder, to: received, call) else { return nil }
         guard answer.status == .serviceUnavailable else { return answer }
-        return PeerAnswer.reason(Array(buffer: answer.body)) == Reason.auditUnavailable.rawValue ? nil : answer
+        let ofTheHolder: [Reason?] = [.auditUnavailable, .floorUnknown, .stateUnwritable]
+        let reason = PeerAnswer.reason(Array(buffer: answer.body)).flatMap { Reason(rawValue: $0) }
+        return ofTheHolder.contains(reason) ? nil : answer
     }
 
     private func client(_ endpoint: PeerEndpoint, _ requestIdentifier: String) -> PeerClient {

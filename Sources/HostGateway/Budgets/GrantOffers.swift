@@ -32,7 +32,11 @@ final class GrantOffers: Sendable {
             Route(BudgetCalls.offered) { [self] received in .task { Self.answer(await self.ofFleet(received)) } },
             Route(BudgetCalls.offerFreeze) { [freeze] received in
                 freeze.offer(try SignedText(JSONBody(received.body, BudgetCalls.offerFreeze.request)))
-                return .answer(.json { $0.write(BudgetCalls.freezes, freeze.statuses) { $1.write(to: &$0) } })
+                let known = freeze.statuses
+                var answer = Answer.json { $0.write(BudgetCalls.freezes, known) { $1.write(to: &$0) } }
+                // A server signs by its stored rules as soon as the shares that follow have arrived.
+                answer.prelude = { await freeze.show() }
+                return .answer(answer)
             },
         ]
     }
@@ -50,6 +54,11 @@ final class GrantOffers: Sendable {
             all.freezes += other.freezes.prefix(Limits.members).filter { !all.freezes.contains($0) }
         }
         return all
+    }
+
+    /// What one peer's gateway knows of freezes, unchecked.
+    static func freezes(of peer: PeerClient) async throws -> [SignedText] {
+        try offers(in: await peer.ask(BudgetCalls.offered)).freezes
     }
 
     private static func offers(in answer: [UInt8]) throws -> Offers {

@@ -9,16 +9,32 @@ enum MissingGrant: Sendable {
     /// All instances have answered.
     case lost
     case perhapsAt(silentPeer: PeerEndpoint)
+    case stored(lockedPeer: PeerEndpoint)
+
+    /// What replaces `no_grant` if the grant may come back.
+    private var delay: RequestError? {
+        switch self {
+        case .lost: nil
+        case .perhapsAt(let peer): .grantMayBe(at: peer)
+        case .stored(let peer): .grantIsStored(at: peer)
+        }
+    }
+
+    private var wayOut: String {
+        switch self {
+        case .lost, .perhapsAt: "the budgets pay nothing until members run renclave budget grant"
+        case .stored(let peer): "the budgets pay nothing until members run renclave unlock for \(peer)"
+        }
+    }
 
     /// Adds to a refusal what the enclave cannot know.
     func explain(_ refusal: Refusal) -> Refusal {
         guard refusal.decision?.lacksGrant == true else { return refusal }
         var explained = refusal
         if refusal.reason == Reason.approvalRequired.rawValue {
-            let wayOut = "the budgets pay nothing until members run renclave budget grant"
             explained.hint = [refusal.hint, wayOut].compactMap(\.self).joined(separator: "; ")
-        } else if refusal.reason == Reason.noGrant.rawValue, case .perhapsAt(let peer) = self {
-            explained = Refusal(RequestError.grantMayBe(at: peer))
+        } else if refusal.reason == Reason.noGrant.rawValue, let delay {
+            explained = Refusal(delay)
             explained.decision = refusal.decision
         }
         return explained
@@ -35,6 +51,12 @@ extension RequestError {
             .busy, message: "The peer \(peer) does not answer, and may hold the grant for the budgets.",
             hint: "bring it back, and try again; if its enclave has stopped for good, members run renclave budget grant"
         )
+    }
+
+    static func grantIsStored(at peer: PeerEndpoint) -> RequestError {
+        RequestError(
+            .busy, message: "The peer \(peer) has stored the grant for the budgets, and is locked.",
+            hint: "try again; if it does not join by itself, members run renclave unlock for it within the hour")
     }
 
     static func cannotSign(holder: PeerEndpoint) -> RequestError {

@@ -37,12 +37,15 @@ struct BatchPassage: Sendable {
         missing = passage.holder == nil && !received.isPassed ? .lost : nil
     }
 
-    /// - Parameter isRepeat: whether the grant has come here since the enclave had this batch.
+    /// - Parameter isRepeat: whether the grant or the floor has come here since the enclave had this batch.
     func step(isRepeat: Bool = false) throws -> Step {
         let seeksGrant = missing == nil
         return try ask(stopsWithoutGrant: seeksGrant, repeats: nil) { outcome in
             let result = try outcome.get()
             if let refusal = result.refusal {
+                if !isRepeat, refusal.reason == Reason.floorUnknown.rawValue {
+                    return passage.afterResuming(or: Refusal(refusal, result.decision)) { try step(isRepeat: true) }
+                }
                 guard seeksGrant, result.decision?.lacksGrant == true else { throw Refusal(refusal, result.decision) }
                 guard !received.isPassed else { throw RequestError.notTheHolder }
                 return .continued { await stepToGrant(isRepeat: isRepeat) }

@@ -73,6 +73,12 @@ struct Readiness: Sendable {
             )
         }
         if let expectedKey { checks.append(Self.key(info, expectedKey)) }
+        // An instance that counts as ready while it is locked must stay within the members' reach.
+        if let machine = info?.machineStatus, !states.contains(.waitingForBootInstruction) {
+            let obstacle = machine.obstacle?.message
+            checks.append(
+                Check(name: "machine", isPassed: obstacle == nil, finding: obstacle ?? "its state is written"))
+        }
         if let auditProblem {
             let problem = auditProblem()
             checks.append(Self.rules(info?.rules, isFrozen: info?.run?.isFrozen == true))

@@ -48,6 +48,14 @@ final class Route: Sendable {
             }
     }
 
+    /// For work that takes several calls to the enclave or to peers. The body is checked first.
+    convenience init(checking call: Call, _ work: @escaping @Sendable (Received) async throws -> Answer) {
+        self.init(call) { received in
+            if call.method == .post { try call.check(received.body) }
+            return .task { try await work(received) }
+        }
+    }
+
     var path: String { call.path }
     /// Whether a body is read; for `GET` it is ignored.
     var readsBody: Bool { call.method == .post }

@@ -20,6 +20,7 @@ struct ServiceCalls: Sendable {
     let startedAt: ContinuousClock.Instant
     var isUnprotected = false
     var budgets: BudgetMetrics?
+    var machine: MachineMetrics?
     /// Nil without peers.
     let joining: JoinStatus?
     let drain: Drain
@@ -75,6 +76,7 @@ struct ServiceCalls: Sendable {
     }
 
     private func metrics(_ info: EnclaveInfo?) -> Answer {
+        machine?.note(info?.machineStatus)
         enclaveMetrics.key(info.map(KeyStanding.init))
         enclaveMetrics.rules(version: info?.rules?.version, validUntil: info?.rules?.validUntil)
         return Answer(
@@ -155,7 +157,7 @@ struct ServiceCalls: Sendable {
             object.write(EnclaveInformation.Sandbox.keys.landlock, info.sandbox.landlockABI)
         }
         object.write(keys.memberChanges, info.memberChanges)
-        if let machine = info.machine.flatMap({ try? MachineStatus(text: $0) }) {
+        if let machine = info.machineStatus {
             object.write(keys.machine) { machine.write(to: &$0) }
         }
         guard let rules = info.rules else { return }

@@ -11,18 +11,32 @@ struct WalletPassage: Sendable {
     let timeout: TimeAmount
     /// nil without peers.
     let holder: GrantHolder?
+    let resumption: Resumption
     let inbox: SharedInbox
     let webhook: Webhook?
 
-    /// - Parameter isRepeat: whether the grant has come here since the enclave had this call.
+    /// - Parameter isRepeat: whether the grant or the floor has come here since the enclave had this call.
     func step(_ received: Received, _ call: WalletRequest.Call, isRepeat: Bool = false) throws -> Step {
         try ask(received, call, approvals: nil) { result in
+            if !isRepeat, let refusal = result.refusal, refusal.reason == Reason.floorUnknown.rawValue {
+                return afterResuming(or: Refusal(refusal, result.decision)) { try step(received, call, isRepeat: true) }
+            }
             // A later rule without budgets may have permitted it, although the grant is elsewhere.
             let isSigned = result.refusal == nil && (result.decision?.receipt != nil || result.decision?.chain != nil)
             guard !isSigned, result.refusal?.wanted?.request != nil || result.decision?.lacksGrant == true else {
                 return try answer(result, entry: nil)
             }
             return .continued { await step(after: result, received, call, isRepeat: isRepeat) }
+        }
+    }
+
+    /// Repeats a call that has reached a restarted server before this gateway let it resume.
+    func afterResuming(or refusal: Refusal, _ repeated: @escaping @Sendable () throws -> Step) -> Answer {
+        .continued {
+            guard await resumption.resumeWithoutPeers(), let step = try? repeated() else {
+                return .outcome(.failure(refusal))
+            }
+            return step
         }
     }
 

@@ -154,7 +154,7 @@ extension Phase {
         case .waitingForForwardedKey: "the enclave waits for the key of another enclave; to start over, restart it"
         case .genesisBooted, .quorumKeyProvisioned, .applicationReady:
             "the enclave holds a key: compare it with GET /enclave/info. For another key, use an empty enclave, "
-                + "because a restart erases this one"
+                + "because a restart, or on a server renclave server forget, erases this one"
         case .unrecoverableError: "the enclave has erased its secrets: restart it, and run renclave unlock"
         }
     }

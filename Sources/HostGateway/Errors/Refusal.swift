@@ -48,7 +48,7 @@ struct Refusal: Error, Sendable {
             .init(code: error.reason.status, reasonPhrase: status.reasonPhrase), error.reason.rawValue, error.message)
         field = error.field
         hint = error.hint
-        if [.busy, .outOfSecureMemory, .rateLimited].contains(error.reason) { retryAfter = 1 }
+        if [.busy, .outOfSecureMemory, .rateLimited, .floorUnknown].contains(error.reason) { retryAfter = 1 }
         closes = error.reason == .bodyTooLarge || error.reason == .requestTimeout
     }
 

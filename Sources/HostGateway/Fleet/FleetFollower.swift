@@ -64,9 +64,10 @@ final class FleetFollower: ServiceLifecycle.Service {
     /// The members come first, because they may have approved the rules.
     private func take(from peer: PeerClient, beyond own: EnclaveInfo) async throws {
         let theirs = try await peer.information()
-        peers.attendance.noteAnswer(of: peer.endpoint)
+        peers.attendance.note(theirs, of: peer.endpoint)
         guard theirs.phase == .applicationReady, theirs.fingerprint == own.quorum?.fingerprint else { return }
-        if theirs.memberChanges > own.memberChanges ?? 0 { try await takeMembers(from: peer) }
+        // A server gets them with the stored manifest, from ``MachineFollower``.
+        if own.machine == nil, theirs.memberChanges > own.memberChanges ?? 0 { try await takeMembers(from: peer) }
         // Only its signed status tells which version is void.
         if theirs.isFrozen {
             return await freeze.learn(from: try PeerAnswer.runs(await peer.ask(BudgetCalls.show), BudgetCalls.show))

@@ -16,6 +16,10 @@ struct FleetSurvey: Sendable {
         case perhapsAway(PeerEndpoint)
         /// This peer may hold it, and has been silent for longer than ``PeerAttendance/grace``.
         case perhapsGone(PeerEndpoint)
+        /// This server has it on its disk, and is expected to get the key from a peer.
+        case rejoining(PeerEndpoint)
+        /// The same after ``PeerAttendance/grace``.
+        case locked(PeerEndpoint)
         case ended
         case nowhere
     }
@@ -23,6 +27,7 @@ struct FleetSurvey: Sendable {
     private enum Reply: Sendable {
         case withKey(PeerInformation)
         case withoutKey
+        case withStoredGrant
         /// The gateway answers, and has no connection to its enclave.
         case withoutEnclave
         case silence
@@ -33,8 +38,13 @@ struct FleetSurvey: Sendable {
     /// The silent peers that are expected back.
     private(set) var away: Set<PeerEndpoint> = []
     private var silent: Set<PeerEndpoint> = []
-    /// Whether a gateway lacks an enclave that has answered lately. That has ended, unless the gateway is starting.
-    private(set) var missesEnclave = false
+    /// The gateways that lack their enclave. That has ended, unless the gateway is starting.
+    private var withoutEnclave: Set<PeerEndpoint> = []
+    private var withStoredGrant: PeerEndpoint?
+    private var recent: Set<PeerEndpoint> = []
+
+    /// Whether a gateway lacks an enclave that has answered lately.
+    var missesEnclave: Bool { !withoutEnclave.isDisjoint(with: recent) }
 
     /// For an instance without peers.
     init() {}
@@ -52,12 +62,13 @@ struct FleetSurvey: Sendable {
         let answers = await clients.collect(until: isEnough) { peer in
             (peer: peer.endpoint, reply: await Self.reply(of: peer, attendance, key: key))
         }
-        let recent = attendance.recent(with: clients.map(\.endpoint))
+        recent = attendance.recent(with: clients.map(\.endpoint))
         for (peer, reply) in answers {
             switch reply {
             case .withKey(let information): ready[peer] = information
             case .withoutKey: break
-            case .withoutEnclave: if recent.contains(peer) { missesEnclave = true }
+            case .withoutEnclave: withoutEnclave.insert(peer)
+            case .withStoredGrant: withStoredGrant = peer
             case .silence: silent.insert(peer)
             }
         }
@@ -67,7 +78,10 @@ struct FleetSurvey: Sendable {
     private static func reply(of peer: PeerClient, _ attendance: PeerAttendance, key: [UInt8]?) async -> Reply {
         do throws(JoinFailure.Cause) {
             let information = try await peer.information()
-            attendance.noteAnswer(of: peer.endpoint)
+            attendance.note(information, of: peer.endpoint)
+            if let machine = information.machine, machine.grant == .stored, machine.stored?.quorumKey == key {
+                return .withStoredGrant
+            }
             let hasKey = information.phase == .applicationReady && (key == nil || information.fingerprint == key)
             return hasKey ? .withKey(information) : .withoutKey
         } catch .refused(_, Reason.enclaveUnavailable.rawValue) {
@@ -86,8 +100,11 @@ struct FleetSurvey: Sendable {
         let custodies = [ownCustody] + ready.values.map(\.custody)
         if custodies.contains(.expected) { return .moving }
         if custodies.contains(.ended) { return .ended }
-        if let peer = away.first { return .perhapsAway(peer) }
-        if let peer = silent.first { return .perhapsGone(peer) }
+        if let peer = withStoredGrant { return recent.contains(peer) ? .rejoining(peer) : .locked(peer) }
+        // Only on a server does the grant outlive its enclave.
+        let restarting = own.machine == nil ? [] : withoutEnclave
+        if let peer = away.union(restarting.intersection(recent)).first { return .perhapsAway(peer) }
+        if let peer = silent.union(restarting).first { return .perhapsGone(peer) }
         return .nowhere
     }
 }

@@ -17,9 +17,9 @@ struct JoinExchange: Sendable {
     /// Whether the peer can be joined.
     ///
     /// - Parameter own: the identifier of this instance's enclave, which shows whether a peer is this instance itself.
-    /// - Returns: how often the members have changed, as far as the peer knows.
+    /// - Returns: what it says about itself.
     /// - Throws: ``JoinFailure`` if it cannot.
-    func check(own: [UInt8]) async throws(JoinFailure) -> UInt32 {
+    func check(own: [UInt8]) async throws(JoinFailure) -> PeerInformation {
         let information: PeerInformation
         do throws(JoinFailure.Cause) {
             information = try await peer.information()
@@ -37,7 +37,7 @@ struct JoinExchange: Sendable {
             cause = nil
         }
         if let cause { throw JoinFailure(step: .information, cause: cause) }
-        return information.memberChanges
+        return information
     }
 
     // MARK: The exchange
@@ -48,12 +48,26 @@ struct JoinExchange: Sendable {
     /// changed nothing. If this enclave already holds a manifest, from an operator or an earlier peer, that one is
     /// tried before the peer's.
     ///
-    /// - Parameter membersHaveChanged: whether the peer's own manifest may be from before a change of members.
     /// - Throws: ``JoinFailure`` at the first step that fails.
-    func run(membersHaveChanged: Bool) async throws(JoinFailure) {
+    func run(with information: PeerInformation) async throws(JoinFailure) {
         let nonce = try await of(.challenge) { () throws(JoinFailure.Cause) in try await peer.exportChallenge() }
         if let held = try await heldManifest(), try await isTaken(held, nonce) { return }
-        let call = membersHaveChanged ? PresentMembers.call : ManifestKeys.call
+        guard information.machine != nil else {
+            return try await join(under: information.memberChanges > 0 ? PresentMembers.call : ManifestKeys.call, nonce)
+        }
+        do throws(JoinFailure) {
+            try await join(under: MachineCalls.storedManifest, nonce)
+        } catch {
+            // A server's newest manifest may be for a release that this instance does not run yet.
+            let isOtherBuild = [.enclaveRefused(.pivotMismatch), .enclaveRefused(.measurementMismatch)].contains(
+                error.cause)
+            guard isOtherBuild || error.step == .manifest else { throw error }
+            try await join(under: PresentMembers.call, nonce)
+        }
+    }
+
+    /// - Parameter call: gives the manifest.
+    private func join(under call: Call, _ nonce: [UInt8]) async throws(JoinFailure) {
         let manifest = try await of(.manifest) { () throws(JoinFailure.Cause) in try await peer.manifest(call) }
         let hash = try await share(manifest)
         try await obtain(manifest.manifestEnvelope, hash, nonce)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import HTTPClient
 import Logging
 import Protocol
@@ -37,7 +38,10 @@ struct JoinRound: Sendable {
 
     private struct Candidate: Sendable {
         let endpoint: PeerEndpoint
-        let memberChanges: UInt32
+        let information: PeerInformation
+
+        /// Higher for later members, and on servers for later machines.
+        var rank: (UInt32, UInt32) { (information.memberChanges, information.machine?.stored?.manifestNonce ?? 0) }
     }
 
     let directory: PeerDirectory
@@ -66,8 +70,7 @@ struct JoinRound: Sendable {
             var hasCompared = false
             var outcome: Outcome?
             while outcome?.isFinal != true, !Task.isCancelled {
-                if asking == 0 || hasCompared, let latest = candidates.max(by: { $0.memberChanges < $1.memberChanges })
-                {
+                if asking == 0 || hasCompared, let latest = candidates.max(by: { $0.rank < $1.rank }) {
                     candidates.removeAll { $0.endpoint == latest.endpoint }
                     outcome = await attempt(latest)
                     continue
@@ -113,7 +116,7 @@ struct JoinRound: Sendable {
 
     private func ask(_ endpoint: PeerEndpoint, _ own: [UInt8]) async -> Event {
         do throws(JoinFailure) {
-            return .ready(Candidate(endpoint: endpoint, memberChanges: try await exchange(endpoint).check(own: own)))
+            return .ready(Candidate(endpoint: endpoint, information: try await exchange(endpoint).check(own: own)))
         } catch {
             return .passed(endpoint, error)
         }
@@ -127,7 +130,7 @@ struct JoinRound: Sendable {
     private func attempt(_ candidate: Candidate) async -> Outcome {
         let endpoint = candidate.endpoint
         do throws(JoinFailure) {
-            try await exchange(endpoint).run(membersHaveChanged: candidate.memberChanges > 0)
+            try await exchange(endpoint).run(with: candidate.information)
             metrics.attempted(.joined)
             return .joined(endpoint)
         } catch {

@@ -21,6 +21,8 @@ struct PeerInformation: Equatable, Sendable {
     private(set) var hasRulesInForce = false
     private(set) var isFrozen = false
     private(set) var custody: RunStatus.Custody?
+    /// nil on other levels than the server's.
+    private(set) var machine: MachineStatus?
 
     /// Reads the answer of `GET /enclave/info`.
     ///
@@ -43,6 +45,7 @@ struct PeerInformation: Equatable, Sendable {
                 try rules?[RulesCalls.Status.keys.signs] == RulesStatus.Signing.byRules.rawValue
             information.isFrozen = try rules?[RulesCalls.Status.keys.isFrozen] == true
             information.custody = try rules?[RulesCalls.Status.keys.grant].flatMap(RunStatus.Custody.init)
+            if let machine = try body[keys.machine] { information.machine = try MachineStatus(machine) }
             return information
         }
     }
@@ -55,6 +58,7 @@ struct PeerInformation: Equatable, Sendable {
         hasRulesInForce = info.rules?.signs == .byRules
         isFrozen = info.run?.isFrozen == true
         custody = info.run?.custody
+        machine = info.machineStatus
     }
 
     private init(

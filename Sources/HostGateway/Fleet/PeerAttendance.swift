@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Synchronization
 
 /// When each peer last answered. A dead peer cannot be told from one that restarts, so the time decides.
@@ -11,7 +12,10 @@ final class PeerAttendance: Sendable {
     /// For a peer that has never answered, when it was first missed.
     private let lastAnswers = Mutex<[PeerEndpoint: ContinuousClock.Instant]>([:])
 
-    func noteAnswer(of peer: PeerEndpoint) { lastAnswers.withLock { $0[peer] = .now } }
+    /// A server that has the grant only on its disk is not back yet.
+    func note(_ information: PeerInformation, of peer: PeerEndpoint) {
+        if information.machine?.grant != .stored { lastAnswers.withLock { $0[peer] = .now } }
+    }
 
     /// The peers whose grace is not over. They need not be listed: a container that restarts may leave the DNS.
     ///

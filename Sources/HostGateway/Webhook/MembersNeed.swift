@@ -12,6 +12,8 @@ enum MembersNeed: String, Sendable {
     case frozen
     case noGrant = "no_grant"
     case grantEnded = "grant_ended"
+    case grantLocked = "grant_locked"
+    case floorUnknown = "floor_unknown"
 
     /// What one look at the fleet shows.
     enum Finding: Equatable, Sendable {
@@ -29,6 +31,11 @@ enum MembersNeed: String, Sendable {
         }
         guard let rules = own.rules else { return .notNeeded }
         let run = own.run
+        if let machine = own.machineStatus, run?.isFrozen != true {
+            // That takes an operator, not members.
+            guard machine.isWritable else { return .unknown }
+            if machine.awaitsFloor { return fleet.away.isEmpty ? .needed(.floorUnknown) : .unknown }
+        }
         if rules.signs == .nothing {
             let versions = fleet.ready.values.filter(\.hasRulesInForce).compactMap(\.rulesVersion)
             if versions.contains(where: { $0 >= rules.lowestVersion ?? 0 }) { return .notNeeded }
@@ -38,7 +45,8 @@ enum MembersNeed: String, Sendable {
         guard let run, !run.budgets.isEmpty else { return .notNeeded }
         return switch fleet.grantPlace(seenFrom: own) {
         case .here, .peer: .notNeeded
-        case .moving, .perhapsAway: .unknown
+        case .moving, .perhapsAway, .rejoining: .unknown
+        case .locked: .needed(.grantLocked)
         case .ended: .needed(.grantEnded)
         case .nowhere, .perhapsGone: .needed(.noGrant)
         }
@@ -47,7 +55,7 @@ enum MembersNeed: String, Sendable {
     /// What each member runs.
     var command: String {
         switch self {
-        case .locked: "renclave unlock"
+        case .locked, .grantLocked, .floorUnknown: "renclave unlock"
         case .noRules, .rulesEnded, .frozen: "renclave rules approve"
         case .noGrant, .grantEnded: "renclave budget grant"
         }
@@ -63,6 +71,10 @@ enum MembersNeed: String, Sendable {
         case .frozen: "The rules are frozen. Remove the cause, raise their version, then run \(load)."
         case .noGrant:
             "No enclave that answers holds the grant for the budgets. Unless its holder comes back, run \(command)."
+        case .grantLocked:
+            "A locked peer has stored the grant for the budgets, and does not join. Run \(command) for it."
+        case .floorUnknown:
+            "The enclave has unlocked itself, and no peer confirms its rules. Start a peer, or run \(command)."
         case .grantEnded: "The grant for the budgets has ended. Run \(command)."
         }
     }

@@ -58,7 +58,7 @@ struct NeedWatcher: ServiceLifecycle.Service {
         guard let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier) else {
             return note(.unknown, &memory)
         }
-        if own.phase == .applicationReady { memory.knowsOfKey = true }
+        if own.phase == .applicationReady || own.machineStatus?.stored != nil { memory.knowsOfKey = true }
         guard memory.knowsOfKey else { return }
         if let rules = own.rules { noteEnd(of: rules, &memory) }
         note(await finding(at: own), &memory)

@@ -3,7 +3,6 @@
 
 package import Contract
 package import Quorum
-import TextFormats
 
 /// What a signed text is. A signature for one purpose, or for one quorum, fits no other.
 package enum TextPurpose: String, Sendable {
@@ -55,40 +54,5 @@ extension RunStatus {
     /// Reads a status that the quorum key has signed.
     package init(_ signed: SignedText, by quorumKey: QuorumPublicKey) throws(RequestError) {
         try self.init(text: TextPurpose.status.text(of: signed, by: quorumKey))
-    }
-}
-
-/// A member's order to void a version of the rules, and all before it.
-package struct FreezeOrder: Sendable {
-    /// A run must show it.
-    package let version: UInt64
-    /// A higher version that the member has approved.
-    package let draftVersion: UInt64?
-
-    package init(version: UInt64, draftVersion: UInt64? = nil) {
-        self.version = version
-        self.draftVersion = draftVersion
-    }
-
-    package init(text: [UInt8]) throws {
-        let object = try JSONNode(signed: text).object(["rules_version", "draft_version"])
-        version = UInt64(try object.required("rules_version").milliseconds())
-        draftVersion = try object["draft_version"].map { UInt64(try $0.milliseconds()) }
-    }
-
-    /// What the member signs.
-    package var text: [UInt8] {
-        JSONValue.fields(["rules_version": .number(version), "draft_version": draftVersion.map { .number($0) }])
-            .compact()
-    }
-}
-
-extension JSONNode {
-    /// Reads the JSON of a signed text.
-    package init(signed text: [UInt8]) throws(RequestError) {
-        guard let node = try? JSONNode(parsing: text, name: "text") else {
-            throw RequestError(.badEncoding, "text", "is not valid JSON")
-        }
-        self = node
     }
 }

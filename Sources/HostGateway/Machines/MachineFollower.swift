@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Logging
+import Protocol
+import Synchronization
+
+/// Brings the manifests and freezes that peers have stored to this server, whichever of them are locked. The enclave
+/// checks their signatures itself. Rules need the key, so ``FleetFollower`` brings those.
+final class MachineFollower: Sendable {
+    /// What one instance of `PEERS` has said.
+    enum Reply: Equatable, Sendable {
+        case stored(MachineStatus.Stored)
+        case ownInstance
+        /// It is silent, or has no state for this key.
+        case nothing
+    }
+
+    private static let identifier = "machine"
+
+    private let peers: Peers
+    private let enclave: any JoiningEnclave
+    private let freeze: FreezeKeeper
+    /// So that a refusal that lasts is logged once.
+    private let refusedManifest = Mutex<[UInt8]?>(nil)
+
+    init(peers: Peers, enclave: any JoiningEnclave, freeze: FreezeKeeper) {
+        self.peers = peers
+        self.enclave = enclave
+        self.freeze = freeze
+    }
+
+    /// Asks all peers, and takes what they have beyond this machine.
+    func follow(from own: EnclaveInfo) async -> [Reply] {
+        guard let machine = own.machineStatus, let stored = machine.stored else { return [] }
+        let replies = await peers.collect(requestIdentifier: Self.identifier) { [self] peer -> Reply? in
+            // A gateway also knows the freezes that came while its enclave was down.
+            if machine.awaitsFloor, await !takeFreezes(from: peer, beyond: stored) { return .nothing }
+            guard let information = try? await peer.information() else { return .nothing }
+            guard information.enclaveIdentifier != own.enclaveIdentifier else { return .ownInstance }
+            guard let theirs = information.machine?.stored, theirs.quorumKey == stored.quorumKey else {
+                return .nothing
+            }
+            if theirs.manifestNonce > stored.manifestNonce { await takeManifest(theirs.manifestHash, from: peer) }
+            if stored.hasLowerFloor(than: theirs) {
+                // That makes the peer's gateway keep the status of its frozen run.
+                if information.isFrozen { _ = try? await peer.ask(BudgetCalls.show) }
+                _ = await takeFreezes(from: peer, beyond: stored)
+            }
+            return .stored(theirs)
+        }
+        await freeze.show()
+        return replies
+    }
+
+    /// Whether `PEERS` is only this instance. A name proves nothing: an instance that is down may leave the DNS.
+    func isAlone(by replies: [Reply]) -> Bool {
+        peers.directory.named.isEmpty && !replies.isEmpty && replies.allSatisfy { $0 == .ownInstance }
+    }
+
+    /// - Returns: whether the peer has answered.
+    private func takeFreezes(from peer: PeerClient, beyond stored: MachineStatus.Stored) async -> Bool {
+        guard let freezes = try? await GrantOffers.freezes(of: peer) else { return false }
+        for signed in freezes.prefix(Limits.members) {
+            if let void = signed.voidVersion, stored.lacksFreeze(of: void) { freeze.offer(signed) }
+        }
+        return true
+    }
+
+    private func takeManifest(_ hash: [UInt8], from peer: PeerClient) async {
+        guard let theirs = try? await peer.manifest(MachineCalls.storedManifest) else { return }
+        let news = BootStandardRequest(manifestEnvelope: theirs.manifestEnvelope, commitments: theirs.commitments)
+        do {
+            try await enclave.askMachine(.manifest, news.json, requestIdentifier: Self.identifier)
+            peers.logger.notice("stored the manifest of a peer", metadata: ["peer": "\(peer.endpoint)"])
+        } catch {
+            guard refusedManifest.withLock({ exchange(&$0, with: hash) }) != hash else { return }
+            peers.logger.warning(
+                "the enclave has not stored the manifest of a peer",
+                metadata: ["peer": "\(peer.endpoint)", "reason": "\(Refusal(error).reason)"])
+        }
+    }
+}
