@@ -93,7 +93,7 @@ package enum Service {
         /// The declaration.
         package static let call = Call(
             .get, "/info", "Shows what the service can do, even while the enclave does not answer.",
-            answer: .object(Fields(keys)), access: .gateway,
+            option: ("verbose", "Adds `installation`."), answer: .object(Fields(keys)), access: .gateway,
             roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
         package let version = Service.version
@@ -112,6 +112,8 @@ package enum Service {
                 + "of them did, otherwise `disconnected`."
         )
         package let isHealthy = Field("healthy", Truth(), "As in `/health`.")
+        package let installation = Field(
+            "installation", Object(InstallationReport.keys).optional, "With `?verbose`: how the gateway is set up.")
     }
 
     /// `GET /metrics`.

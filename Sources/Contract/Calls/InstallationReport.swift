@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// What a gateway says about its own setup, for `renclave doctor`. It names no path, address or person.
+package struct InstallationReport: FieldSet {
+    /// The fields.
+    package static let keys = InstallationReport()
+
+    package let time = Field("time_ms", Whole<Int64>(), "The gateway's time.")
+    package let isLoopbackOnly = Field("loopback_only", Truth(), "Whether it listens on loopback only.")
+    package let certificateEnd = Field(
+        "certificate_valid_until_ms", Whole<Int64>().optional, "With TLS: when its certificate ends.")
+    package let needsClientCertificate = Field("client_certificates", Truth(), "Whether it demands them.")
+    package let tokens = Field("tokens", Whole<Int64>().optional, "With `API_TOKENS_FILE`: how many it knows.")
+    package let isAuditWritable = Field(
+        "audit_writable", Truth().optional, "With `AUDIT_FILE`: whether the log can be written.")
+    package let auditFreeBytes = Field(
+        "audit_free_bytes", Whole<Int64>().optional, "The free space on the log's disk, if the system tells it.")
+    package let webhook = Field(
+        "webhook", Word(of: Delivery.self).optional,
+        "With `WEBHOOK_URL`: `untried` since the gateway started, or whether the last attempt `succeeded` or `failed`.")
+    package let isWebhookSigned = Field(
+        "webhook_signed", Truth().optional, "With `WEBHOOK_URL`: whether `WEBHOOK_SECRET_FILE` is set.")
+
+    /// How the last attempt to post an event ended.
+    package enum Delivery: String, CaseIterable, Sendable {
+        case untried, succeeded, failed
+    }
+}
