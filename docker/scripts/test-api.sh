@@ -90,7 +90,8 @@ fi
 # --- what it refuses ------------------------------------------------------------------------------------------------
 
 for call in generate-seed validate-seed enclave/{genesis-boot,inject-shares,boot-standard,share-manifest} \
-    enclave/{generate-attestation,export-challenge,export-key,inject-key,change-members}; do
+    enclave/{generate-attestation,export-challenge,export-key,inject-key,change-members} \
+    machines/{manifest,freeze,resume}; do
     post "/$call" '{"no_such_field":1}'
     refuse "$call: an unknown field" 400 unknown_field '.field == "no_such_field"'
 done

@@ -111,6 +111,24 @@ tests:
         eval_time: 1m
         exp_samples: [{labels: '{alertname="RenclaveNoGrant"}', value: 1}]
 
+  - name: servers that wait or cannot write, and a stored grant that is not reported as missing
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_budgets{instance="b"}', values: 1x3}
+      - {series: 'renclave_grant_held{instance="b"}', values: 0x3}
+      - {series: 'renclave_grant_stored{instance="a"}', values: 1x3}
+      - {series: 'renclave_floor_unknown{instance="b"}', values: 1x3}
+      - {series: 'renclave_state_unwritable{instance="c"}', values: 1x3}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m}
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="RenclaveGrantLocked", instance="a"}', value: 1}
+          - {labels: '{alertname="RenclaveFloorUnknown", instance="b"}', value: 1}
+          - {labels: '{alertname="RenclaveStateUnwritable", instance="c"}', value: 1}
+
   - name: two holders in one fleet, but not a handover between two scrapes
     interval: 1m
     input_series:

@@ -36,10 +36,25 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The grant for the budgets ends within two weeks. Approve a new version of the rules."}
       - alert: RenclaveNoGrant
-        expr: max by (job, namespace) (renclave_grant_held) == 0 and on (job, namespace) max by (job, namespace) (renclave_budgets) > 0
+        expr: max by (job, namespace) (renclave_grant_held) == 0 and on (job, namespace) max by (job, namespace) (renclave_budgets) > 0 unless on (job, namespace) renclave_grant_stored == 1
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "No enclave holds the grant, so rules with budgets sign nothing. Run renclave budget grant."}
+        annotations: {summary: "No enclave holds the grant, so rules with budgets sign nothing. Bring its holder back, or run renclave budget grant."}
+      - alert: RenclaveGrantLocked
+        expr: renclave_grant_stored == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "A locked server has stored the grant, and loses it within an hour. Run renclave unlock."}
+      - alert: RenclaveFloorUnknown
+        expr: renclave_floor_unknown == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "A restarted server signs nothing until a peer confirms its rules. Start one, or run renclave unlock."}
+      - alert: RenclaveStateUnwritable
+        expr: renclave_state_unwritable == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "A server cannot write its state, and signs nothing. Free space in STATE_DIRECTORY, or repair the disk."}
       - alert: RenclaveTwoGrants
         expr: sum by (job, namespace) (renclave_grant_held) > 1
         for: 2m
