@@ -5,7 +5,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
 
-PRODUCTS := renclave-host renclave-enclave renclave-enclave-dev renclave genesis_key_generator
+PRODUCTS := renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server renclave genesis_key_generator
 SWIFT_SOURCES := Sources Tests Fuzz Benchmarks Package.swift
 RELEASE_DIR = $(shell swift build -c release --show-bin-path)
 DEBUG_DIR = $(shell swift build --show-bin-path)

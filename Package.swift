@@ -43,6 +43,7 @@ let package = Package(
         .executable(name: "renclave-host", targets: ["renclave-host"]),
         .executable(name: "renclave-enclave", targets: ["renclave-enclave"]),
         .executable(name: "renclave-enclave-dev", targets: ["renclave-enclave-dev"]),
+        .executable(name: "renclave-enclave-server", targets: ["renclave-enclave-server"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
@@ -63,6 +64,7 @@ let package = Package(
         .systemLibrary(name: "CUTF8Proc"),
         .target(name: "CLinux"),
         .target(name: "CMachine"),
+        .target(name: "CFileAccess"),
         .target(name: "CConstantTime"),
         .target(name: "CPrimitives", linkerSettings: [.linkedLibrary("crypto"), .linkedLibrary("secp256k1")]),
         .target(name: "CNetwork"),
@@ -122,10 +124,30 @@ let package = Package(
         .target(
             name: "EmulatedAttestation",
             dependencies: [
-                "Attestation", "CLinux", "Primitives", "TextFormats",
+                "Attestation", "CSodium", "Primitives", "SecretMemory",
                 .product(name: "Crypto", package: "swift-crypto"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
                 .product(name: "X509", package: "swift-certificates"),
+            ]
+        ),
+        .target(
+            name: "DevelopmentAttestation",
+            dependencies: [
+                "EmulatedAttestation", "TextFormats", .product(name: "Crypto", package: "swift-crypto"),
+                .product(name: "SwiftASN1", package: "swift-asn1"),
+            ]
+        ),
+        .target(
+            name: "MachineIdentity",
+            dependencies: [
+                "Attestation", "CFileAccess", "CSodium", "EmulatedAttestation", "Primitives", "ProcessStart",
+                "SecretMemory",
+            ]
+        ),
+        .target(
+            name: "MachineCreation",
+            dependencies: [
+                "Attestation", "CSodium", "EmulatedAttestation", "MachineIdentity", "Primitives", "SecretMemory",
             ]
         ),
 
@@ -156,7 +178,16 @@ let package = Package(
         .executableTarget(
             name: "renclave-enclave-dev",
             dependencies: [
-                "Attestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore", "ProcessStart", "Protocol",
+                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore",
+                "ProcessStart", "Protocol",
+            ],
+            linkerSettings: standalone
+        ),
+        .executableTarget(
+            name: "renclave-enclave-server",
+            dependencies: [
+                "Attestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore", "MachineIdentity",
+                "ProcessStart", "Protocol", "Quorum",
             ],
             linkerSettings: standalone
         ),
@@ -292,7 +323,8 @@ let package = Package(
         .executableTarget(
             name: "renclave-enclave-rehearsal",
             dependencies: [
-                "Attestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore", "NitroAttestation", "Primitives",
+                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore",
+                "NitroAttestation", "Primitives",
                 "ProcessStart", "Protocol", "TextFormats",
             ],
             path: "Tests/Executables/renclave-enclave-rehearsal",
@@ -340,7 +372,8 @@ let package = Package(
         .testTarget(
             name: "EmulatedAttestationTests",
             dependencies: [
-                "Attestation", "EmulatedAttestation", "Primitives", "TextFormats", "VectorKit",
+                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "Primitives", "TextFormats",
+                "VectorKit",
                 .product(name: "Crypto", package: "swift-crypto"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
                 .product(name: "X509", package: "swift-certificates"),
@@ -349,7 +382,8 @@ let package = Package(
         .testTarget(
             name: "EnclaveCoreTests",
             dependencies: [
-                "Attestation", "EmulatedAttestation", "EnclaveCore", "Primitives", "Protocol", "Quorum",
+                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCore", "Primitives", "Protocol",
+                "Quorum",
                 "SecretMemory", "SeedWords", "TextFormats", "VectorKit", "AuditLog", "Chains", "Contract", "Intent",
                 "Rules",
                 .product(name: "Logging", package: "swift-log"),
@@ -379,7 +413,8 @@ let package = Package(
         .testTarget(
             name: "MemberCommandsTests",
             dependencies: [
-                "Attestation", "Contract", "EmulatedAttestation", "MemberCommands", "Primitives", "Protocol", "Quorum",
+                "Attestation", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "MemberCommands",
+                "Primitives", "Protocol", "Quorum",
                 "Chains", "Client", "Intent", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -389,7 +424,8 @@ let package = Package(
         .testTarget(
             name: "EndToEndTests",
             dependencies: [
-                "Attestation", "EmulatedAttestation", "Primitives", "ProcessKit", "Protocol", "Quorum", "SecretMemory",
+                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "Primitives", "ProcessKit", "Protocol",
+                "Quorum", "SecretMemory",
                 "TextFormats", "VectorKit",
             ]
         ),

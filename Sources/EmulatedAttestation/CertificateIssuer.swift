@@ -9,21 +9,24 @@ import X509
 /// Signs certificates: a root, or an authority below one.
 struct CertificateIssuer {
     let name: DistinguishedName
-    let key: P384.Signing.PrivateKey
+    let key: AttestingKey
+    let publicKey: Certificate.PublicKey
     /// The identifier of this key in the certificates that it issues.
     let keyIdentifier: ArraySlice<UInt8>
 
-    init(name: DistinguishedName, key: P384.Signing.PrivateKey) {
+    init(name: DistinguishedName, key: AttestingKey) throws {
         self.name = name
         self.key = key
-        keyIdentifier = SubjectKeyIdentifier(hash: Certificate.PublicKey(key.publicKey)).keyIdentifier
+        publicKey = Certificate.PublicKey(try key.publicKey())
+        keyIdentifier = SubjectKeyIdentifier(hash: publicKey).keyIdentifier
     }
 
-    /// - Throws: a parsing error if the certificate or key is malformed.
+    /// - Throws: a parsing error if the certificate is malformed.
     init(_ root: AttestationRoot) throws {
         let certificate = try Certificate(derEncoded: root.certificate)
         name = certificate.subject
-        key = try P384.Signing.PrivateKey(rawRepresentation: root.privateKeyScalar)
+        key = root.key
+        publicKey = certificate.publicKey
         keyIdentifier = try certificate.extensions.subjectKeyIdentifier?.keyIdentifier ?? []
     }
 
@@ -34,22 +37,24 @@ struct CertificateIssuer {
     /// - Throws: an error of the libraries if they cannot sign.
     func certificate(
         for name: DistinguishedName,
-        key: P384.Signing.PublicKey,
+        key: Certificate.PublicKey,
         validity: ClosedRange<Int64>,
         extensions: Certificate.Extensions
     ) throws -> [UInt8] {
-        let certificate = try Certificate(
-            version: .v3,
-            serialNumber: Certificate.SerialNumber(),
-            publicKey: Certificate.PublicKey(key),
-            notValidBefore: Date(timeIntervalSince1970: TimeInterval(validity.lowerBound)),
-            notValidAfter: Date(timeIntervalSince1970: TimeInterval(validity.upperBound)),
-            issuer: self.name,
-            subject: name,
-            signatureAlgorithm: .ecdsaWithSHA384,
-            extensions: extensions,
-            issuerPrivateKey: Certificate.PrivateKey(self.key)
-        )
+        let certificate = try self.key.withKey { issuerKey in
+            try Certificate(
+                version: .v3,
+                serialNumber: Certificate.SerialNumber(),
+                publicKey: key,
+                notValidBefore: Date(timeIntervalSince1970: TimeInterval(validity.lowerBound)),
+                notValidAfter: Date(timeIntervalSince1970: TimeInterval(validity.upperBound)),
+                issuer: self.name,
+                subject: name,
+                signatureAlgorithm: .ecdsaWithSHA384,
+                extensions: extensions,
+                issuerPrivateKey: Certificate.PrivateKey(issuerKey)
+            )
+        }
         var serializer = DER.Serializer()
         try serializer.serialize(certificate)
         return serializer.serializedBytes

@@ -19,13 +19,13 @@ package struct DocumentSigner {
 
     private static let day: Int64 = 24 * 3600
 
-    let key: P384.Signing.PrivateKey
+    private let key: AttestingKey
     /// The certificate of the signing key, DER.
     package let certificate: [UInt8]
     /// The certificates of the authorities, DER, root first.
     package let bundle: [[UInt8]]
-    /// The last second in which `certificate` is valid, since 1970.
-    private let lastSecond: Int64
+    /// The seconds since 1970 in which `certificate` is valid.
+    private let validity: ClosedRange<Int64>
 
     /// Creates a new key, and all certificates except the root's.
     ///
@@ -40,12 +40,12 @@ package struct DocumentSigner {
         let instance = try zone.issuer.authority(
             named: .instance(of: module), pathLength: 0, validity: first...second + Self.day
         )
-        lastSecond = second + Self.lifetime
-        key = try .random()
+        validity = first...second + Self.lifetime
+        key = try AttestingKey(below: root.key)
         certificate = try instance.issuer.certificate(
             for: .enclave(of: module),
-            key: key.publicKey,
-            validity: first...lastSecond,
+            key: Certificate.PublicKey(key.publicKey()),
+            validity: validity,
             extensions: Certificate.Extensions {
                 Critical(BasicConstraints.notCertificateAuthority)
                 KeyUsage(digitalSignature: true, nonRepudiation: true)
@@ -59,16 +59,17 @@ package struct DocumentSigner {
     /// - Throws: `failed` if it cannot be signed.
     package func document(_ payload: [UInt8]) throws(SecurityModuleError) -> [UInt8] {
         do {
-            let signature = try key.signature(for: COSESign1.signedBytes(payload: payload))
+            let signature = try key.withKey { try $0.signature(for: COSESign1.signedBytes(payload: payload)) }
             return COSESign1.encode(payload: payload, signature: Array(signature.rawRepresentation))
         } catch {
             throw .failed
         }
     }
 
-    /// Whether a document signed at this time can still be verified for a while.
+    /// Whether a document signed at this time can be verified at once, and for a while.
     func isFresh(at milliseconds: Int64) -> Bool {
-        milliseconds / 1000 + Self.reserve <= lastSecond
+        let second = milliseconds / 1000
+        return validity.contains(second) && validity.contains(second + Self.reserve)
     }
 }
 
@@ -81,10 +82,10 @@ extension CertificateIssuer {
         pathLength: Int,
         validity: ClosedRange<Int64>
     ) throws -> (issuer: CertificateIssuer, certificate: [UInt8]) {
-        let below = CertificateIssuer(name: name, key: try .random())
+        let below = try CertificateIssuer(name: name, key: AttestingKey(below: key))
         let certificate = try certificate(
             for: name,
-            key: below.key.publicKey,
+            key: below.publicKey,
             validity: validity,
             extensions: Certificate.Extensions {
                 Critical(BasicConstraints.isCertificateAuthority(maxPathLength: pathLength))
@@ -95,14 +96,6 @@ extension CertificateIssuer {
             }
         )
         return (below, certificate)
-    }
-}
-
-extension P384.Signing.PrivateKey {
-    /// The library's generator also signs and verifies with each key, which takes four times as long. One in 2¹⁹⁴ draws
-    /// is out of range, and throws.
-    fileprivate static func random() throws -> Self {
-        try Self(rawRepresentation: SymmetricKey(size: SymmetricKeySize(bitCount: 384)))
     }
 }
 

@@ -3,7 +3,7 @@
 
 import Primitives
 
-/// The registers that a development enclave reports instead of a Nitro Security Module's measurements.
+/// The registers that an enclave without hardware reports instead of a Nitro Security Module's measurements.
 ///
 /// Nothing verifies these values, so they are only as trustworthy as the root that attests them. They give manifests
 /// and documents the same form as on hardware.
@@ -19,24 +19,25 @@ package struct EmulatedRegisters: Equatable, Sendable {
         self.values = values
     }
 
-    /// The registers of a running development enclave.
+    /// The registers of a running enclave.
     ///
     /// - PCR0: SHA-384 of `executableDigest`, instead of the enclave image.
     /// - PCR1: SHA-384 of `policy`, instead of the kernel and its start-up.
     /// - PCR2: SHA-384 of `version` in UTF-8, instead of the application.
-    /// - PCR3: zero, as on a machine without an IAM role.
+    /// - PCR3: `level`; in a trial zero, as on a machine without an IAM role.
     ///
     /// - Parameters:
     ///   - executableDigest: SHA-256 of the running executable.
     ///   - policy: the active policy as canonical JSON.
     ///   - version: the version of the software.
-    package init(executableDigest: [UInt8], policy: [UInt8], version: String) {
+    ///   - level: a server's level, 48 bytes.
+    package init(executableDigest: [UInt8], policy: [UInt8], version: String, level: [UInt8]? = nil) {
         precondition(executableDigest.count == SHA256.byteCount, "a digest of another length")
         values = [
             SHA384.digest(executableDigest),
             SHA384.digest(policy),
             SHA384.digest(Array(version.utf8)),
-            [UInt8](repeating: 0, count: SHA384.byteCount),
+            level ?? [UInt8](repeating: 0, count: SHA384.byteCount),
         ]
     }
 }

@@ -5,8 +5,8 @@ package import Attestation
 import Crypto
 import Synchronization
 
-/// Emulates a Nitro Security Module in development. Its documents have the same form, but it is part of the enclave
-/// that it attests, so they prove nothing.
+/// Emulates a Nitro Security Module, in a trial and on a server. Its documents have the same form, but it is part of
+/// the enclave that it attests, so they prove only that their signer has the root's key.
 ///
 /// Its clock is the host's, and it has no source of random numbers.
 package final class EmulatedSecurityModule: SecurityModule {
@@ -22,7 +22,7 @@ package final class EmulatedSecurityModule: SecurityModule {
     private struct State {
         var registers: RegisterBank
         var signer: DocumentSigner
-        /// Milliseconds since 1970: the latest time that was returned.
+        /// Milliseconds since 1970: the time of the latest document.
         var instant: Int64
     }
 
@@ -39,9 +39,9 @@ package final class EmulatedSecurityModule: SecurityModule {
         now: @escaping @Sendable () -> Int64
     ) throws(SecurityModuleError) {
         self.root = root
-        self.now = now
         // The form of a document does not allow earlier times.
-        let instant = max(1, now())
+        self.now = { max(1, now()) }
+        let instant = self.now()
         let signer = try Self.signer(under: root, of: name, at: instant)
         state = Mutex(State(registers: RegisterBank(measured: registers().values), signer: signer, instant: instant))
     }
@@ -88,12 +88,9 @@ package final class EmulatedSecurityModule: SecurityModule {
         return try document.signed()
     }
 
-    /// The host's clock, except that it never goes back.
+    /// The host's clock, also when it goes back: otherwise one wrong jump ahead would spoil all later documents.
     package func milliseconds() throws(SecurityModuleError) -> Int64 {
-        state.withLock { state in
-            state.instant = max(state.instant, now())
-            return state.instant
-        }
+        now()
     }
 
     /// `nil`, because there is no hardware source.
@@ -104,7 +101,7 @@ package final class EmulatedSecurityModule: SecurityModule {
     /// The current state, with certificates that remain valid for a while.
     private func current() throws(SecurityModuleError) -> State {
         try state.withLock { (state) throws(SecurityModuleError) in
-            state.instant = max(state.instant, now())
+            state.instant = now()
             if !state.signer.isFresh(at: state.instant) {
                 state.signer = try Self.signer(under: root, of: name, at: state.instant)
             }

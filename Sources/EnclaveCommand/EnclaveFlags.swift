@@ -5,7 +5,7 @@ import ArgumentParser
 import Protocol
 import Settings
 
-/// The command line of both enclaves: one flag for each setting.
+/// The command line of all enclaves: one flag for each setting.
 struct EnclaveFlags: ParsableCommand {
     static var configuration: CommandConfiguration {
         CommandConfiguration(
@@ -37,6 +37,15 @@ struct EnclaveFlags: ParsableCommand {
 
     @Option(help: ArgumentHelp(EnclaveSettings.attestationRootFile.help, valueName: "path"))
     var devAttestationRootFile: String?
+
+    @Option(help: ArgumentHelp(EnclaveSettings.identityFile.help, valueName: "path"))
+    var machineIdentityFile: String?
+
+    @Option(help: ArgumentHelp(EnclaveSettings.stateDirectory.help, valueName: "path"))
+    var stateDirectory: String?
+
+    @Option(help: ArgumentHelp(EnclaveSettings.autoUnlock.help, valueName: "bool"))
+    var autoUnlock: String?
 
     @Option(help: ArgumentHelp(SharedSettings.maximumBodyBytes.help, valueName: "bytes"))
     var maxBodyBytes: String?
@@ -81,6 +90,9 @@ struct EnclaveFlags: ParsableCommand {
             EnclaveSettings.user.name: enclaveUser,
             EnclaveSettings.rehearseProduction.name: enclaveRehearseProduction,
             EnclaveSettings.attestationRootFile.name: devAttestationRootFile,
+            EnclaveSettings.identityFile.name: machineIdentityFile,
+            EnclaveSettings.stateDirectory.name: stateDirectory,
+            EnclaveSettings.autoUnlock.name: autoUnlock,
             SharedSettings.maximumBodyBytes.name: maxBodyBytes,
             EnclaveSettings.walletCache.name: walletCache,
             LogLevelSetting.logLevel.name: logLevel,

@@ -15,12 +15,23 @@ import Settings
 import StructuredLog
 
 /// The start and run of an enclave process, in the order of `docs/security.md`. Everything before the first thread
-/// happens in ``run(policy:vouching:)`` itself.
+/// happens in `launch` itself.
 package enum EnclaveProcess {
     /// Opens the security module for an executable, its policy, and the file of a private root if an operator named
     /// one.
     package typealias Vouching =
         (RunningExecutable, EnclavePolicy, _ rootFile: String?) throws(StartFailure) -> any SecurityModule
+
+    /// A process that has read its settings and protected itself.
+    private struct Launch {
+        let settings: EnclaveSettings
+        let policy: EnclavePolicy
+        let question: EnclaveFlags.Question?
+        /// The group that may use the socket.
+        let group: UInt32?
+        let host: HostMachine?
+        let stopSignals: Int32
+    }
 
     /// Reads the settings, protects the process, runs the self-test, and serves until it is told to stop. Does not
     /// return.
@@ -29,6 +40,34 @@ package enum EnclaveProcess {
     ///   - policy: the executable's requirements; no setting can loosen them.
     ///   - vouching: the executable's only source of attestation.
     package static func run(policy: EnclavePolicy, vouching: Vouching) -> Never {
+        launch(policy) { launch throws(StartFailure) in
+            try launch.settings.refuseSettingsOfServers()
+            try answerOrServe(launch, vouching)
+        }
+    }
+
+    /// Like ``run(policy:vouching:)``, with the policy of a server and the identity of its machine.
+    package static func run<Machine: ServerMachine>(server: Machine.Type) -> Never {
+        launch(.server) { launch throws(StartFailure) in
+            if launch.question == .measurements {
+                let registers = try Machine.registers(of: RunningExecutable(), level: launch.settings.level)
+                return print(VouchedEnclave.pcrFile(registers), terminator: "")
+            }
+            if launch.question == nil { try launch.settings.requireSeparateUsers() }
+            let machine = try Machine(ServerSettings(launch.settings))
+            try answerOrServe(launch) { executable, _, _ throws(StartFailure) in
+                try machine.securityModule(for: executable)
+            }
+        }
+    }
+
+    private static func answerOrServe(_ launch: Launch, _ vouching: Vouching) throws(StartFailure) {
+        guard let question = launch.question else { return try serve(launch, vouching) }
+        let vouched = try VouchedEnclave(launch.policy, rootFile: launch.settings.attestationRootFile, vouching)
+        print(try vouched.answer(question), terminator: "")
+    }
+
+    private static func launch(_ policy: EnclavePolicy, then work: (Launch) throws(StartFailure) -> Void) -> Never {
         let environment = ProcessEnvironment.variables()
         var host: HostMachine?
         do throws(StartFailure) {
@@ -36,7 +75,7 @@ package enum EnclaveProcess {
             let reader = try readerOfSettings(flags, environment)
             // Before the other settings, so that the gateway learns of a mistake in them.
             let socket = (try? reader.optionalValue(EnclaveAddress.ofEnclave)) ?? .standard
-            if flags?.question == nil { host = HostMachine(of: socket, policy) }
+            if flags?.question == nil, !policy.isServer { host = HostMachine(of: socket, policy) }
             let settings = try readSettings(reader)
             try refuseSteering(policy, environment)
             try refuseOtherRoots(policy, settings)
@@ -44,12 +83,10 @@ package enum EnclaveProcess {
             guard stopSignals >= 0 else { throw StartFailure("signals could not be set up", .internalFailure) }
             let group = try protect(settings)
             let effective = settings.rehearsesProduction ? policy.rehearsingProduction : policy
-            if let question = flags?.question {
-                let vouched = try VouchedEnclave(effective, rootFile: settings.attestationRootFile, vouching)
-                print(try vouched.answer(question), terminator: "")
-                exit(ExitStatus.success.rawValue)
-            }
-            try serve(settings, effective, vouching, group: group, host: host, stopSignals: stopSignals)
+            try work(
+                Launch(
+                    settings: settings, policy: effective, question: flags?.question, group: group, host: host,
+                    stopSignals: stopSignals))
         } catch {
             let lastWords = "\(programName): \(error.message)\n"
             StandardError.write(lastWords)
@@ -104,7 +141,7 @@ package enum EnclaveProcess {
         _ policy: EnclavePolicy,
         _ settings: EnclaveSettings
     ) throws(StartFailure) {
-        guard policy.trustedRoot == nil || settings.attestationRootFile == nil else {
+        guard policy.mode == .development || settings.attestationRootFile == nil else {
             throw StartFailure(
                 "DEV_ATTESTATION_ROOT_FILE works only with renclave-enclave-dev; unset it",
                 .protectionMissing
@@ -128,14 +165,9 @@ package enum EnclaveProcess {
         }
     }
 
-    private static func serve(
-        _ settings: EnclaveSettings,
-        _ policy: EnclavePolicy,
-        _ vouching: Vouching,
-        group: UInt32?,
-        host: HostMachine?,
-        stopSignals: Int32
-    ) throws(StartFailure) {
+    private static func serve(_ launch: Launch, _ vouching: Vouching) throws(StartFailure) {
+        let settings = launch.settings
+        let policy = launch.policy
         let logger = makeLogger(
             label: programName,
             level: Logger.Level(rawValue: settings.logLevel.rawValue) ?? .info,
@@ -143,15 +175,15 @@ package enum EnclaveProcess {
         )
         if let warning = settings.logLevelWarning { logger.warning("\(warning)") }
         let parts = try Parts(policy, settings, vouching)
-        let entrance = try openEntrance(settings, group: group, host: host)
+        let entrance = try openEntrance(launch)
         do throws(StartFailure) {
             // Before the threads that serve start, because Landlock binds only those that start later.
             let sandbox = Sandbox.restrictFiles(removable: entrance.directory)
             let server = try makeServer(parts.enclave(policy, sandbox), entrance, settings, logger)
             try confine(sandbox, policy, logger)
-            try host?.serveLog()
+            try launch.host?.serveLog()
             announce(settings, policy, logger)
-            server.run(stopSignals: stopSignals)
+            server.run(stopSignals: launch.stopSignals)
         } catch {
             entrance.remove()
             throw error
@@ -176,12 +208,9 @@ package enum EnclaveProcess {
         }
     }
 
-    private static func openEntrance(
-        _ settings: EnclaveSettings,
-        group: UInt32?,
-        host: HostMachine?
-    ) throws(StartFailure) -> any EnclaveEntrance {
-        if case .port(let port) = settings.socket, let host {
+    private static func openEntrance(_ launch: Launch) throws(StartFailure) -> any EnclaveEntrance {
+        let settings = launch.settings
+        if case .port(let port) = settings.socket, let host = launch.host {
             do {
                 return try VsockEntrance(port: port, host: host.context)
             } catch {
@@ -190,9 +219,9 @@ package enum EnclaveProcess {
             }
         }
         let path = settings.socket.description
+        let peers = PeerPolicy(ownUser: launch.policy.isServer ? nil : geteuid(), others: settings.allowedUsers)
         do {
-            return try EnclaveSocket(
-                path: path, group: group, peers: PeerPolicy(ownUser: geteuid(), others: settings.allowedUsers))
+            return try EnclaveSocket(path: path, group: launch.group, peers: peers)
         } catch {
             throw StartFailure(error, path: path)
         }
@@ -230,11 +259,17 @@ package enum EnclaveProcess {
         if policy.mode == .development {
             logger.warning("development instance: do not use it for keys to real money")
         }
-        if policy.trustedRoot == nil, settings.attestationRootFile == nil {
+        if policy.mode == .development, settings.attestationRootFile == nil {
             logger.warning("attestation uses the development root, whose key is public: anyone can forge it")
         }
         if !policy.rules.requiresSigningRules { logger.warning("until rules are loaded, it signs everything") }
-        if settings.rehearsesProduction { logger.notice("rehearsal: production's trust rules apply") }
+        if settings.rehearsesProduction, !policy.isServer { logger.notice("rehearsal: production's trust rules apply") }
+        if settings.stateDirectory != nil, !policy.isServer {
+            logger.warning("STATE_DIRECTORY has no effect: only renclave-enclave-server stores its state")
+        }
+        if policy.isServer, settings.allowedUsers.contains(0) {
+            logger.warning("ENCLAVE_ALLOWED_UIDS admits root: a gateway that runs as root can take the key")
+        }
         let strangers = settings.allowedUsers.subtracting([geteuid(), 0])
         if !strangers.isEmpty, settings.socketGroup == nil {
             logger.warning(

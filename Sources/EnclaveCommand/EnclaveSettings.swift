@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Protocol
+import Quorum
 import Settings
 
 /// The settings of an enclave: socket, log and limits. None of them can loosen the trust rules.
@@ -12,6 +13,9 @@ struct EnclaveSettings: Sendable {
     let user: String?
     let rehearsesProduction: Bool
     let attestationRootFile: String?
+    let identityFile: String?
+    let stateDirectory: String?
+    let level: ServerLevel
     let bodyBytes: Int
     let openWallets: Int
     let logLevel: LogLevel
@@ -51,7 +55,28 @@ struct EnclaveSettings: Sendable {
         summary: "A private root for development attestation, so that only those with this file can attest; created if "
             + "the file does not exist",
         allowed: "an absolute path",
-        parse: { $0.hasPrefix("/") && !$0.utf8.contains(0) ? $0 : nil }
+        parse: { absolutePath($0) }
+    )
+
+    static let identityFile = Setting<String>(
+        name: "MACHINE_IDENTITY_FILE",
+        summary: "A server's secret identity, from renclave server init",
+        allowed: "an absolute path",
+        parse: { absolutePath($0) }
+    )
+
+    static let stateDirectory = Setting<String>(
+        name: "STATE_DIRECTORY",
+        summary: "The directory in which a server stores rules, freeze, members, grant and counts",
+        allowed: "an absolute path",
+        parse: { absolutePath($0) }
+    )
+
+    static let autoUnlock = Setting<Bool>(
+        name: "AUTO_UNLOCK",
+        summary: "Whether a server also stores the quorum key; it then has another PCR3, which members approve",
+        allowed: "true or false",
+        parse: { SettingText.bool($0) }
     )
 
     static let walletCache = Setting<Int>(
@@ -72,10 +97,17 @@ struct EnclaveSettings: Sendable {
         user = try reader.optionalValue(Self.user)
         rehearsesProduction = try reader.value(Self.rehearseProduction, default: false)
         attestationRootFile = try reader.optionalValue(Self.attestationRootFile)
+        identityFile = try reader.optionalValue(Self.identityFile)
+        stateDirectory = try reader.optionalValue(Self.stateDirectory)
+        level = try reader.value(Self.autoUnlock, default: false) ? .unlocksItself : .membersUnlock
         bodyBytes = try reader.value(SharedSettings.maximumBodyBytes, default: Limits.defaultBodyBytes)
         openWallets = try reader.value(Self.walletCache, default: Limits.defaultOpenWallets)
         (logLevel, logLevelWarning) = try LogLevelSetting.read(from: reader)
         logFormat = try reader.value(LogFormat.setting, default: .text)
+    }
+
+    private static func absolutePath(_ text: String) -> String? {
+        text.hasPrefix("/") && !text.utf8.contains(0) ? text : nil
     }
 
     private static func name(_ text: String) -> String? {

@@ -80,12 +80,13 @@ struct VouchedEnclave {
         })
     }
 
-    /// The clock, in milliseconds since 1970. In development it is the host's clock, which the host can set. In
-    /// production it takes the security module's time every ten minutes, and between those a clock that cannot be set.
+    /// The clock, in milliseconds since 1970. In development and on a server it is the host's clock, which the host can
+    /// set. On Nitro it takes the security module's time every ten minutes, and between those a clock that cannot be
+    /// set.
     ///
     /// - Throws: ``StartFailure`` if the module returns no time.
     func clock(_ policy: EnclavePolicy) throws(StartFailure) -> @Sendable () -> Int64 {
-        guard policy.mode == .production else { return { WallClock.milliseconds() } }
+        guard policy.mode == .production, !policy.isServer else { return { WallClock.milliseconds() } }
         do {
             let last = Mutex((time: try module.milliseconds(), uptime: WallClock.uptimeMilliseconds()))
             return { [module] in
@@ -102,12 +103,16 @@ struct VouchedEnclave {
         }
     }
 
+    /// PCR0 to PCR2, as in the PCR file of a release.
+    static func pcrFile(_ registers: [[UInt8]]) -> String {
+        registers.prefix(3).enumerated().map { "\(Hex.encode($1)) PCR\($0)\n" }.joined()
+    }
+
     /// The text to print, with its line feeds.
     func answer(_ question: EnclaveFlags.Question) throws(StartFailure) -> String {
         switch question {
         case .measurements:
-            measurements.registers.prefix(3).enumerated()
-                .map { "\(Hex.encode($1)) PCR\($0)\n" }.joined()
+            Self.pcrFile(measurements.registers)
         case .attestationRoot:
             RootCertificateFile.pem(of: measurements.rootCertificate)
         }

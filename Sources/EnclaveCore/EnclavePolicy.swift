@@ -6,7 +6,7 @@ package import Protocol
 import Quorum
 import TextFormats
 
-/// The differences between production and development, as one value that is fixed in each executable.
+/// The differences between a trial, a server and Nitro, as one value that is fixed in each executable.
 package struct EnclavePolicy: Sendable {
     /// The mode that the enclave reports.
     package let mode: EnclaveInfo.Mode
@@ -14,7 +14,7 @@ package struct EnclavePolicy: Sendable {
     /// Whose root signs its documents.
     package let attestation: EnclaveInfo.AttestationKind
 
-    /// The trusted root; if absent, the one that attests this enclave.
+    /// The trusted root; if absent, the one that attests this enclave, or on a server those that a manifest lists.
     package let trustedRoot: RootFingerprint?
 
     /// What must be proven before the enclave trusts another party.
@@ -62,6 +62,19 @@ package struct EnclavePolicy: Sendable {
         refusesSteeringEnvironment: true,
         requiresSandbox: true
     )
+
+    /// For `renclave-enclave-server`. Its level takes the place of the role in PCR3.
+    package static let server = EnclavePolicy(
+        mode: .production,
+        attestation: .server,
+        trustedRoot: nil,
+        rules: .production,
+        refusesSteeringEnvironment: true,
+        requiresSandbox: true
+    )
+
+    /// Whether the identity of an ordinary machine attests the enclave.
+    package var isServer: Bool { attestation == .server }
 
     /// The same policy with production's trust rules, as far as they need no hardware. An operator may choose this,
     /// because it only makes the policy stricter.

@@ -8,6 +8,7 @@ package enum SettingNames {
     package static let all: Set<String> = [
         "API_TOKENS_FILE",
         "AUDIT_FILE",
+        "AUTO_UNLOCK",
         "DEV_ATTESTATION_ROOT_FILE",
         "DRAIN_MS",
         "ENCLAVE_ALLOWED_UIDS",
@@ -23,6 +24,7 @@ package enum SettingNames {
         "HOST_PORT",
         "LOG_FORMAT",
         "LOG_LEVEL",
+        "MACHINE_IDENTITY_FILE",
         "MAX_BODY_BYTES",
         "MAX_CONNECTIONS",
         "MAX_IN_FLIGHT",
@@ -43,6 +45,7 @@ package enum SettingNames {
         "READY_STATE",
         "REQUEST_TIMEOUT_MS",
         "RUST_LOG",
+        "STATE_DIRECTORY",
         "TLS_CERT_FILE",
         "TLS_CLIENT_CA_FILE",
         "TLS_KEY_FILE",

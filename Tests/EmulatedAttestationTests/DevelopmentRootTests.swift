@@ -5,7 +5,7 @@ import Primitives
 import Testing
 import TextFormats
 
-@testable import EmulatedAttestation
+@testable import DevelopmentAttestation
 
 /// The output of `openssl x509 -text -fingerprint -sha256` and `openssl ec -pubout` for the root when it was created.
 @Suite("development root")

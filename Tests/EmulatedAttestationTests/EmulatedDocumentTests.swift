@@ -6,6 +6,7 @@ import Foundation
 import Testing
 import VectorKit
 
+@testable import DevelopmentAttestation
 @testable import EmulatedAttestation
 
 @Suite("documents of an emulated module")

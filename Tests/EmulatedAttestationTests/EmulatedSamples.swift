@@ -4,6 +4,7 @@
 import Attestation
 import Synchronization
 
+@testable import DevelopmentAttestation
 @testable import EmulatedAttestation
 
 /// A clock that only a test changes.

@@ -5,6 +5,7 @@ import Attestation
 import Primitives
 import Testing
 
+@testable import DevelopmentAttestation
 @testable import EmulatedAttestation
 
 @Suite("emulated security module")

@@ -7,6 +7,7 @@ import SwiftASN1
 import Testing
 import X509
 
+@testable import DevelopmentAttestation
 @testable import EmulatedAttestation
 
 @Suite("contents of a private development root file")

@@ -8,6 +8,7 @@ import Synchronization
 import Testing
 import X509
 
+@testable import DevelopmentAttestation
 @testable import EmulatedAttestation
 
 @Suite("private development root file")

@@ -34,6 +34,9 @@ struct EnclaveFlagsTests {
         flags.enclaveUser = "enclaveUser"
         flags.enclaveRehearseProduction = "enclaveRehearseProduction"
         flags.devAttestationRootFile = "devAttestationRootFile"
+        flags.machineIdentityFile = "machineIdentityFile"
+        flags.stateDirectory = "stateDirectory"
+        flags.autoUnlock = "autoUnlock"
         flags.maxBodyBytes = "maxBodyBytes"
         flags.walletCache = "walletCache"
         flags.logLevel = "logLevel"
@@ -46,7 +49,7 @@ struct EnclaveFlagsTests {
     @Test("each flag sets the setting with its name, and no other")
     func mapping() {
         let expected = Dictionary(uniqueKeysWithValues: Self.properties.map { (Self.settingName($0), $0) })
-        #expect(expected.count == 12)
+        #expect(expected.count == 15)
         #expect(Self.allSet.bySettingName == expected)
     }
 
@@ -76,6 +79,6 @@ struct EnclaveFlagsTests {
         var flags = Self.allSet
         flags.enclaveUser = nil
         #expect(flags.bySettingName["ENCLAVE_USER"] == nil)
-        #expect(flags.bySettingName.count == 11)
+        #expect(flags.bySettingName.count == 14)
     }
 }

@@ -106,6 +106,7 @@ struct GatewaySettingsTests {
         #expect(names.isSubset(of: SettingNames.all))
         #expect(
             SettingNames.all.subtracting(names) == [
+                "AUTO_UNLOCK", "MACHINE_IDENTITY_FILE", "STATE_DIRECTORY",
                 "DEV_ATTESTATION_ROOT_FILE", "ENCLAVE_ALLOWED_UIDS", "ENCLAVE_REHEARSE_PRODUCTION",
                 "ENCLAVE_SOCKET_GROUP", "ENCLAVE_USER", "WALLET_CACHE",
             ])

@@ -42,10 +42,10 @@ def find_executables():
     raise Failure('the executables are not built; run "make build"')
 
 
-def another_build(folder: pathlib.Path) -> pathlib.Path:
-    """Copy the development enclave with one more byte, which changes only its measurements."""
+def another_build(folder: pathlib.Path, enclave: str = "renclave-enclave-dev") -> pathlib.Path:
+    """Copy an enclave with one more byte, which changes only its measurements."""
     program = folder / "renclave-enclave-next"
-    program.write_bytes((find_executables() / "renclave-enclave-dev").read_bytes() + b"\0")
+    program.write_bytes((find_executables() / enclave).read_bytes() + b"\0")
     program.chmod(0o755)
     return program
 

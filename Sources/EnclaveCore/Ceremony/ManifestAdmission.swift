@@ -15,10 +15,12 @@ struct ManifestAdmission {
     ///   - text: JSON as received.
     ///   - commitments: as received.
     /// - Throws: ``EnclaveError/Code/badManifest``, ``EnclaveError/Code/pivotMismatch``,
+    ///   ``EnclaveError/Code/otherLevel``, ``EnclaveError/Code/unlistedMachine``,
     ///   ``EnclaveError/Code/measurementMismatch``, ``EnclaveError/Code/badCommitments``.
     func admit(_ text: [UInt8], commitments: CommitmentsText?) throws(EnclaveError) -> AdoptedManifest {
         let envelope = try Self.read(text)
         // The cheap comparisons come first: a manifest for another enclave costs no curve arithmetic.
+        try envelope.manifest.enclave.requireLevel(of: identity)
         try comparePivot(envelope.manifest.pivot)
         try compareMeasurements(envelope.manifest.enclave)
         let checked = try Self.check(envelope.manifest)
@@ -60,6 +62,7 @@ struct ManifestAdmission {
     /// - Throws: ``EnclaveError/Code/badManifest`` with the field, or a failure of the machine.
     static func check(_ manifest: Manifest) throws(EnclaveError) -> CheckedManifest {
         try checkNames(manifest)
+        guard !manifest.enclave.roots.isEmpty else { throw EnclaveError(.badManifest, field: NitroConfig.rootField) }
         do {
             return try CheckedManifest(manifest)
         } catch {
@@ -127,8 +130,9 @@ struct ManifestAdmission {
         if let field = enclave.firstDifference(from: own.registers) {
             throw EnclaveError(.measurementMismatch, field: field)
         }
-        guard enclave.awsRootCertificate == own.rootCertificate else {
-            throw EnclaveError(.measurementMismatch, field: NitroConfig.rootField)
+        guard enclave.roots.contains(own.rootCertificate) else {
+            throw EnclaveError(
+                identity.policy.isServer ? .unlistedMachine : .measurementMismatch, field: NitroConfig.rootField)
         }
     }
 }
@@ -136,6 +140,13 @@ struct ManifestAdmission {
 extension NitroConfig {
     /// The name of the root certificate in a request.
     static let rootField: StaticString = "manifest_envelope.manifest.enclave.awsRootCertificate"
+
+    /// - Throws: ``EnclaveError/Code/otherLevel`` if only one of the two is a server, or only one unlocks itself.
+    func requireLevel(of identity: EnclaveIdentity) throws(EnclaveError) {
+        guard serverLevel == ServerLevel(pcr3: identity.measurements.pcr3) else {
+            throw EnclaveError(.otherLevel, field: "manifest_envelope.manifest.enclave.pcr3")
+        }
+    }
 
     /// The first register that differs from the measured value.
     ///

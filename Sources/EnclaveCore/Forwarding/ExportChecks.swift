@@ -6,7 +6,7 @@ import Protocol
 import Quorum
 
 /// Everything that must be true before the quorum key leaves this enclave: first about the document, then about the
-/// manifest, in the order of the REST API.
+/// manifest, in the order of the REST API. A server begins with the manifest, because that lists the roots.
 struct ExportChecks {
     /// The key to which the quorum key may be encrypted.
     struct Receiver {
@@ -30,36 +30,69 @@ struct ExportChecks {
     ///   ``EnclaveError/Code/staleAttestation``, ``EnclaveError/Code/notASetupDocument``; for both
     ///   ``EnclaveError/Code/manifestMismatch``, ``EnclaveError/Code/measurementMismatch``; for the manifest what
     ///   ``SuccessorChecks`` throws, and ``EnclaveError/Code/debugEnclave``.
+    ///   On a server also ``EnclaveError/Code/otherLevel``, ``EnclaveError/Code/unlistedMachine`` and
+    ///   ``EnclaveError/Code/ownMachine``.
     func receiver(of request: ExportKeyRequest) throws(EnclaveError) -> Receiver {
-        let attested = try verify(request.document)
+        if identity.policy.isServer { return try listedMachine(of: request) }
+        let attested = try verify(request.document, under: [identity.attestationRoot])
         let challenge = try checkFreshness(attested)
         let setup = try SetupDocument(attested.document)
         let envelope = try ManifestAdmission.read(request.manifestEnvelope)
-        let hash = envelope.manifest == manifest.checked.manifest ? manifest.checked.hash : envelope.manifest.hash()
-        guard setup.manifestHash == hash else {
-            throw EnclaveError(.manifestMismatch, field: "manifest_envelope")
-        }
-        try compareMeasurements(attested, with: envelope.manifest.enclave)
+        try compare(attested, setup, with: envelope.manifest)
         let key = try setup.attestedKey()
-        let isOwn = hash == manifest.checked.hash
-        let candidate = isOwn ? manifest.checked : try ManifestAdmission.check(envelope.manifest)
-        let told = try request.succession?.decoded().successions ?? []
-        try SuccessorChecks(held: manifest, rules: rules, successions: told)
-            .check(candidate, approvals: envelope.manifestSetApprovals)
+        try checkApprovals(of: envelope, in: request)
         try checkHardware(attested.document)
         return Receiver(key: key, challenge: challenge)
     }
 
+    private func listedMachine(of request: ExportKeyRequest) throws(EnclaveError) -> Receiver {
+        let envelope = try ManifestAdmission.read(request.manifestEnvelope)
+        try checkApprovals(of: envelope, in: request)
+        try envelope.manifest.enclave.requireLevel(of: identity)
+        let attested = try verify(request.document, under: envelope.manifest.enclave.rootFingerprints)
+        // Only a copy of this machine can show such a document.
+        guard attested.root != identity.attestationRoot else {
+            throw EnclaveError(.ownMachine, field: "attestation_doc")
+        }
+        guard attested.document.registers[3] == identity.measurements.pcr3 else {
+            throw EnclaveError(.otherLevel, field: "attestation_doc.pcrs[3]")
+        }
+        let challenge = try checkFreshness(attested)
+        let setup = try SetupDocument(attested.document)
+        try compare(attested, setup, with: envelope.manifest)
+        try checkHardware(attested.document)
+        return Receiver(key: try setup.attestedKey(), challenge: challenge)
+    }
+
+    // MARK: The manifest
+
+    private func checkApprovals(of envelope: ManifestEnvelope, in request: ExportKeyRequest) throws(EnclaveError) {
+        let isOwn = hash(of: envelope.manifest) == manifest.checked.hash
+        let candidate = isOwn ? manifest.checked : try ManifestAdmission.check(envelope.manifest)
+        let told = try request.succession?.decoded().successions ?? []
+        try SuccessorChecks(held: manifest, rules: rules, successions: told)
+            .check(candidate, approvals: envelope.manifestSetApprovals)
+    }
+
+    private func hash(of offered: Manifest) -> [UInt8] {
+        offered == manifest.checked.manifest ? manifest.checked.hash : offered.hash()
+    }
+
     // MARK: The document
 
-    private func verify(_ document: [UInt8]) throws(EnclaveError) -> VerifiedAttestation {
+    private func verify(
+        _ document: [UInt8], under roots: [RootFingerprint]
+    ) throws(EnclaveError) -> VerifiedAttestation {
         guard Limits.attestationDocumentBytes.contains(document.count) else {
             throw EnclaveError(.outOfRange, field: "attestation_doc")
         }
-        let verifier = AttestationVerifier(policy: AttestationPolicy(roots: [identity.attestationRoot]))
+        let verifier = AttestationVerifier(policy: AttestationPolicy(roots: roots))
         do {
             return try verifier.verifyHere(document, at: .documentTime)
         } catch {
+            if identity.policy.isServer, error == .untrusted(.otherRoot) {
+                throw EnclaveError(.unlistedMachine, field: "attestation_doc")
+            }
             throw EnclaveError(attestation: error)
         }
     }
@@ -97,14 +130,17 @@ struct ExportChecks {
 
     // MARK: Both
 
-    private func compareMeasurements(
-        _ attested: VerifiedAttestation, with enclave: NitroConfig
+    private func compare(
+        _ attested: VerifiedAttestation, _ setup: SetupDocument, with offered: Manifest
     ) throws(EnclaveError) {
+        guard setup.manifestHash == hash(of: offered) else {
+            throw EnclaveError(.manifestMismatch, field: "manifest_envelope")
+        }
         let registers = (0...3).map { attested.document.registers[$0] ?? [] }
-        if let field = enclave.firstDifference(from: registers) {
+        if let field = offered.enclave.firstDifference(from: registers) {
             throw EnclaveError(.measurementMismatch, field: field)
         }
-        guard RootFingerprint(ofCertificate: enclave.awsRootCertificate) == attested.root else {
+        guard offered.enclave.rootFingerprints.contains(attested.root) else {
             throw EnclaveError(.measurementMismatch, field: NitroConfig.rootField)
         }
     }
@@ -121,4 +157,8 @@ struct ExportChecks {
             throw EnclaveError(.debugEnclave, field: "attestation_doc.pcrs")
         }
     }
+}
+
+extension NitroConfig {
+    fileprivate var rootFingerprints: [RootFingerprint] { roots.map { RootFingerprint(ofCertificate: $0) } }
 }

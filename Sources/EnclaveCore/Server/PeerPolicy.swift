@@ -11,10 +11,12 @@ package struct PeerPolicy: Sendable {
     private let admitted: Set<UInt32>
 
     /// - Parameters:
-    ///   - ownUser: the enclave's uid, always admitted.
+    ///   - ownUser: the enclave's uid; nil on a server, where that user can read the machine's identity.
     ///   - others: `ENCLAVE_ALLOWED_UIDS`.
-    package init(ownUser: UInt32, others: Set<UInt32>) {
-        admitted = others.union([ownUser]).subtracting([Self.unmappedUser])
+    package init(ownUser: UInt32?, others: Set<UInt32>) {
+        var users = others
+        if let ownUser { users.insert(ownUser) }
+        admitted = users.subtracting([Self.unmappedUser])
     }
 
     func admits(_ user: UInt32) -> Bool {

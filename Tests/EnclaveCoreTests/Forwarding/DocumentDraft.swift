@@ -4,6 +4,7 @@
 import Attestation
 import Quorum
 
+@testable import DevelopmentAttestation
 @testable import EmulatedAttestation
 
 /// A document with any content that a test needs, with a valid signature.

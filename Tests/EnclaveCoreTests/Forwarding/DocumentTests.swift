@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Attestation
+import DevelopmentAttestation
 import EmulatedAttestation
 import Primitives
 import Protocol

@@ -6,6 +6,7 @@ import Primitives
 import Quorum
 import Synchronization
 
+@testable import DevelopmentAttestation
 @testable import EmulatedAttestation
 
 /// A security module for tests. It records its calls and fails on request.

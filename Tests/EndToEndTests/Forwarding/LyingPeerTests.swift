@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import DevelopmentAttestation
 import EmulatedAttestation
 import ProcessKit
 import Quorum

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import EmulatedAttestation
+import DevelopmentAttestation
 import Foundation
 import Primitives
 import Quorum

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Attestation
-import EmulatedAttestation
+import DevelopmentAttestation
 import Quorum
 import Testing
 import TextFormats

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import EmulatedAttestation
+import DevelopmentAttestation
 import Quorum
 import Testing
 import TextFormats

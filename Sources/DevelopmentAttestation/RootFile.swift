@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import EmulatedAttestation
 import Glibc
 
 /// The file of a private development root: two blocks of PEM, the certificate and its private key.

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+import EmulatedAttestation
+import EnclaveCommand
+import EnclaveCore
+import MachineIdentity
+import ProcessStart
+import Protocol
+import Quorum
+
+/// The production enclave of an ordinary server. It is attested by the identity of its machine, so the machine's root
+/// user is trusted.
+@main
+struct RenclaveEnclaveServer: ServerMachine {
+    private let settings: ServerSettings
+    private let identity: ServerIdentity
+
+    static func main() {
+        EnclaveProcess.run(server: Self.self)
+    }
+
+    init(_ settings: ServerSettings) throws(StartFailure) {
+        self.settings = settings
+        do {
+            identity = try ServerIdentity.read(file: settings.identityFile)
+        } catch {
+            throw StartFailure("MACHINE_IDENTITY_FILE \(settings.identityFile) \(error.words)", error.status)
+        }
+    }
+
+    static func registers(of executable: RunningExecutable, level: ServerLevel) throws(StartFailure) -> [[UInt8]] {
+        guard let digest = executable.sha256() else { throw .executableUnreadable }
+        return EmulatedRegisters(
+            executableDigest: digest, policy: EnclavePolicy.server.canonicalJSON, version: Version.product,
+            level: level.pcr3
+        ).values
+    }
+
+    func securityModule(for executable: RunningExecutable) throws(StartFailure) -> any SecurityModule {
+        let registers = EmulatedRegisters(values: try Self.registers(of: executable, level: settings.level))
+        do {
+            return try EmulatedSecurityModule(
+                root: identity.root, registers: registers, now: { WallClock.milliseconds() })
+        } catch {
+            throw StartFailure(
+                "the machine's identity could not sign; check the limit on locked memory (ulimit -l)", .internalFailure)
+        }
+    }
+}
+
+extension IdentityError {
+    fileprivate var status: ExitStatus {
+        switch self {
+        case .missing, .notAFile, .notAnIdentity, .unknownVersion, .damaged: .misuse
+        case .unreadable, .foreignOwner, .openToOthers: .notPermitted
+        case .memory: .protectionMissing
+        }
+    }
+}
