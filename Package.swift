@@ -467,6 +467,7 @@ var fuzzTargets: [Target] = [
     .executableTarget(name: "FuzzNetwork", dependencies: ["FuzzKit", "TAPNetwork"]),
     .executableTarget(
         name: "FuzzEnvelope", dependencies: ["FuzzKit", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+    .executableTarget(name: "FuzzProfile", dependencies: ["Client", "FuzzKit"]),
     .executableTarget(name: "FuzzRPC", dependencies: ["Chains", "Contract", "FuzzKit", "Signer"]),
     .executableTarget(name: "FuzzShares", dependencies: ["FuzzKit", "Quorum", "SecretMemory"]),
     .executableTarget(

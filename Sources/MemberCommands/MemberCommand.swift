@@ -26,7 +26,7 @@ extension ParsableCommand {
                 try command.run()
                 return .done
             }
-            return try await member.run(in: session)
+            return try await member.run(in: session.addressed(by: member))
         } catch let failure as CommandFailure {
             session.output.failure(failure)
             return failure.status

@@ -16,7 +16,8 @@ package struct RenclaveCommand: ParsableCommand {
 
             The gateway's address comes from --url, else from RENCLAVE_URL, else it is \(GatewayAddress.standard.text).
             A token comes from RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN. For https, RENCLAVE_CA_FILE names the \
-            authority, and RENCLAVE_CERT_FILE and RENCLAVE_KEY_FILE your own certificate.
+            authority, and RENCLAVE_CERT_FILE and RENCLAVE_KEY_FILE your own certificate. A profile replaces \
+            the default address, and needs no variables: see renclave profile.
 
             Exit status: 0 success, 1 refused or failed, 2 wrong usage.
             """,
@@ -26,7 +27,7 @@ package struct RenclaveCommand: ParsableCommand {
             DrillCommand.self, RecoverCommand.self, WalletCommand.self, SignerCommand.self,
             BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
             FreezeCommand.self, InboxCommand.self, ConsoleCommand.self, CallerCommand.self,
-            AuditCommand.self, TokenCommand.self, KeyCommand.self, BootCommand.self,
+            AuditCommand.self, TokenCommand.self, ProfileCommand.self, KeyCommand.self, BootCommand.self,
             ManifestCommand.self,
             ShareCommand.self, ForwardCommand.self,
             AttestationCommand.self, SeedCommand.self, ApproveOperationCommand.self, NetworkCommand.self,

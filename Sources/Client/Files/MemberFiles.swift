@@ -95,10 +95,13 @@ package enum MemberFiles {
 
     /// Warns if the group or other users have any permission on a file that holds a secret.
     package static func warnIfOpenToOthers(_ name: String, _ content: String, in session: CommandSession) {
-        guard !isStandardInput(name), let status = status(of: name), status.st_mode & S_IFMT == S_IFREG,
-            status.st_mode & 0o077 != 0
-        else { return }
+        guard !isStandardInput(name), isOpenToOthers(name) else { return }
         session.output.remark("Warning: Other users may have access to the \(content). Run chmod 600 on its file.")
+    }
+
+    /// Whether it is a regular file on which the group or other users have any permission.
+    static func isOpenToOthers(_ path: String) -> Bool {
+        status(of: path).map { $0.st_mode & S_IFMT == S_IFREG && $0.st_mode & 0o077 != 0 } ?? false
     }
 
     /// Creates a directory that only its owner can enter, unless it exists.

@@ -54,6 +54,9 @@ package struct GatewayAddress: Sendable, Equatable {
         HTTPOrigin(host: host, port: port ?? (isEncrypted ? 443 : 80), isEncrypted: isEncrypted)
     }
 
+    /// Whether both reach the same gateway, with or without the scheme's usual port.
+    func isSamePlace(as other: GatewayAddress) -> Bool { origin == other.origin && path == other.path }
+
     /// Whether data sent to this address stays on this machine.
     package var isLoopback: Bool {
         if host == "localhost" || host.hasSuffix(".localhost") || host == "::1" { return true }

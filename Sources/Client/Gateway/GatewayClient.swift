@@ -52,9 +52,12 @@ package struct GatewayClient: Sendable {
     ) async throws -> Result {
         let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: bodyLimit)
         defer { http.closeIdleConnections() }
-        return try await body(
-            addresses.map { GatewayClient(address: $0, http: http, exchangeLimit: timeLimit, credentials: credentials) }
-        )
+        let clients = try addresses.map { address in
+            GatewayClient(
+                address: address, http: http, exchangeLimit: timeLimit,
+                credentials: try credentials.completed(for: address))
+        }
+        return try await body(clients)
     }
 
     /// Makes an API call.

@@ -4,7 +4,7 @@
 import NIOSSL
 import TextFormats
 
-/// What the tool shows to a gateway, and how it knows one. It comes from the environment.
+/// What the tool shows to a gateway, and how it knows one. It comes from the environment, else from a profile.
 package struct GatewayCredentials: Sendable {
     /// Where a package puts the token of its first installation.
     private static let installedFile = "/etc/renclave/token"
@@ -13,6 +13,8 @@ package struct GatewayCredentials: Sendable {
     private var installedToken: String?
     /// nil for the system's authorities, and no certificate of its own.
     private(set) var tls: TLSConfiguration?
+    private var hasNamedAuthorities = false
+    private var profiles: Profiles?
 
     init() {}
 
@@ -31,6 +33,8 @@ package struct GatewayCredentials: Sendable {
         let (authorities, chain, key) = try (
             file("RENCLAVE_CA_FILE"), file("RENCLAVE_CERT_FILE"), file("RENCLAVE_KEY_FILE")
         )
+        hasNamedAuthorities = authorities != nil
+        profiles = Profiles(in: session)
         guard authorities ?? chain ?? key != nil else { return }
         let misuse = CommandFailure.misuse(
             "RENCLAVE_CA_FILE and RENCLAVE_CERT_FILE must hold certificates in PEM, and RENCLAVE_KEY_FILE the "
@@ -46,6 +50,21 @@ package struct GatewayCredentials: Sendable {
             throw misuse
         }
         self.tls = tls
+    }
+
+    /// The credentials for this address alone: its invitation fills in what the environment leaves open.
+    func completed(for address: GatewayAddress) throws(CommandFailure) -> GatewayCredentials {
+        let lacksAuthorities = address.isEncrypted && !hasNamedAuthorities
+        guard token == nil || lacksAuthorities, let invitation = try profiles?.invitation(for: address) else {
+            return self
+        }
+        var completed = self
+        completed.token = token ?? invitation.token
+        if lacksAuthorities, let authorities = invitation.authorities {
+            completed.tls = tls ?? .makeClientConfiguration()
+            completed.tls?.trustRoots = .certificates(authorities)
+        }
+        return completed
     }
 
     /// The installed token goes only to this machine.

@@ -27,6 +27,9 @@ package struct MemberKeyring: Sendable {
         }
     }
 
+    /// The names of the folders.
+    var quorums: [String] { Directory.files(in: directory) }
+
     /// The folder for the keys of a quorum.
     package func folder(of quorum: String) -> String {
         Directory.path(of: quorum, in: directory)
@@ -46,7 +49,7 @@ package struct MemberKeyring: Sendable {
 
     /// The paths of the public keys, for all quorums.
     package func publicKeyFiles() -> [String] {
-        Directory.files(in: directory).map(folder).flatMap { folder in
+        quorums.map(folder).flatMap { folder in
             Directory.files(in: folder).filter { $0.hasSuffix(".pub") }.map { Directory.path(of: $0, in: folder) }
         }
     }

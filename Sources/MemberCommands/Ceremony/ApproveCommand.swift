@@ -81,6 +81,7 @@ struct ApproveCommand: MemberCommand {
             path = try quorum.save(to: path, in: session)
             quorum.rememberMembers(state: nonces.state, in: session)
         }
+        Profiles(in: session).remember(approved: path, manifest.checked)
         try say(quorum, messages, delivery, path, to: session.output)
         return .done
     }

@@ -15,14 +15,23 @@ struct JoinCommand: MemberCommand {
             Your secret key stays on this machine, under a passphrase. The public key is written to NAME.pub in the \
             current directory: send it to the person who starts the ceremony, and read the eight words to them. If you \
             run the command again, it shows the same key.
+
+            With --invitation, later commands know the gateway's address, its certificate and your token.
             """
     )
 
     @Argument(help: "The name of the quorum, such as treasury.")
     var quorum: String
 
-    @Option(help: ArgumentHelp("Your name in the quorum. (default: your user name)", valueName: "name"))
+    @Option(
+        help: ArgumentHelp(
+            "Your name in the quorum. (default: the invitation's, else your user name)", valueName: "name"))
     var name: String?
+
+    @Option(
+        help: ArgumentHelp("Keep this invitation to a gateway in your profile.", valueName: "file"), completion: .file()
+    )
+    var invitation: String?
 
     @Option(
         help: ArgumentHelp("Read the new passphrase from a file, or - for standard input.", valueName: "file"),
@@ -54,7 +63,9 @@ struct JoinCommand: MemberCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let name = try ownName(in: session)
+        try MemberFiles.demandOneStandardInput([invitation, passphraseFile])
+        let invitation = try invitation.map { try Invitation.read($0, in: session) }
+        let name = try ownName(invitation, in: session)
         let folder = try MemberKeyring(in: session).folder(of: quorum)
         let (place, isKnown) = place(for: name, in: folder)
         let (secretPath, keptPath) = ("\(place).secret", "\(place).pub")
@@ -76,6 +87,10 @@ struct JoinCommand: MemberCommand {
                 "\(publicPath) in this directory is another key.", hint: "Run the command in another directory.")
         }
         if isKnown { session.output.remark("You joined \(quorum.quoted) before. This is your key.") }
+        if let invitation {
+            let profile = try Profiles(in: session).change(quorum) { $0.add(invitation) }
+            session.remarkOnKept(invitation, in: profile)
+        }
         try say(key, secretPath, publicPath, to: session.output)
         return .done
     }
@@ -88,8 +103,15 @@ struct JoinCommand: MemberCommand {
         return renew ? (places[min(last + 1, places.count - 1)], false) : (places[last], true)
     }
 
-    private func ownName(in session: CommandSession) throws(CommandFailure) -> String {
-        guard let name = name ?? session.environment("USER") ?? session.environment("LOGNAME"), KeyName(name) != nil
+    private func ownName(_ invitation: Invitation?, in session: CommandSession) throws(CommandFailure) -> String {
+        let invited = invitation ?? (try? Profiles(in: session).read(quorum))?.gateways.first
+        let names = [invited?.name, session.environment("USER") ?? session.environment("LOGNAME")]
+            .compactMap(\.self)
+        let folder = try MemberKeyring(in: session).folder(of: quorum)
+        let files = Directory.files(in: folder).filter { $0.hasSuffix(".pub") }
+        // A member who joined before the invitation came must not get a second key.
+        let joined = names.first { name in files.contains { $0.hasPrefix("\(name).") } }
+        guard let name = [name, joined, names.first].compactMap(\.self).first, KeyName(name) != nil
         else { throw .misuse("Your name is unknown.", hint: "Add --name with your name in the quorum.") }
         return name
     }

@@ -4,13 +4,15 @@
 import ArgumentParser
 import Client
 import Primitives
+import TAPNetwork
 import TextFormats
 
 /// Which gateway a command calls. Every command has the same option.
 struct GatewayOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The gateway's address. (default: \(GatewayAddress.variable), else \(GatewayAddress.standard.text))",
+            "The gateway's address. (default: \(GatewayAddress.variable), else your profile's, else "
+                + "\(GatewayAddress.standard.text))",
             valueName: "url"
         )
     )
@@ -23,11 +25,13 @@ struct GatewayOptions: ParsableArguments {
         }
     }
 
-    /// The address from the option, else from the environment, else the default.
+    /// The address from the option, else from the environment, else from the profile, else the default.
     ///
-    /// - Throws: A misuse if `RENCLAVE_URL` is not a valid address.
+    /// - Throws: A misuse if `RENCLAVE_URL` is not a valid address, or if several profiles fit.
     func address(in session: CommandSession) throws(CommandFailure) -> GatewayAddress {
-        guard let text = url ?? session.environment(GatewayAddress.variable) else { return .standard }
+        guard let text = url ?? session.environment(GatewayAddress.variable) else {
+            return try Profiles(in: session).standardInvitation()?.address ?? .standard
+        }
         guard let address = GatewayAddress(text) else {
             throw .misuse("\(url == nil ? GatewayAddress.variable : "--url") \(GatewayAddress.rule).")
         }
@@ -45,6 +49,25 @@ struct GatewayOptions: ParsableArguments {
             )
         }
         return address
+    }
+}
+
+extension CommandSession {
+    /// The session in which a command's `--url` stands in for `RENCLAVE_URL`. So all its groups of options choose the
+    /// same profile, and none takes the quorum file of one gateway to another.
+    func addressed(by command: any MemberCommand) -> CommandSession {
+        guard let url = Self.gatewayOptions(in: command)?.url else { return self }
+        return CommandSession(
+            environment: { [environment] name in name == GatewayAddress.variable ? url : environment(name) },
+            input: input, output: output, timeLimit: timeLimit, clock: clock, tap: tap)
+    }
+
+    private static func gatewayOptions(in value: Any) -> GatewayOptions? {
+        if let options = value as? GatewayOptions { return options }
+        for child in Mirror(reflecting: value).children {
+            if let options = gatewayOptions(in: child.value) { return options }
+        }
+        return nil
     }
 }
 

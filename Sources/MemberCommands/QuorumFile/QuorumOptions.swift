@@ -12,7 +12,7 @@ struct QuorumOptions: ParsableArguments {
     @Option(
         name: [.long, .customLong("manifest")],
         help: ArgumentHelp(
-            "Your quorum file or manifest. (default: \(variable))", valueName: "file"),
+            "Your quorum file or manifest. (default: \(variable), else your profile's)", valueName: "file"),
         completion: .file())
     var quorum: String?
 
@@ -27,12 +27,21 @@ struct QuorumOptions: ParsableArguments {
 
     /// All manifests that the members stand behind, the oldest first.
     func manifests(in session: CommandSession) throws(CommandFailure) -> [CheckedManifest] {
-        guard let path = path(in: session) else { return [] }
-        let bytes = try MemberFiles.read(path, "manifest", in: session)
+        guard let bytes = try bytes(in: session) else { return [] }
         guard let file = try? QuorumFile(bytes, in: session) else { return [try OfferedManifest(bytes).checked()] }
         return file.confirmed.dropLast().map(\.checked) + [file.presentManifest(in: session).checked]
     }
 
-    /// The file that the option or the environment names.
-    func path(in session: CommandSession) -> String? { quorum ?? session.environment(Self.variable) }
+    /// The content of the file; nil if none is named.
+    func bytes(in session: CommandSession) throws(CommandFailure) -> [UInt8]? {
+        if let path = namedPath(in: session) { return try MemberFiles.read(path, "manifest", in: session) }
+        return try Profiles(in: session).current()?.quorumFile(in: session)
+    }
+
+    /// The file that the option, the environment or the profile names.
+    func path(in session: CommandSession) -> String? {
+        namedPath(in: session) ?? (try? Profiles(in: session).current())?.quorum?.path
+    }
+
+    private func namedPath(in session: CommandSession) -> String? { quorum ?? session.environment(Self.variable) }
 }

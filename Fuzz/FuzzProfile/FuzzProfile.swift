@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import FuzzKit
+
+@testable import Client
+
+/// Reads a file as an invitation and as a profile. What is read can be written again, and keeps its tokens safe.
+@c(LLVMFuzzerTestOneInput)
+package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
+    let input = unsafe FuzzInput(start, count)
+    let bytes = Array(input.rest)
+    if let invitation = try? Invitation(bytes) { check(invitation) }
+    guard let profile = try? Profile(named: "treasury", bytes) else { return 0 }
+    precondition((try? Profile(named: "treasury", profile.text)) == profile, "a profile is read as another")
+    for invitation in profile.gateways {
+        check(invitation)
+        precondition(profile.invitation(for: invitation.address) == invitation, "the token of another gateway")
+    }
+    return 0
+}
+
+private func check(_ invitation: Invitation) {
+    precondition((try? Invitation(invitation.text)) == invitation, "an invitation is read as another")
+    precondition(invitation.address.isEncrypted || invitation.address.isLoopback, "a token in the clear")
+    precondition(invitation.token.utf8.allSatisfy { (0x21...0x7E).contains($0) }, "a token that ends its header")
+}

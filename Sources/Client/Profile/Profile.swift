@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import FoundationEssentials
+package import Quorum
+import TextFormats
+
+/// What a user keeps for one quorum: the invitations to its gateways, and where their quorum file is.
+package struct Profile: Equatable, Sendable {
+    /// A quorum file that the user has approved or named. It never comes from an invitation.
+    package struct QuorumLink: Equatable, Sendable {
+        /// Absolute.
+        package let path: String
+        /// The fingerprint of the quorum key that the file must have.
+        package let key: [UInt8]
+    }
+
+    private static let format = VersionedFormat(noun: "profile", fields: ["gateways", "quorum_file", "quorum_key"])
+
+    package let name: String
+    /// Each has its own address. Commands call the first by default.
+    package var gateways: [Invitation] = []
+    package var quorum: QuorumLink?
+
+    /// The invitation for exactly this address.
+    package func invitation(for address: GatewayAddress) -> Invitation? {
+        gateways.first { $0.isFor(address) }
+    }
+
+    /// Adds an invitation, in place of an earlier one for its address.
+    package mutating func add(_ invitation: Invitation) {
+        guard let place = gateways.firstIndex(where: { $0.isFor(invitation.address) }) else {
+            return gateways.append(invitation)
+        }
+        gateways[place] = invitation
+    }
+
+    /// Remembers a quorum file and its key.
+    package mutating func link(_ path: String, of key: QuorumPublicKey) throws(CommandFailure) {
+        let whole = path.hasPrefix("/") ? path : Directory.path(of: path, in: FileManager.default.currentDirectoryPath)
+        guard !MemberFiles.isStandardInput(path), MemberFiles.isRegular(whole) else {
+            throw .misuse("A profile remembers where the quorum file is, so it must be a regular file.")
+        }
+        quorum = QuorumLink(path: whole, key: key.fingerprint)
+    }
+
+    /// The bytes of its quorum file; nil if it has none.
+    ///
+    /// - Throws: ``CommandFailure`` if the file is gone, or has another key.
+    package func quorumFile(in session: CommandSession) throws(CommandFailure) -> [UInt8]? {
+        guard let quorum else { return nil }
+        let subject = "\(quorum.path), the quorum file of the profile \(name.quoted),"
+        let hint = "Put your copy back, or run: renclave profile add \(name.shellWord) --quorum FILE"
+        guard MemberFiles.exists(quorum.path) else { throw .failed("\(subject) is missing.", hint: hint) }
+        let bytes = try MemberFiles.read(quorum.path, "quorum file", in: session)
+        guard try QuorumFile(bytes).genesis.manifest.quorumKey.fingerprint == quorum.key else {
+            throw .failed("\(subject) has been replaced by that of another key.", hint: hint)
+        }
+        return bytes
+    }
+}
+
+// MARK: As a file
+
+extension Profile {
+    init(named name: String, _ bytes: [UInt8]) throws(CommandFailure) {
+        self.init(name: name)
+        let json = try VersionedFormat.json(in: bytes)
+        try Self.format.check(json)
+        guard case .array(let list) = json.member("gateways"), !list.isEmpty else {
+            throw .failed("It has no list of gateways.")
+        }
+        for entry in list { add(try Invitation(json: entry)) }
+        guard gateways.count == list.count else { throw .failed("It names a gateway twice.") }
+        guard let path = try json.optionalText("quorum_file") else { return }
+        guard path.hasPrefix("/"), let key = Hex.decode(try json.requiredText("quorum_key")), key.count == 32 else {
+            throw .failed("Its quorum file needs an absolute path, and the fingerprint of its key.")
+        }
+        quorum = QuorumLink(path: path, key: key)
+    }
+
+    var text: [UInt8] {
+        JSONValue.fields([
+            Self.format.mark: .number(Self.format.version), "gateways": .array(gateways.map(\.json)),
+            "quorum_file": quorum.map { .string($0.path) }, "quorum_key": quorum.map { .hex($0.key) },
+        ]).compact() + [UInt8(ascii: "\n")]
+    }
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Glibc
+package import Quorum
+
+/// A user's profiles: the file `profile.json` in each quorum's folder of the ``MemberKeyring``.
+package struct Profiles: Sendable {
+    /// The environment variable that chooses a profile. If it is empty, no profile is used.
+    package static let variable = "RENCLAVE_PROFILE"
+
+    private let session: CommandSession
+    /// nil without a home directory.
+    private let keyring: MemberKeyring?
+
+    package init(in session: CommandSession) {
+        self.session = session
+        keyring = try? MemberKeyring(in: session)
+    }
+
+    /// In alphabetical order.
+    package var names: [String] {
+        (keyring?.quorums ?? []).filter { name in (try? MemberFiles.exists(path(of: name))) == true }
+    }
+
+    /// Where a profile is, or would be.
+    package func path(of name: String) throws(CommandFailure) -> String {
+        guard KeyName(name) != nil else { throw .misuse("The name of a profile \(KeyName.rule).") }
+        guard let keyring else { throw .misuse("There is no home directory for profiles.", hint: "Set HOME.") }
+        return Directory.path(of: "profile.json", in: keyring.folder(of: name))
+    }
+
+    /// - Throws: ``CommandFailure`` if it is missing, damaged, or open to other users.
+    package func read(_ name: String) throws(CommandFailure) -> Profile {
+        let path = try existingPath(of: name)
+        guard !MemberFiles.isOpenToOthers(path) else {
+            throw .failed(
+                "Other users have access to the tokens in your profile.", hint: "Run: chmod 600 \(path.shellWord)")
+        }
+        let bytes = try MemberFiles.read(path, "profile", in: session)
+        do {
+            return try Profile(named: name, bytes)
+        } catch {
+            throw .failed(
+                "The profile \(path) cannot be used. \(error.sentence)",
+                hint: "To start again with an invitation, run: renclave profile remove \(name.shellWord)")
+        }
+    }
+
+    private func existingPath(of name: String) throws(CommandFailure) -> String {
+        let path = try path(of: name)
+        guard MemberFiles.exists(path) else {
+            throw .misuse("You have no profile \(name.quoted).", hint: "To see yours, run: renclave profile list")
+        }
+        return path
+    }
+}
+
+// MARK: Choosing
+
+extension Profiles {
+    /// The profile of this command: the one with the named gateway, or else the only one.
+    ///
+    /// - Throws: a misuse if several fit.
+    package func current() throws(CommandFailure) -> Profile? {
+        guard let named = session.environment(GatewayAddress.variable) else { return try only(of: candidates()) }
+        guard let address = GatewayAddress(named) else { return nil }
+        return try profile(for: address)
+    }
+
+    /// The invitation to the gateway that a command calls if none is named.
+    package func standardInvitation() throws(CommandFailure) -> Invitation? {
+        if let profile = try only(of: candidates()) { return profile.gateways.first }
+        return try installed()
+    }
+
+    /// The invitation for exactly this address.
+    func invitation(for address: GatewayAddress) throws(CommandFailure) -> Invitation? {
+        if let profile = try profile(for: address) { return profile.invitation(for: address) }
+        return try installed().flatMap { $0.isFor(address) ? $0 : nil }
+    }
+
+    private func profile(for address: GatewayAddress) throws(CommandFailure) -> Profile? {
+        try only(of: candidates().filter { $0.invitation(for: address) != nil })
+    }
+
+    private func candidates() throws(CommandFailure) -> [Profile] {
+        guard let chosen = session.environment(Self.variable) else { return try names.map(read) }
+        return chosen.isEmpty ? [] : [try read(chosen)]
+    }
+
+    private func only(of profiles: [Profile]) throws(CommandFailure) -> Profile? {
+        guard profiles.count <= 1 else {
+            throw .misuse(
+                "Several of your profiles fit: \(profiles.map(\.name.quoted).joined(separator: ", ")).",
+                hint: "Choose one: \(Self.variable)=NAME renclave …")
+        }
+        return profiles.first
+    }
+
+    /// The invitation of a server's administrator, if this user may read it.
+    private func installed() throws(CommandFailure) -> Invitation? {
+        guard session.environment(Self.variable) == nil,
+            let bytes = try? MemberFiles.read(Invitation.installedFile, "invitation", in: session)
+        else { return nil }
+        do {
+            return try Invitation(bytes)
+        } catch {
+            throw .failed(
+                "\(Invitation.installedFile) cannot be used. \(error.sentence)",
+                hint: "Replace it with a new one from renclave server invite.")
+        }
+    }
+}
+
+// MARK: Changing
+
+extension Profiles {
+    /// Changes or creates a profile in one step, so that two commands at once lose nothing.
+    package func change(
+        _ name: String, _ edit: (inout Profile) throws(CommandFailure) -> Void
+    ) throws(CommandFailure) -> Profile {
+        let path = try path(of: name)
+        try Directory.make(StagedFile.directory(of: path))
+        let lock = try FileLock(directoryOf: path)
+        defer { lock.release() }
+        let exists = MemberFiles.exists(path)
+        var profile = exists ? try read(name) : Profile(name: name)
+        try edit(&profile)
+        let text = profile.text
+        try StagedFile(text.span, for: path, mode: 0o600).publish(replacing: exists)
+        return profile
+    }
+
+    /// Removes a profile, also a damaged one. The keys beside it stay.
+    package func remove(_ name: String) throws(CommandFailure) {
+        let path = try existingPath(of: name)
+        // The path is copied for the call.
+        guard unsafe unlink(path) == 0 else { throw .system("\(path) cannot be removed", errno) }
+    }
+
+    /// Remembers a quorum file whose words the user has confirmed, if the current profile has that quorum's name and no
+    /// other key. The approval is already given, so a failure is only a warning.
+    package func remember(approved path: String, _ manifest: CheckedManifest) {
+        do throws(CommandFailure) {
+            guard let known = try current() else { return }
+            let fits =
+                known.quorum.map { $0.key == manifest.quorumKey.fingerprint }
+                ?? (known.name == manifest.manifest.namespace.name)
+            guard fits else {
+                return session.output.remark(
+                    "Note: Your profile \(known.name.quoted) is for another quorum. To let it use this file, run: "
+                        + "renclave profile add \(known.name.shellWord) --quorum \(path.shellWord)")
+            }
+            let profile = try change(known.name) { profile throws(CommandFailure) in
+                try profile.link(path, of: manifest.quorumKey)
+            }
+            if profile != known { session.output.remark("Your profile remembers where \(path) is. Keep it there.") }
+        } catch {
+            session.output.remark("Warning: Your profile cannot remember this file. \(error.sentence)")
+        }
+    }
+}

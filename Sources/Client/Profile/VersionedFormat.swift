@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// A JSON object whose field `renclave_NOUN` has its version. Errors repeat nothing of it, because it holds tokens.
+struct VersionedFormat {
+    let noun: String
+    let fields: [String]
+    let version = 1
+
+    var mark: String { "renclave_\(noun)" }
+
+    static func json(in bytes: [UInt8]) throws(CommandFailure) -> JSONValue {
+        do {
+            return try JSONValue(parsing: bytes)
+        } catch {
+            throw .failed("It is cut, changed or not JSON (\(SavedText.place(of: error.offset, in: bytes.span))).")
+        }
+    }
+
+    /// Refuses other files, later versions and unknown fields: a misspelled `certificate` would widen the trust.
+    func check(_ json: JSONValue) throws(CommandFailure) {
+        guard case .object(let members) = json, let written = json.member(mark), case .integer = written else {
+            throw .failed("It is another kind of file: it has no number in \"\(mark)\".")
+        }
+        guard written == .number(version) else {
+            throw .failed("It was written by a later version of renclave; install that version.")
+        }
+        guard members.allSatisfy({ $0.name == mark || fields.contains($0.name) }) else {
+            throw .failed("It has other fields than \(fields.joined(separator: ", ")).")
+        }
+    }
+}
+
+extension JSONValue {
+    /// The text in a field; nil if it is missing or `null`.
+    func optionalText(_ name: String) throws(CommandFailure) -> String? {
+        guard let value = member(name), value != .null else { return nil }
+        guard case .string(let text) = value else { throw .failed("The field \"\(name)\" must be a text.") }
+        return text
+    }
+
+    func requiredText(_ name: String) throws(CommandFailure) -> String {
+        guard let text = try optionalText(name) else { throw .failed("The field \"\(name)\" is missing.") }
+        return text
+    }
+}
