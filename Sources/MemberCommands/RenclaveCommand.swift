@@ -111,10 +111,10 @@ struct KeyCommand: ParsableCommand {
 struct CeremonyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ceremony",
-        abstract: "Create a quorum key, and change its release or its members.",
+        abstract: "Create a quorum key, and change its release, members or machines.",
         subcommands: [
             CeremonyStartCommand.self, CeremonyUpdateCommand.self, CeremonyMembersCommand.self,
-            CeremonyForgetCommand.self,
+            CeremonyMachinesCommand.self, CeremonyForgetCommand.self,
         ]
     )
 }

@@ -18,8 +18,11 @@ import pytest
 
 pytest.register_assert_rewrite(
     "audit_chain", "chain_trial", "people", "rules_trial", "wallet_chains", "wallet_trial", "world")
+from needs import lacks_tool
 from people import Company, Person
 from rules_trial import Members
+from server_company import MACHINES, ServerCompany
+from servers import can_run
 from wallet_trial import PRODUCTION, Trial
 
 SLOWEST = "test_simulation.py", "test_members.py", "test_machine.py"
@@ -131,6 +134,31 @@ def homes(once, folder):
 @pytest.fixture
 def company(homes, stack):
     return Company(homes, stack)
+
+
+@pytest.fixture(scope="session")
+def server_homes(once):
+    """server_homes(folder, auto_unlock) gives a folder the homes of a ServerCompany, and its machines without state."""
+    if not can_run():
+        lacks_tool("root")
+
+    def server_homes(folder, auto_unlock=False):
+        def found(folder):
+            with contextlib.ExitStack() as stack:
+                company = ServerCompany(folder, stack, auto_unlock=auto_unlock)
+            company.first.forget()
+
+        for name in "alice", "bob", "carol", *(f"{machine}.server" for machine in MACHINES):
+            shutil.copytree(once(f"servers-{auto_unlock}", found) / name, folder / name)
+        return folder
+
+    return server_homes
+
+
+@pytest.fixture
+def servers(server_homes, folder, stack):
+    """servers(size, auto_unlock) is a company with three listed machines, of which the first runs and has the key."""
+    return lambda size=1, auto_unlock=False: ServerCompany(server_homes(folder, auto_unlock), stack, size, auto_unlock)
 
 
 class Shared:

@@ -9,8 +9,8 @@ package struct EnclaveTrust: Sendable {
     package let vouching: EnclaveVouching
     /// The user's present manifest.
     package let manifest: CheckedManifest
-    /// Earlier manifests for the same build. After a change of members, an enclave attests one of these until it
-    /// restarts.
+    /// Earlier manifests for the same build. After a change of members or machines, an enclave attests one of these
+    /// until it restarts.
     private let earlier: [CheckedManifest]
 
     /// - Parameter confirmed: all manifests that the members have stood behind.

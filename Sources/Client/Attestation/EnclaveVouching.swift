@@ -7,12 +7,23 @@ package import TextFormats
 
 /// Verifies the attestation documents of enclaves, and what they attest.
 package struct EnclaveVouching: Sendable {
-    package let policy: AttestationPolicy
+    package internal(set) var policy: AttestationPolicy
+    /// The owners of the policy's roots, if they are servers.
+    private(set) var machines: [Machine] = []
     package let clock: @Sendable () -> Moment
 
     package init(policy: AttestationPolicy, clock: @escaping @Sendable () -> Moment) {
         self.policy = policy
         self.clock = clock
+    }
+
+    /// Trusts these servers instead of the policy's roots.
+    package init(
+        machines: [Machine], policy: AttestationPolicy = AttestationPolicy(), clock: @escaping @Sendable () -> Moment
+    ) {
+        self.init(policy: policy, clock: clock)
+        self.policy.roots = machines.map(\.root)
+        self.machines = machines
     }
 
     /// Verifies a document's format, signature and certificates, and compares it with the policy.
@@ -38,10 +49,28 @@ package struct EnclaveVouching: Sendable {
             }
             return verified
         } catch {
+            if error == .untrusted(.otherRoot), !machines.isEmpty { throw .unlistedMachine(beside: machines) }
+            if case .otherMeasurements = error, !machines.isEmpty {
+                throw .failed(
+                    "The server runs another build than your tool expects: \(error.words).",
+                    hint: "Install the same release of renclave, or name its measurements with --policy.")
+            }
             throw .failed(
                 "The attestation document is not accepted: \(error.words).",
                 hint: error == .untrusted(.otherRoot) ? "Name the roots that you trust with --root or --policy." : nil)
         }
+    }
+
+    /// PCR0 to PCR3 of a gateway's enclave, from a fresh document.
+    package func registers(at address: GatewayAddress, in session: CommandSession) async throws -> [[UInt8]] {
+        let nonce = try AttestationNonce.fresh()
+        let bytes = try await GatewayClient.withClient(of: address, in: session) {
+            try await $0.attestation(nonce: nonce)
+        }
+        let document = try await verify(bytes, nonce: nonce).document
+        let registers = (0...3).compactMap { document.registers[$0] }
+        guard registers.count == 4 else { throw CommandFailure.failed("The enclave does not say what it runs.") }
+        return registers
     }
 
     /// Verifies a fresh document of an enclave that waits for a quorum key.
@@ -127,14 +156,14 @@ package struct EnclaveVouching: Sendable {
         return verified
     }
 
-    /// Checks that the enclave is not in debug mode, and that the document's root is the manifest's.
+    /// Checks that the enclave is not in debug mode, and that the document's root is one of the manifest's.
     private func checkPlace(_ verified: VerifiedAttestation, under enclave: NitroConfig) throws(CommandFailure) {
         let registers = verified.document.registers
         guard !(0...2).contains(where: { registers[$0]?.isAllZero ?? true }) else {
             throw .failed(
                 "The attested enclave is in debug mode, where others can inspect it: PCR0, PCR1 or PCR2 is zero.")
         }
-        guard verified.root == RootFingerprint(ofCertificate: enclave.awsRootCertificate) else {
+        guard enclave.roots.contains(where: { RootFingerprint(ofCertificate: $0) == verified.root }) else {
             throw .failed(
                 "The attestation document has a different root than the manifest: \(verified.root).")
         }

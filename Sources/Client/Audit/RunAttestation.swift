@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Attestation
 package import AuditLog
 package import Quorum
 
@@ -22,6 +23,9 @@ package struct RunAttestation: Sendable {
     package func liveKey(in entry: AuditEntry) async -> QuorumPublicKey? {
         guard entry.hasSignature, let document = entry.event.document else { return nil }
         for manifest in manifests {
+            // A run on a machine that was removed later is a part of the history too.
+            let machines = manifest.machines
+            let vouching = machines.isEmpty ? vouching : EnclaveVouching(machines: machines, clock: vouching.clock)
             if let vouched = try? await vouching.liveKey(in: document, under: manifest) { return vouched.key }
         }
         return nil

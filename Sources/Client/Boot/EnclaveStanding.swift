@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Attestation
-import Contract
+package import Contract
 package import Protocol
 import Quorum
 package import TextFormats
@@ -15,8 +15,7 @@ package struct EnclaveStanding: Sendable {
     package let manifestHash: [UInt8]?
     /// SHA-256 of the running executable.
     package let applicationHash: [UInt8]?
-    /// The root of its attestation documents.
-    package let attestationRoot: RootFingerprint?
+    package let place: ReportedPlace
     /// How many shares the enclave holds.
     package let sharesReceived: UInt32
     /// How often the members have changed, as far as the enclave knows.
@@ -38,7 +37,7 @@ package struct EnclaveStanding: Sendable {
         toldState = try body[keys.state.reading(Text())]
         manifestHash = try body[keys.manifestHash]
         applicationHash = try body[keys.application.optional]
-        attestationRoot = try body[keys.root.optional].flatMap { RootFingerprint(bytes: $0) }
+        place = try ReportedPlace(body)
         sharesReceived = try body[keys.received] ?? 0
         memberChanges = try body[keys.memberChanges] ?? 0
         rulesVersion = try body[keys.rules]?[RulesCalls.Status.keys.version]
@@ -49,6 +48,12 @@ package struct EnclaveStanding: Sendable {
         fingerprint = try body[keys.fingerprint]
         keyCheck = try body[keys.keyCheck]
     }
+
+    /// The root of its attestation documents.
+    package var attestationRoot: RootFingerprint? { place.root }
+
+    /// On a server: what it stores.
+    package var machine: MachineStatus? { place.machine }
 
     /// nil for the state of a later version.
     package var phase: Phase? { Phase.allCases.first { $0.rawValue.utf8.elementsEqual(toldState.utf8) } }

@@ -32,7 +32,7 @@ package struct ApprovalDelivery: Sendable {
         do {
             return try await GatewayClient.withClient(of: address, in: session) { client in
                 let meeting = try await EnclaveMeeting.begin(with: client)
-                if let split = try await meeting.changeMembers(quorum) {
+                if let split = try await meeting.changeMembers(quorum, in: session) {
                     return ApprovalDelivery(isReached: true, split: split)
                 }
                 let waits = meeting.standing.phase == .waitingForQuorumShards && meeting.standing.sharesReceived == 0

@@ -24,15 +24,32 @@ package struct EnclaveMeeting: Sendable {
         try file.add(held.envelope)
     }
 
+    /// The manifest that a change of members must follow; nil for the present one.
+    ///
+    /// An enclave keeps its manifest until it restarts. A server also counts a later one with other machines.
+    package func manifestBeforeChange(in file: QuorumFile) async throws(CommandFailure) -> ApprovedManifest? {
+        guard standing.place.isServer else { return file.confirmed.first { $0.checked.hash == standing.manifestHash } }
+        let hash = try await OfferedManifest.held(by: client, PresentMembers.call).hash
+        return file.confirmed.first {
+            $0.checked.hash == hash && $0.checked.hasPlace(of: file.present.manifest.checked)
+        }
+    }
+
     /// Lets an enclave with the key split it among other members, once all approvals are there.
     ///
     /// - Returns: nil if approvals are missing, or the enclave cannot do it.
-    func changeMembers(_ file: QuorumFile) async throws(CommandFailure) -> SplitShares? {
-        guard let change = file.pendingChange, standing.key != nil, standing.manifestHash == change.change.before,
+    func changeMembers(_ file: QuorumFile, in session: CommandSession) async throws(CommandFailure) -> SplitShares? {
+        guard let change = file.pendingChange,
             let before = file.manifest(withHash: change.change.before)?.checked,
             let after = file.manifest(withHash: change.change.after), change.isComplete(before), after.missing == 0,
             let shares = file.shares(for: before)
         else { return nil }
+        if before.level.isServer {
+            // A server counts the manifest that it has stored, and repeats a stored response after a restart.
+            _ = try? await client.storeManifest(of: file, in: session)
+        } else if standing.key == nil || standing.manifestHash != before.hash {
+            return nil
+        }
         let request = ChangeMembersRequest(
             manifestEnvelope: after.envelope.json.compact(), approvals: change.approvals,
             validUntil: Int64(clamping: change.change.validUntil),

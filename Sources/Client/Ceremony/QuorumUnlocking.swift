@@ -60,6 +60,7 @@ package struct QuorumUnlocking: Sendable {
                         + "it, go on: the command prints a line for that member.")
                 return .remote(try await remotePlace(quorum))
             }
+            if let problem = meeting.standing.machine?.problem { session.output.remark("Warning: \(problem)") }
             guard let report = meeting.standing.key else {
                 return .waiting(try await place(in: meeting, client, quorum))
             }
@@ -69,6 +70,7 @@ package struct QuorumUnlocking: Sendable {
                     hint: "Is --url the right gateway?")
             }
             if !nonces.rollback {
+                try quorum.requirePlace(of: meeting.standing)
                 try await meeting.requireMembers(of: quorum)
                 try nonces.requirePresentMembers(quorum.present.manifest.checked, in: session)
             }
@@ -109,6 +111,7 @@ package struct QuorumUnlocking: Sendable {
     /// file could be an attacker's.
     private func trust(_ manifest: ApprovedManifest, in quorum: QuorumFile) throws(CommandFailure) -> EnclaveVouching {
         try quorum.demandConfirmed(manifest)
+        if !nonces.rollback { try quorum.requirePresentPlace(manifest.checked) }
         let trust = try ReleaseTrust(of: manifest.checked, accepted, in: session)
         _ = try nonces.memory(after: quorum, in: session)
         let memory = try nonces.check(manifest.checked, in: session)
@@ -154,6 +157,7 @@ extension QuorumUnlocking.Place {
         let own = try ShareSealing(
             plain, alias: member.alias, pair: member.pair, ephemeralKey: key, manifest: manifest.checked, in: session)
         try memory.remember(manifest.checked, in: session)
+        try memory.levels(of: manifest.checked, in: session).rememberShare(under: manifest.checked, in: session)
         return [own] + fitting
     }
 }
@@ -168,10 +172,17 @@ extension CommandFailure {
 }
 
 extension QuorumFile {
+    fileprivate func requirePlace(of standing: EnclaveStanding) throws(CommandFailure) {
+        if let difference = standing.place.difference(from: present.manifest.checked, former: formerMachines) {
+            throw difference
+        }
+    }
+
     /// The manifest for an enclave: the one that it has, or the newest for its build.
     package func manifest(
         for standing: EnclaveStanding, allowingFormerMembers: Bool
     ) throws(CommandFailure) -> ApprovedManifest {
+        if !allowingFormerMembers { try requirePlace(of: standing) }
         if let hash = standing.manifestHash {
             if let held = manifest(withHash: hash) { return held }
             throw .failed(

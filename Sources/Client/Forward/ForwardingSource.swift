@@ -41,8 +41,8 @@ package struct ForwardingSource: Sendable {
                 "\(client.address.text) holds a different quorum key than expected: \(key.fingerprint.quoted).",
                 hint: "The expected key is \(expected).")
         }
-        // After a change of members, the source gives its key only to the new ones.
-        let call = standing.memberChanges > 0 ? PresentMembers.call : ManifestKeys.call
+        // After a change of members or machines, the source gives its key only to the new ones.
+        let call = standing.memberChanges > 0 || standing.place.isServer ? PresentMembers.call : ManifestKeys.call
         let held = try await OfferedManifest.held(by: client, call)
         let (heldManifest, commitments) = (try held.checked(), held.answer?.commitmentsText)
         guard Hex.encode(heldManifest.quorumKey.fingerprint) == key.fingerprint else {
@@ -82,6 +82,8 @@ package struct ForwardingSource: Sendable {
                 "is for the namespace \(new.namespace.name.spelled), not \(old.namespace.name.spelled)"
             } else if new.namespace.nonce <= old.namespace.nonce {
                 "has nonce \(new.namespace.nonce), which is not above \(old.namespace.nonce)"
+            } else if later.level != held.level {
+                "has another level (\(later.level.words)), which needs the members' shares"
             } else if new.manifestSet != old.manifestSet, !hasOtherMembers {
                 "has a different manifest set"
             } else if new.shareSet != old.shareSet, !hasOtherMembers {

@@ -4,7 +4,7 @@
 import Attestation
 import Contract
 import Protocol
-import Quorum
+package import Quorum
 import TextFormats
 
 /// The exchange that gives one enclave the quorum key of another.
@@ -15,8 +15,12 @@ package struct KeyForwarding: Sendable {
     package let source: ForwardingSource
     /// nil if only the source verifies the documents.
     package let vouching: EnclaveVouching?
+    /// Manifests that a server with the key may still attest.
+    private let earlier: [CheckedManifest]
 
-    package init(source: ForwardingSource, vouching: EnclaveVouching?) {
+    /// - Parameter confirmed: all manifests that the members have stood behind.
+    package init(source: ForwardingSource, vouching: EnclaveVouching?, confirmed: [CheckedManifest] = []) {
+        earlier = confirmed.filter { $0.level.isServer && $0.hasMembers(of: source.manifest) }
         self.source = source
         self.vouching = vouching
     }
@@ -98,7 +102,8 @@ package struct KeyForwarding: Sendable {
                 "Has a different manifest, \(Hex.encode(hash)); an enclave accepts a new one only after a restart")
         }
         guard let vouching else { return report.remarkUnverified() }
-        let vouched = try await vouching.liveKey(from: taker, under: source.manifest)
+        let vouched = try await EnclaveTrust(vouching, manifest: source.manifest, confirmed: earlier).liveKey(
+            from: taker)
         try report.tell("Document: contains a fresh nonce, the manifest's hash, and PCR0 to PCR3 of the manifest")
         try report.tell("Document: PCR17 binds the key of an enclave that holds the quorum key to the manifest")
         try report.tell("Document: verified here, according to \(vouched.attestation.authority)")

@@ -58,6 +58,13 @@ package enum ManifestSummary {
                 "known": KnownRoot(enclave.awsRootCertificate).map { .string($0.name) } ?? .null,
             ]),
             "commit": .string(enclave.qosCommit),
+            "machines": enclave.machines.isEmpty ? nil : .array(enclave.machines.map(json)),
+        ])
+    }
+
+    private static func json(_ machine: Machine) -> JSONValue {
+        .fields([
+            "name": .string(machine.name), "sha256": fingerprint(machine.certificate),
         ])
     }
 

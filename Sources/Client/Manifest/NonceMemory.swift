@@ -43,6 +43,8 @@ package struct NonceMemory: Sendable {
         }
     }
 
+    static let lockName = "nonces.lock"
+
     private let directory: String
     private let path: String
     private let allowance: Allowance
@@ -80,11 +82,18 @@ package struct NonceMemory: Sendable {
 extension NonceMemory {
     /// Compares a manifest with the record. An allowed conflict only causes a warning.
     ///
-    /// - Throws: ``CommandFailure`` for a lower nonce, a different manifest with the same nonce, and a different quorum
-    ///   key.
+    /// - Throws: ``CommandFailure`` for a lower nonce, a different manifest with the same nonce, a different quorum
+    ///   key, and a level that the key cannot get.
     package func check(_ manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
         let offered = Entry(manifest)
+        try levels(of: manifest, in: session).check(manifest)
         try check(objections(to: offered), name: offered.name, in: session)
+    }
+
+    /// The record of levels and machines for a manifest's key, which is in the same directory.
+    package func levels(of manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) -> LevelMemory
+    {
+        try LevelMemory(of: manifest.quorumKey, directory: directory, in: session)
     }
 
     /// Whether exactly this manifest was accepted before.
@@ -214,6 +223,7 @@ extension NonceMemory {
             }
             return Entry(present)
         }
+        try levels(of: present, in: session).forget(after: present, in: session)
     }
 
     /// Replaces the entry of a quorum key. Reads the record again under a lock, because another command may have
@@ -222,7 +232,7 @@ extension NonceMemory {
         _ key: Entry, in session: CommandSession, to next: (NonceMemory, Entry?) throws(CommandFailure) -> Entry
     ) throws(CommandFailure) {
         try Directory.make(directory)
-        let lock = try FileLock(Directory.path(of: "nonces.lock", in: directory))
+        let lock = try FileLock(Directory.path(of: Self.lockName, in: directory))
         defer { lock.release() }
         entries = try Self.read(path, in: session)
         let entry = try next(self, entries.first { $0.isFor(key) })

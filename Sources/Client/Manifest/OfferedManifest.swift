@@ -38,7 +38,10 @@ package struct OfferedManifest: Sendable {
         guard let json = try json(bytes), QuorumFile.isOne(json) else { return try OfferedManifest(bytes) }
         let file = try QuorumFile(bytes, in: session)
         var offered = OfferedManifest((toApprove ? file.newest : file.presentManifest(in: session)).envelope)
-        if toApprove { offered.proposedAfter = file.nonceBeforeProposal }
+        if toApprove {
+            offered.proposedAfter = file.nonceBeforeProposal
+            try file.requireLevel(of: file.newest.checked)
+        }
         offered.confirmed = file.confirmed.map(\.checked)
         return offered
     }

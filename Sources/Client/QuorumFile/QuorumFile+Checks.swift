@@ -12,14 +12,17 @@ extension QuorumFile {
     package func verify(
         _ manifest: ApprovedManifest, _ trust: ReleaseTrust, isKeyKnown: Bool
     ) async throws(CommandFailure) {
-        let isFirst = manifest.checked.hash == genesis.manifest.hash
-        _ = try await (isFirst ? trust.vouching : trust.anyBuild()).verify(genesis.record, nonce: nil, isKept: true)
-        guard !isFirst else { return }
-        if !isKeyKnown, (try? await trust.vouching.verify(genesis.record, nonce: nil, isKept: true)) == nil {
-            throw .failed(
-                "The quorum key was created by another release than your tool's, "
-                    + "\(genesis.manifest.manifest.enclave.qosCommit.quoted), which you never checked.",
-                hint: "Name the measurements of both releases in a file for --policy.")
+        guard manifest.checked.hash != genesis.manifest.hash else {
+            _ = try await trust.vouching.verify(genesis.record, nonce: nil, isKept: true)
+            return
+        }
+        try await verifyEarlierGenesis(trust, isKeyKnown: isKeyKnown)
+        let before = self.manifest(before: manifest.checked) ?? genesis.manifest
+        // A stolen machine must be removable with whatever tool the members have.
+        if before.level.isServer, isKeyKnown, manifest.checked.hasBuild(of: before),
+            !manifest.checked.hasPlace(of: before)
+        {
+            return
         }
         let enclave = manifest.checked.manifest.enclave
         let accepted = trust.vouching.policy.measurements
@@ -30,8 +33,25 @@ extension QuorumFile {
         }
     }
 
+    private func verifyEarlierGenesis(_ trust: ReleaseTrust, isKeyKnown: Bool) async throws(CommandFailure) {
+        guard !genesis.manifest.level.isServer else {
+            // That machine may be removed by now. Its build was only its own report.
+            _ = try await EnclaveVouching(machines: genesis.manifest.machines, clock: trust.vouching.clock)
+                .verify(genesis.record, nonce: nil, isKept: true)
+            return
+        }
+        _ = try await trust.anyBuild().verify(genesis.record, nonce: nil, isKept: true)
+        if !isKeyKnown, (try? await trust.vouching.verify(genesis.record, nonce: nil, isKept: true)) == nil {
+            throw .failed(
+                "The quorum key was created by another release than your tool's, "
+                    + "\(genesis.manifest.manifest.enclave.qosCommit.quoted), which you never checked.",
+                hint: "Name the measurements of both releases in a file for --policy.")
+        }
+    }
+
     /// Refuses a proposal. An enclave can be booted with one, and its maker could then take the key.
     package func demandConfirmed(_ manifest: ApprovedManifest) throws(CommandFailure) {
+        try requireLevel(of: manifest.checked)
         guard confirmed.contains(where: { $0.checked.hash == manifest.checked.hash }) else {
             throw .failed(
                 "The members have not approved the manifest of this enclave.",
@@ -52,6 +72,11 @@ extension QuorumFile {
         guard before.checked.hasMembers(of: present) else {
             throw .failed(
                 "This change starts from members who have been replaced.",
+                hint: "Do not approve it. Prepare it again with renclave ceremony members.")
+        }
+        guard !before.checked.level.isServer || before.checked.hasPlace(of: present) else {
+            throw .failed(
+                "This change of members would undo a change of machines or of the level.",
                 hint: "Do not approve it. Prepare it again with renclave ceremony members.")
         }
     }

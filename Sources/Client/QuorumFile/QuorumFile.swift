@@ -48,14 +48,16 @@ package struct QuorumFile: Sendable {
     }
 
     /// The manifests that the members stand behind, the oldest first: an enclave has split the key for it, or the
-    /// members of that time have approved it. Any other is only a proposal.
+    /// members of that time have approved it. Any other is only a proposal, and so is one with a level that the key
+    /// cannot get.
     package var confirmed: [ApprovedManifest] {
         var confirmed: [ApprovedManifest] = []
         for candidate in manifests {
             let checked = candidate.checked
             let isSplit = splits.contains { $0.commitments.manifestHash == checked.hash && $0.fit(checked) }
             let isUpdate = candidate.missing == 0 && confirmed.last?.checked.hasMembers(of: checked) == true
-            if isSplit || isUpdate { confirmed.append(candidate) }
+            let mayMove = (confirmed.last?.checked ?? genesis.manifest).place.mayMove(to: checked.place)
+            if isSplit || isUpdate, mayMove { confirmed.append(candidate) }
         }
         return confirmed
     }
@@ -121,9 +123,13 @@ extension CheckedManifest {
         manifestSet.set == other.manifestSet.set && shareSet.set == other.shareSet.set
     }
 
-    /// Whether both are for the same program, with the same measurements.
+    /// Whether both are for the same program, with the same measurements. Servers may be other machines.
     package func hasBuild(of other: CheckedManifest) -> Bool {
-        manifest.enclave == other.manifest.enclave && manifest.pivot == other.manifest.pivot
+        var enclave = manifest.enclave
+        if level.isServer, other.level.isServer {
+            enclave.awsRootCertificate = other.manifest.enclave.awsRootCertificate
+        }
+        return enclave == other.manifest.enclave && manifest.pivot == other.manifest.pivot
     }
 
     package var nonce: UInt32 { manifest.namespace.nonce }

@@ -8,11 +8,16 @@ package import Quorum
 /// Which enclaves a command with a quorum file trusts.
 package struct ReleaseTrust: Sendable {
     package let vouching: EnclaveVouching
-    /// Whether anyone can forge the enclave's attestation, so that the key must not protect money.
+    /// Whether the root is neither AWS's nor a server's, so that the key must not protect money.
     package let isTrial: Bool
+
+    /// What commands say about a trial.
+    package static let trialNote = "Note: This is a trial. Do not use it for real money."
 
     private static let variable = "RENCLAVE_POLICY"
     private static let file = "renclave.policy.json"
+    private static let serverVariable = "RENCLAVE_SERVER_POLICY"
+    private static let serverFile = "renclave-server.policy.json"
 
     /// For an enclave whose documents have this root.
     ///
@@ -22,11 +27,11 @@ package struct ReleaseTrust: Sendable {
     package init(
         of root: RootFingerprint, _ options: some AttestationChoices, in session: CommandSession
     ) throws(CommandFailure) {
-        isTrial = KnownRoot(root) == .development
+        isTrial = KnownRoot(root) != .nitro
         let policy: AttestationPolicy
         if options.isGiven {
             policy = try options.read(in: session)
-        } else if isTrial {
+        } else if KnownRoot(root) == .development {
             policy = AttestationPolicy(roots: [root])
         } else {
             policy = try Self.shipped(in: session)
@@ -39,30 +44,67 @@ package struct ReleaseTrust: Sendable {
         vouching = EnclaveVouching(policy: policy, clock: session.clock)
     }
 
+    /// For the enclaves on these servers. Options can narrow the list, but not widen it.
+    ///
+    /// A server reports its own measurements, so they only catch a mistake. A tool without any works too.
+    package init(
+        of machines: [Machine], _ options: some AttestationChoices, in session: CommandSession
+    ) throws(CommandFailure) {
+        isTrial = false
+        var policy = try options.read(in: session)
+        let named = policy.roots
+        let trusted = named == AttestationPolicy().roots ? machines : machines.filter { named.contains($0.root) }
+        guard !trusted.isEmpty else {
+            throw .failed(
+                "The roots that you name include none of the machines, \(machines.names).",
+                hint: "Leave out --root, and the roots in --policy.")
+        }
+        if options.policy == nil, let path = session.environment(Self.serverVariable) ?? Self.installed(Self.serverFile)
+        {
+            policy = try AttestationPolicy(named: path, in: session)
+        }
+        vouching = EnclaveVouching(machines: trusted, policy: policy, clock: session.clock)
+    }
+
+    /// For proofs under an approved manifest. A server's build is that of the manifest, unless an option names one.
+    package func vouchingForCallers(_ options: some AttestationChoices) -> EnclaveVouching {
+        vouching.machines.isEmpty || options.policy != nil ? vouching : anyBuild()
+    }
+
+    /// Says so if a server's build is compared with no release.
+    package func remarkUncomparedBuild(on output: CommandOutput) {
+        guard !vouching.machines.isEmpty, vouching.policy.measurements.isEmpty else { return }
+        output.remark("Not compared: the build. This tool came without \(Self.serverFile); name one with --policy.")
+    }
+
     /// The same, after a remark if it is a trial.
     package func remarked(on output: CommandOutput) -> ReleaseTrust {
-        if isTrial { output.remark("Note: This is a trial. Do not use it for real money.") }
+        if isTrial { output.remark(Self.trialNote) }
         return self
     }
 
     /// The same trust, for an enclave whose build is checked elsewhere.
     package func anyBuild() -> EnclaveVouching {
-        var policy = vouching.policy
-        policy.measurements = []
-        return EnclaveVouching(policy: policy, clock: vouching.clock)
+        var vouching = vouching
+        vouching.policy.measurements = []
+        return vouching
     }
 
     /// For the enclaves of a manifest.
     package init(
         of manifest: CheckedManifest, _ options: some AttestationChoices, in session: CommandSession
     ) throws(CommandFailure) {
+        guard !manifest.level.isServer else {
+            try self.init(of: manifest.machines, options, in: session)
+            return
+        }
         let certificate = manifest.manifest.enclave.awsRootCertificate
         try self.init(of: RootFingerprint(ofCertificate: certificate), options, in: session)
     }
 
     /// The policy of the release that this tool belongs to.
     private static func shipped(in session: CommandSession) throws(CommandFailure) -> AttestationPolicy {
-        guard let path = session.environment(variable) ?? installedFile, MemberFiles.exists(path) else {
+        guard let path = session.environment(variable) ?? installed(file), MemberFiles.exists(path) else {
             throw .failed(
                 "This tool came without the measurements of a release, so it cannot recognise the enclave.",
                 hint: "Build the release's image with make image, and add --policy .build/image/\(file).")
@@ -70,12 +112,13 @@ package struct ReleaseTrust: Sendable {
         return try AttestationPolicy(named: path, in: session)
     }
 
-    /// `share/renclave` beside the directory of the tool.
-    private static var installedFile: String? {
+    /// A file in `share/renclave` beside the directory of the tool; nil if it is missing.
+    private static func installed(_ file: String) -> String? {
         guard let tool = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe") else {
             return nil
         }
         let parts = tool.split(separator: "/").dropLast(2).map(String.init) + ["share", "renclave", file]
-        return "/" + parts.joined(separator: "/")
+        let path = "/" + parts.joined(separator: "/")
+        return MemberFiles.exists(path) ? path : nil
     }
 }

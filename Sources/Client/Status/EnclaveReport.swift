@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
+package import Contract
 import TextFormats
 
 /// The parts of the answer to `GET /enclave/info` that a person needs. Unknown words of later versions are shown
@@ -13,7 +13,7 @@ package struct EnclaveReport: Sendable {
     package let since: String?
     /// `development` or `production`.
     package let mode: String
-    /// `emulated` or `nitro`.
+    /// `emulated`, `server` or `nitro`.
     package let attestation: String
     /// The active protections of the kernel, on one line.
     package let sandbox: String
@@ -38,6 +38,10 @@ package struct EnclaveReport: Sendable {
     package let isFrozen: Bool
     /// Whether it has the key, but its rules are missing, frozen or ended.
     package let lacksRules: Bool
+    package let place: ReportedPlace
+
+    /// On a server: what it stores.
+    package var machine: MachineStatus? { place.machine }
 
     init(_ body: JSONBody) throws(RequestError) {
         let keys = EnclaveInformation.keys
@@ -45,6 +49,7 @@ package struct EnclaveReport: Sendable {
         state = try body[keys.state.reading(Text())]
         mode = try body[keys.mode.reading(Text())]
         attestation = try body[keys.attestation.reading(Text())]
+        place = try ReportedPlace(body)
         sandbox = Self.sandbox(try body[keys.sandbox.reading(Sealed())])
         nonce = try body[keys.namespace]?[EnclaveInformation.Namespace.keys.nonce]
         manifestHash = try body[keys.manifestHash]

@@ -28,16 +28,16 @@ package struct FleetStatus: Sendable {
 
     /// Asks all gateways.
     ///
-    /// - Parameter manifest: the user's own, whose members each enclave with its key must have.
+    /// - Parameter history: the user's own manifests. Each enclave with their key must fit the last one.
     package static func ask(
         _ addresses: [GatewayAddress],
         expecting expectation: FleetKey.Expectation,
-        under manifest: CheckedManifest? = nil,
+        under history: [CheckedManifest] = [],
         in session: CommandSession
     ) async throws -> FleetStatus {
         let answers = try await withThrowingTaskGroup(of: (Int, Result<GatewayStatus, CommandFailure>).self) { group in
             for (index, address) in addresses.enumerated() {
-                group.addTask { (index, try await answer(of: address, manifest, in: session)) }
+                group.addTask { (index, try await answer(of: address, history, in: session)) }
             }
             return try await group.reduce(into: [:]) { answers, answer in answers[answer.0] = answer.1 }
         }
@@ -51,13 +51,15 @@ package struct FleetStatus: Sendable {
 
     private static func answer(
         of address: GatewayAddress,
-        _ manifest: CheckedManifest?,
+        _ history: [CheckedManifest],
         in session: CommandSession
     ) async throws -> Result<GatewayStatus, CommandFailure> {
         do {
             return .success(
                 try await GatewayClient.withClient(of: address, in: session) { client in
-                    try await GatewayStatus.ask(client, under: manifest)
+                    var status = try await GatewayStatus.ask(client, under: history.last)
+                    await status.comparePlace(with: history, client, in: session)
+                    return status
                 })
         } catch let failure as CommandFailure {
             return .failure(failure)
@@ -70,7 +72,7 @@ package struct FleetStatus: Sendable {
         members.allSatisfy { member in
             let isKeyRight = member.hasSameKey ?? (expectation == .any)
             guard let status = member.status else { return false }
-            return isKeyRight && status.isReady && status.memberDifference == nil
+            return isKeyRight && status.isReady && status.difference == nil
         }
     }
 }
@@ -83,9 +85,9 @@ extension FleetStatus.Member {
     /// - Parameter isFleet: whether the object includes `same_key` and `error`.
     package func json(isFleet: Bool) -> String {
         let json = status?.json ?? GatewayStatus.unknownJSON(of: address)
-        guard isFleet || status?.memberDifference != nil else { return json }
+        guard isFleet || status?.difference != nil else { return json }
         let same = hasSameKey.map { "\($0)" } ?? "null"
-        let error = ((failure ?? status?.memberDifference).map { .string($0.sentence) } ?? JSONValue.null).line
+        let error = ((failure ?? status?.difference).map { .string($0.sentence) } ?? JSONValue.null).line
         return #"\#(json.dropLast()),"same_key":\#(same),"error":\#(error)}"#
     }
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Attestation
 import Contract
 package import Quorum
+import TextFormats
 
 /// The status of a gateway and its enclave.
 package struct GatewayStatus: Sendable {
@@ -13,6 +15,10 @@ package struct GatewayStatus: Sendable {
     package let enclave: EnclaveReport?
     /// Set if the enclave has the user's quorum key with other members.
     package let memberDifference: CommandFailure?
+    /// Set if the user's key does not belong on this machine or level.
+    package private(set) var placeDifference: CommandFailure?
+    /// The listed server that has signed for this gateway.
+    package private(set) var machine: ProvenMachine?
     /// The runs of its fleet; empty without budgets or a freeze. They are verified if the user names their manifest.
     package let runs: [ProvenRun]
     /// The unchanged answers to `/health` and `/enclave/info`, each on one line.
@@ -20,6 +26,9 @@ package struct GatewayStatus: Sendable {
     private let enclaveJSON: String?
 
     package var isReady: Bool { readiness.isReady }
+
+    /// Why the enclave does not fit the user's quorum file.
+    package var difference: CommandFailure? { placeDifference ?? memberDifference }
 
     /// Requests the readiness, the health and the enclave's information.
     ///
@@ -46,6 +55,24 @@ package struct GatewayStatus: Sendable {
             healthJSON: healthJSON,
             enclaveJSON: enclaveReport == nil ? nil : enclave?.json
         )
+    }
+
+    /// Compares the enclave's machine and level with the user's manifests, unless it holds another key.
+    mutating func comparePlace(
+        with history: [CheckedManifest], _ client: GatewayClient, in session: CommandSession
+    ) async {
+        guard let own = history.last, let enclave else { return }
+        if let key = enclave.key, key.fingerprint != Hex.encode(own.quorumKey.fingerprint) { return }
+        placeDifference = enclave.place.difference(from: own, former: history.formerMachines)
+        guard placeDifference == nil, own.level.isServer else { return }
+        do {
+            machine = try await client.machines(of: own, in: session).proven.first {
+                $0.machine.root == enclave.place.root
+            }
+            if machine == nil { placeDifference = .unlistedMachine(beside: own.machines) }
+        } catch {
+            placeDifference = error
+        }
     }
 
     private static func difference(

@@ -51,11 +51,9 @@ struct CeremonyMembersCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let address = try gateway.address(in: session)
         var quorum = try QuorumFile.read(file, in: session)
-        let standing = try? await GatewayClient.withClient(of: address, in: session) { client in
-            try await EnclaveStanding.ask(client)
+        let held = try? await GatewayClient.withClient(of: address, in: session) { [quorum] client in
+            try await EnclaveMeeting.begin(with: client).manifestBeforeChange(in: quorum)
         }
-        // An enclave keeps its manifest until it restarts, so the change must follow that one.
-        let held = quorum.confirmed.first { $0.checked.hash == standing?.manifestHash }
         let present = held ?? quorum.presentManifest(in: session)
         guard present.checked.shareSet.set == quorum.present.manifest.checked.shareSet.set else {
             throw CommandFailure.failed(

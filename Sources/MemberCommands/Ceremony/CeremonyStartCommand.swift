@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
+import Attestation
 import Client
 import Contract
 import Protocol
@@ -39,6 +40,12 @@ struct CeremonyStartCommand: MemberCommand {
         completion: .file())
     var recoveryKey: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Create the key on the server with this NAME.machine. \(KeyLevel.price)", valueName: "file"),
+        completion: .file())
+    var machine: String?
+
     @OptionGroup var accepted: AttestationOptions
 
     @Flag(help: "Create a key for a trial, in a development enclave. It cannot protect money.")
@@ -60,6 +67,7 @@ struct CeremonyStartCommand: MemberCommand {
         guard (2...members.count).contains(need) else {
             throw ValidationError("--need must be 2 to \(members.count), the number of members.")
         }
+        guard !trial || machine == nil else { throw ValidationError("Use either --trial or --machine.") }
         guard !trial || !accepted.isGiven else {
             throw ValidationError("--trial verifies nothing, so it excludes --root and --policy.")
         }
@@ -76,20 +84,14 @@ struct CeremonyStartCommand: MemberCommand {
             try await EnclaveStanding.ask(client)
         }
         try demandEmpty(standing)
-        guard let root = standing.attestationRoot else {
-            throw CommandFailure.failed("The enclave does not say who attests it.")
-        }
-        let trust = try ReleaseTrust(of: root, accepted, in: session)
+        let (trust, level) = try await trust(standing, at: address, in: session)
         try SpokenWords.remark(on: set.set.members, to: session.output)
-        try demandTrial(trust, in: session)
-        if !trust.isTrial, session.input.isTerminal {
-            try Confirmation.ask("Does each member read the same words?", isGiven: false, in: session)
-        }
+        try confirm(level, root: standing.attestationRoot, in: session)
         let request = try request(set, recovery, in: session)
         let file = try await GatewayClient.withClient(of: address, in: session) { client in
-            try await create(request, with: client, trust.vouching)
+            try await create(request, with: client, trust.vouching, on: level)
         }
-        try say(file, trust, to: session.output)
+        try say(file, to: session.output)
         return .done
     }
 }
@@ -129,13 +131,52 @@ extension CeremonyStartCommand {
             hint: "Start another enclave, or restart this one if its key can be unlocked again or was never used.")
     }
 
-    private func demandTrial(_ trust: ReleaseTrust, in session: CommandSession) throws(CommandFailure) {
-        guard trust.isTrial, !accepted.isGiven else {
-            guard !trial else {
-                throw .failed("This is not a development enclave.", hint: "Run the command without --trial.")
-            }
-            return
+    /// How to recognise the enclave, and the level that the key gets there.
+    private func trust(
+        _ standing: EnclaveStanding, at address: GatewayAddress, in session: CommandSession
+    ) async throws -> (ReleaseTrust, KeyLevel) {
+        guard let root = standing.attestationRoot else {
+            throw CommandFailure.failed("The enclave does not say who attests it.")
         }
+        guard let machine else {
+            guard !standing.place.isServer else {
+                throw CommandFailure.failed(
+                    "This enclave runs on a server. \(KeyLevel.price)",
+                    hint: "To accept that, add --machine with the file NAME.machine from its administrator.")
+            }
+            return (try ReleaseTrust(of: root, accepted, in: session), standing.place.level)
+        }
+        let server = try Machine.read(machine, in: session)
+        let noServer = CommandFailure.failed(
+            "This enclave has another level than a server.", hint: "Start renclave-enclave-server, or check --url.")
+        guard standing.place.isServer else { throw noServer }
+        guard root == server.root else {
+            throw CommandFailure.failed(
+                "This enclave runs on another machine than \(server.name.quoted).",
+                hint: "Check --url, and ask the administrator for the present NAME.machine.")
+        }
+        let trust = try ReleaseTrust(of: [server], accepted, in: session)
+        let registers = try await trust.vouching.registers(at: address, in: session)
+        guard let level = ServerLevel(pcr3: registers[3]) else { throw noServer }
+        trust.remarkUncomparedBuild(on: session.output)
+        try server.remarkWords(on: session.output)
+        return (trust, .server(level))
+    }
+
+    private func confirm(_ level: KeyLevel, root: RootFingerprint?, in session: CommandSession) throws(CommandFailure) {
+        let isPublic = root.flatMap { KnownRoot($0) } == .development
+        if isPublic, !accepted.isGiven { return try confirmTrial(in: session) }
+        guard !trial else {
+            throw .failed("This is not a development enclave.", hint: "Run the command without --trial.")
+        }
+        session.output.remark(level == .trial ? ReleaseTrust.trialNote : "Level: \(level.words).")
+        level.warnings.forEach(session.output.remark)
+        guard !isPublic, session.input.isTerminal else { return }
+        let readers = level.isServer ? "Do the administrator and each member" : "Does each member"
+        try Confirmation.ask("\(readers) read the same words?", isGiven: false, in: session)
+    }
+
+    private func confirmTrial(in session: CommandSession) throws(CommandFailure) {
         session.output.remark(
             "This is a development enclave. Anyone can forge its attestation, so its key cannot protect money.")
         guard trial || session.input.isTerminal else {
@@ -159,21 +200,27 @@ extension CeremonyStartCommand {
 
 extension CeremonyStartCommand {
     private func create(
-        _ request: GenesisBootRequest, with client: GatewayClient, _ vouching: EnclaveVouching
+        _ request: GenesisBootRequest, with client: GatewayClient, _ vouching: EnclaveVouching, on level: KeyLevel
     ) async throws -> QuorumFile {
         let genesis = try await NewGenesis(client.createKey(request.json), to: request, by: vouching)
+        let manifest = genesis.stored.manifest
+        guard manifest.level == level, manifest.machines.count <= 1 else {
+            throw CommandFailure.failed(
+                "The genesis has another level or more machines than were shown. Nothing was saved.",
+                hint: "Do not trust this gateway. Ask its operators.")
+        }
         let file = try QuorumFile(genesis.stored, [])
         try StagedFile(file.text.span, for: path, mode: 0o644).publish(replacing: false)
         return file
     }
 
-    private func say(_ file: QuorumFile, _ trust: ReleaseTrust, to output: CommandOutput) throws {
+    private func say(_ file: QuorumFile, to output: CommandOutput) throws {
         let manifest = file.newest
         let proposal = try Proposal(manifest.checked, in: path)
         guard !json else { return try output.json(proposal.json) }
         let words = proposal.words
-        let page = QuorumPage(file: file, manifest: manifest, reader: nil, isTrial: trust.isTrial, words: words)
-        try output.lines(page.lines + ["", "Created: \(path)"])
+        let page = QuorumPage(file: file, manifest: manifest, reader: nil, memory: nil, words: words)
+        try output.lines(page.lines() + ["", "Created: \(path)"])
         output.remark("Send \(path) to all members. Each of them runs: renclave approve \(path.shellWord)")
     }
 }

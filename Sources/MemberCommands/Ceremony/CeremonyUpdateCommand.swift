@@ -18,12 +18,21 @@ struct CeremonyUpdateCommand: MemberCommand {
             release of renclave first. Members then run renclave approve, and renclave unlock loads the key into an \
             enclave of the new release. An enclave of the old release keeps its key until it ends.
 
-            In a trial, the measurements come from the enclave of --url, which must be of the new build.
+            In a trial, the measurements come from the enclave of --url, which must be of the new build. So they do on \
+            a server, if this tool came without any.
+
+            The flags change the level of a key on a server. Only the members' shares bring the key to the new level.
             """
     )
 
     @Argument(help: "The quorum file.", completion: .file())
     var file: String
+
+    @Flag(inversion: .prefixedNo, help: "Keep the release, and change whether servers unlock themselves.")
+    var autoUnlock: Bool?
+
+    @Flag(help: "Move the key from servers to AWS Nitro Enclaves, for good. The role is that of the enclave of --url.")
+    var toNitro = false
 
     @OptionGroup var accepted: AttestationOptions
 
@@ -32,13 +41,16 @@ struct CeremonyUpdateCommand: MemberCommand {
 
     @OptionGroup var gateway: GatewayOptions
 
+    func validate() throws {
+        guard !toNitro || autoUnlock == nil else { throw ValidationError("--to-nitro excludes the other levels.") }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([file] + accepted.files)
         var quorum = try QuorumFile.read(file, in: session)
         // Not the newest one, which may be a proposal for other members.
         let old = quorum.present.manifest.checked
-        let trust = try ReleaseTrust(of: old, accepted, in: session)
-        let build = try await build(for: old, trust, in: session)
+        let build = try await build(after: old, in: session)
         let newest = quorum.manifests.last { $0.checked.hasMembers(of: old) }?.checked
         guard !build.isNamed(by: old), newest.map(build.isNamed) != true else {
             throw CommandFailure.failed(
@@ -49,56 +61,96 @@ struct CeremonyUpdateCommand: MemberCommand {
         let manifest = try CommandFailure.making("manifest") { () throws(QuorumError) in
             try old.successor(for: build, nonce: nonce)
         }
-        try quorum.add(ManifestEnvelope(manifest: manifest))
+        let next = try quorum.propose(manifest, in: session)
         let path = try quorum.save(to: file, in: session)
-        let change = "\(old.manifest.enclave.qosCommit.quoted) to \(manifest.enclave.qosCommit.quoted)"
-        let proposal = try Proposal(OfferedManifest(ManifestEnvelope(manifest: manifest)).checked(), in: path)
+        let change =
+            next.level == old.level
+            ? "\(old.manifest.enclave.qosCommit.quoted) to \(manifest.enclave.qosCommit.quoted)"
+            : "\(old.level.words.quoted) to \(next.level.words.quoted)"
+        let proposal = try Proposal(next, in: path)
         let added = "Added: manifest \(manifest.namespace.nonce) in \(path), for the change from \(change)"
         try json ? session.output.json(proposal.json) : session.output.lines([added, proposal.line])
+        if autoUnlock != nil { next.level.warnings.forEach(session.output.remark) }
+        if toNitro {
+            session.output.remark("The move takes back nothing: root on \(old.machines.names) could take the key.")
+        }
         session.output.remark("Send \(path) to the members. Each of them runs: renclave approve \(path.shellWord)")
         return .done
     }
 
-    /// The build of the tool's release, or in a trial that of a running enclave.
-    private func build(
-        for old: CheckedManifest, _ trust: ReleaseTrust, in session: CommandSession
-    ) async throws -> Build {
-        let policy = trust.vouching.policy
-        if let release = policy.measurements.first, let application = policy.applicationHash {
-            return Build(
-                registers: [release.pcr0, release.pcr1, release.pcr2, release.pcr3 ?? old.manifest.enclave.pcr3],
-                application: application)
+    private func build(after old: CheckedManifest, in session: CommandSession) async throws -> Build {
+        if toNitro || autoUnlock != nil { try old.requireServer() }
+        if toNitro { return try await nitroBuild(in: session) }
+        let enclave = old.manifest.enclave
+        if let autoUnlock {
+            var build = Build(enclave: enclave, application: old.manifest.pivot.hash)
+            build.enclave.pcr3 = (autoUnlock ? ServerLevel.unlocksItself : .membersUnlock).pcr3
+            return build
         }
-        guard trust.isTrial else {
-            throw CommandFailure.failed(
-                "The policy has no measurements with an application_hash.",
-                hint: "Use the renclave.policy.json that make image writes.")
-        }
-        let address = try gateway.address(in: session)
-        return try await GatewayClient.withClient(of: address, in: session) { client in
-            let standing = try await EnclaveStanding.ask(client)
-            let nonce = try AttestationNonce.fresh()
-            let document = try await trust.vouching.verify(client.attestation(nonce: nonce), nonce: nonce).document
-            let registers = (0...3).compactMap { document.registers[$0] }
-            guard let application = standing.applicationHash, registers.count == 4 else {
-                throw CommandFailure.failed("The enclave does not say what it runs.")
-            }
-            return Build(registers: registers, application: application)
-        }
+        var build = try await release(after: old, in: session)
+        // Only a flag changes the level.
+        if old.level.isServer { build.enclave.pcr3 = enclave.pcr3 }
+        return build
     }
+
+    /// The build of the tool's release, or else that of a running enclave.
+    private func release(after old: CheckedManifest, in session: CommandSession) async throws -> Build {
+        let vouching = try ReleaseTrust(of: old, accepted, in: session).vouching
+        let root = old.manifest.enclave.awsRootCertificate
+        if let release = vouching.policy.measurements.first, let application = vouching.policy.applicationHash {
+            let role = release.pcr3 ?? old.manifest.enclave.pcr3
+            return Build([release.pcr0, release.pcr1, release.pcr2, role], application, root: root)
+        }
+        guard old.level != .nitro else { throw Self.noRelease }
+        let address = try gateway.address(in: session)
+        let standing = try await GatewayClient.withClient(of: address, in: session) {
+            try await EnclaveStanding.ask($0)
+        }
+        guard let application = standing.applicationHash else {
+            throw CommandFailure.failed("The enclave does not say what it runs.")
+        }
+        return Build(try await vouching.registers(at: address, in: session), application, root: root)
+    }
+
+    /// The tool's release for Nitro, with the role that the policy names or a running enclave attests.
+    private func nitroBuild(in session: CommandSession) async throws -> Build {
+        let vouching = try ReleaseTrust(of: RootFingerprint.awsNitro, accepted, in: session).vouching
+        guard let release = vouching.policy.measurements.first, let application = vouching.policy.applicationHash else {
+            throw Self.noRelease
+        }
+        let role: [UInt8]
+        if let named = release.pcr3 {
+            role = named
+        } else {
+            role = try await vouching.registers(at: gateway.address(in: session), in: session)[3]
+        }
+        return Build([release.pcr0, release.pcr1, release.pcr2, role], application, root: KnownRoot.nitroCertificate)
+    }
+
+    private static let noRelease = CommandFailure.failed(
+        "The policy has no measurements with an application_hash.",
+        hint: "Use the renclave.policy.json that make image writes.")
 }
 
 /// What a manifest says about the program that may have the key.
 private struct Build: Sendable {
-    /// PCR0 to PCR3.
-    let registers: [[UInt8]]
+    var enclave: NitroConfig
     /// SHA-256 of the executable.
     let application: [UInt8]
 
     func isNamed(by checked: CheckedManifest) -> Bool {
-        let enclave = checked.manifest.enclave
-        return checked.manifest.pivot.hash == application
-            && [enclave.pcr0, enclave.pcr1, enclave.pcr2, enclave.pcr3] == registers
+        checked.manifest.pivot.hash == application && checked.manifest.enclave.registers == enclave.registers
+    }
+}
+
+extension Build {
+    /// A build of the tool's version, from PCR0 to PCR3.
+    fileprivate init(_ registers: [[UInt8]], _ application: [UInt8], root: [UInt8]) {
+        self.init(
+            enclave: NitroConfig(
+                pcr0: registers[0], pcr1: registers[1], pcr2: registers[2], pcr3: registers[3],
+                awsRootCertificate: root, qosCommit: "renclave \(Version.product)"),
+            application: application)
     }
 }
 
@@ -110,10 +162,6 @@ extension CheckedManifest {
         namespace.nonce = nonce
         return try Manifest(
             version: .v2, namespace: namespace, pivot: Pivot(hash: build.application, restart: .never),
-            manifestSet: old.manifestSet, shareSet: old.shareSet,
-            enclave: NitroConfig(
-                pcr0: build.registers[0], pcr1: build.registers[1], pcr2: build.registers[2],
-                pcr3: build.registers[3], awsRootCertificate: old.enclave.awsRootCertificate,
-                qosCommit: "renclave \(Version.product)"))
+            manifestSet: old.manifestSet, shareSet: old.shareSet, enclave: build.enclave)
     }
 }

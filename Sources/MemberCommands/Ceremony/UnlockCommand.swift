@@ -38,6 +38,11 @@ struct UnlockCommand: MemberCommand {
     @Option(help: ArgumentHelp("Get the key from the enclave of this gateway.", valueName: "url"))
     var from: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "In a script: the file's words, to accept a machine or level that you never approved.", valueName: "text"))
+    var words: String?
+
     @OptionGroup var accepted: AttestationOptions
 
     @OptionGroup var nonces: NonceOptions
@@ -64,6 +69,7 @@ struct UnlockCommand: MemberCommand {
             session.output.remark("Note: This file has a change of members that is not finished.")
             session.output.remark("If another member has finished it, stop here, and get their copy of the file.")
         }
+        remarkLevel(of: quorum, on: session.output)
         let rules = RulesRestoring(address: address, session: session)
         if let from = from.flatMap(GatewayAddress.init) {
             try await forward(quorum, from: from, to: address, in: session)
@@ -98,6 +104,7 @@ struct UnlockCommand: MemberCommand {
         let session = unlocking.session
         let member = try own.find(for: place.manifest.checked.shareSet, in: session)
         if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
+        if member != nil { try confirm(place, in: session) }
         let shares = try place.shares(of: member, beside: added, nonces, in: session)
         await rules.offer(under: place.manifest.checked, with: added)
         let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
@@ -117,6 +124,7 @@ struct UnlockCommand: MemberCommand {
     private func send(for place: QuorumUnlocking.Place, _ rules: RulesRestoring, _ grant: GrantAtUnlock) async throws {
         let session = rules.session
         let member = try own.read(for: place.manifest.checked.shareSet, in: session)
+        try confirm(place, in: session)
         guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { return }
         let approval = await grant.approval(by: member, setupKey: place.key)
         session.output.remark("The gateway cannot be reached. Send this line to the member who sent you the file:")
@@ -167,6 +175,38 @@ struct UnlockCommand: MemberCommand {
     }
 }
 
+// MARK: - The level
+
+extension UnlockCommand {
+    private func remarkLevel(of quorum: QuorumFile, on output: CommandOutput) {
+        let level = quorum.present.manifest.checked.level
+        guard level != .trial else { return output.remark(ReleaseTrust.trialNote) }
+        var rows = LabelledLines()
+        rows.addLevel(level)
+        rows.addFormerMachines(in: quorum.confirmed.map(\.checked))
+        rows.lines.forEach(output.remark)
+    }
+
+    /// Asks about what this member never approved. Every listed machine counts, because peers pass the key on.
+    private func confirm(_ place: QuorumUnlocking.Place, in session: CommandSession) throws(CommandFailure) {
+        let manifest = place.manifest.checked
+        let levels = try nonces.memory(after: place.quorum, in: session).levels(of: manifest, in: session)
+        guard !levels.accepts(manifest) else { return }
+        let new = levels.newMachines(in: manifest)
+        let finding =
+            new.isEmpty
+            ? "You never approved this level: \(manifest.level.words)."
+            : "You never approved the machine\(new.count == 1 ? "" : "s") \(new.names)."
+        guard words != nil || session.input.isTerminal else {
+            throw .failed(finding, hint: "Run the command at a terminal, or add --words with those of the file.")
+        }
+        let spoken = try SpokenWords(of: manifest)
+        let page = QuorumPage(file: place.quorum, manifest: place.manifest, reader: nil, memory: levels, words: spoken)
+        for line in try ["", finding] + page.lines() { session.output.remark(line) }
+        try spoken.confirm(agreed: words, withMachines: !new.isEmpty, in: session)
+    }
+}
+
 // MARK: - From another enclave
 
 extension UnlockCommand {
@@ -190,16 +230,21 @@ extension UnlockCommand {
         let report = try await GatewayClient.withClients(of: [giver, taker], in: session) { clients in
             if !nonces.rollback { try await tellMembers(of: quorum, giver: clients[0], taker: clients[1], in: session) }
             let standing = try await EnclaveStanding.ask(clients[1])
-            let manifest = try quorum.manifest(for: standing, allowingFormerMembers: nonces.rollback)
+            var manifest = try quorum.manifest(for: standing, allowingFormerMembers: nonces.rollback)
+            // A server with the key attests its old list of machines until it restarts.
+            if standing.key != nil, standing.place.isServer { manifest = quorum.present.manifest }
             try quorum.demandConfirmed(manifest)
+            if !nonces.rollback { try quorum.requirePresentPlace(manifest.checked) }
             try nonces.requirePresentMembers(manifest.checked, in: session)
             let source = try await ForwardingSource.ask(
                 clients[0], later: OfferedManifest(manifest.envelope),
                 succession: quorum.shares(for: manifest.checked)?.commitments,
                 expecting: Hex.encode(quorum.genesis.manifest.quorumKey.fingerprint))
             var steps = ForwardingReport(of: taker, output: session.output, json: true)
-            _ = try await KeyForwarding(source: source, vouching: trust.anyBuild())
-                .forward(from: clients[0], to: clients[1], telling: &steps)
+            _ = try await KeyForwarding(
+                source: source, vouching: trust.anyBuild(), confirmed: quorum.confirmed.map(\.checked)
+            )
+            .forward(from: clients[0], to: clients[1], telling: &steps)
             return try await EnclaveKeyReport.ask(clients[1])
         }
         var saved = quorum

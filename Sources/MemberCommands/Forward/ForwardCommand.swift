@@ -16,7 +16,7 @@ struct ForwardCommand: MemberCommand {
             own key with a nonce from the source, lets the source verify the document and seal the quorum key to that \
             key, passes the result to the target, and compares the fingerprint and the key check. It prints a line for \
             each check. The quorum key never leaves the enclaves unencrypted. With --root or --policy, the \
-            command also verifies the documents itself.
+            command also verifies the documents itself. For servers, the quorum file in --manifest is enough.
 
             You can interrupt the command and run it again at any time: it skips targets that already hold the key. If \
             one target fails, the others still get the key.
@@ -66,13 +66,23 @@ struct ForwardCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([manifest] + accepted.files)
         let fingerprint = try expected.fingerprint(in: session)
-        let vouching = try accepted.vouching(in: session)
         let later = try manifest.map { (name) throws(CommandFailure) in try OfferedManifest.read(name, in: session) }
+        let vouching = try vouching(under: later, in: session)
         let addresses = ([from] + to).compactMap(GatewayAddress.init)
         let areDone = try await GatewayClient.withClients(of: addresses, in: session) { clients in
             try await forward(clients, later: later, expecting: fingerprint, vouching, in: session)
         }
         return areDone ? .done : .failed
+    }
+
+    /// A manifest for servers names its own roots.
+    private func vouching(
+        under later: OfferedManifest?, in session: CommandSession
+    ) throws(CommandFailure) -> EnclaveVouching? {
+        guard let machines = later?.manifest.enclave.machines, !machines.isEmpty else {
+            return try accepted.vouching(in: session)
+        }
+        return try ReleaseTrust(of: machines, accepted, in: session).vouchingForCallers(accepted)
     }
 
     /// - Parameter clients: the source's first.
@@ -86,7 +96,7 @@ struct ForwardCommand: MemberCommand {
         guard let giver = clients.first else { return false }
         let source = try await ForwardingSource.ask(giver, later: later, expecting: fingerprint)
         try tell(source, of: giver, isExpected: fingerprint != nil, to: session.output)
-        let forwarding = KeyForwarding(source: source, vouching: vouching)
+        let forwarding = KeyForwarding(source: source, vouching: vouching, confirmed: later?.confirmed ?? [])
         var reports: [ForwardingReport] = []
         for taker in clients.dropFirst() {
             var report = ForwardingReport(of: taker.address, output: session.output, json: json)

@@ -69,6 +69,7 @@ struct ManifestApproveCommand: MemberCommand {
         let approval = try OwnKey(alias: member.alias, pair: pair).approval(of: checked)
         // First the record, then the output: an approval that cannot be recorded is not given.
         try memory.remember(checked, proposedAfter: offered.proposedAfter, in: session)
+        try memory.levels(of: checked, in: session).rememberApproval(of: checked, in: session)
         try write(approval, of: checked, to: session.output)
         return .done
     }

@@ -54,9 +54,16 @@ struct ManifestPage {
         }
         let role = enclave.pcr3.isAllZero ? "  all zero: not bound to a role" : ""
         rows.add("PCR3", Self.register(enclave.pcr3) + role)
-        let root = enclave.awsRootCertificate
-        rows.add("Root", "SHA-256 \(Hex.encode(SHA256.digest(root)))")
-        rows.addBelow(KnownRoot(root)?.meaning ?? "NOT KNOWN to this tool")
+        if enclave.machines.isEmpty {
+            let root = enclave.awsRootCertificate
+            rows.add("Root", "SHA-256 \(Hex.encode(SHA256.digest(root)))")
+            rows.addBelow(KnownRoot(root)?.meaning ?? "NOT KNOWN to this tool")
+        } else {
+            rows.addLevel(KeyLevel(enclave))
+            rows.add(
+                "Machines",
+                all: enclave.machines.map { "\($0.name.quoted) SHA-256 \(Hex.encode(SHA256.digest($0.certificate)))" })
+        }
         rows.add("Commit", enclave.qosCommit.isEmpty ? "none" : enclave.qosCommit.quoted)
     }
 

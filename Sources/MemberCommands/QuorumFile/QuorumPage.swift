@@ -38,23 +38,27 @@ struct QuorumPage {
     let manifest: ApprovedManifest
     /// The member who reads the page.
     let reader: String?
-    let isTrial: Bool
+    /// What the reader has accepted before.
+    let memory: LevelMemory?
     let words: SpokenWords
 
     /// The lines, without line ends.
-    var lines: [String] {
+    func lines() throws(CommandFailure) -> [String] {
         var rows = LabelledLines()
         let checked = manifest.checked
         rows.add("Quorum", checked.manifest.namespace.name.quoted)
-        if isTrial {
-            rows.addBelow("TRIAL: anyone can forge this enclave's attestation. Do not protect money with it.")
+        if checked.level == .trial {
+            let isPublic = KnownRoot(checked.manifest.enclave.awsRootCertificate) == .development
+            let forger = isPublic ? "anyone" : "anyone with the root's key"
+            rows.addBelow("TRIAL: \(forger) can forge this enclave's attestation. Do not protect money with it.")
         }
+        try rows.addPlace(file.history(through: checked), against: memory)
         addMembers(to: &rows)
         addChange(to: &rows)
         rows.add("Recovery key", recoveryKey)
         rows.add(
             "Release", "\(checked.manifest.enclave.qosCommit.quoted), manifest \(checked.manifest.namespace.nonce)")
-        rows.add("Role", role)
+        if !checked.level.isServer { rows.add("Role", role) }
         if !manifest.approvals.isEmpty {
             rows.add("Approved by", manifest.approvals.map(\.member.alias.quoted).joined(separator: ", "))
         }
@@ -82,12 +86,12 @@ struct QuorumPage {
     }
 
     private func addChange(to rows: inout LabelledLines) {
-        guard let before = file.pendingChange.flatMap({ file.manifest(withHash: $0.change.before) })?.checked else {
-            return
-        }
-        let lines = MemberDifference(from: before, to: manifest.checked).lines
-        rows.add("Changes", lines.first ?? "none")
-        for line in lines.dropFirst() { rows.addBelow(line) }
+        guard let before = file.manifest(before: manifest.checked) else { return }
+        let lines =
+            MemberDifference(from: before, to: manifest.checked).lines
+            + ManifestDifference(old: before, new: manifest.checked).lines
+        rows.add("Changes", all: lines.isEmpty ? ["none"] : lines)
+        guard file.pendingChange != nil else { return }
         rows.addBelow(
             "Any \(before.shareSet.threshold) of the old keys can restore the quorum key until they are destroyed")
     }

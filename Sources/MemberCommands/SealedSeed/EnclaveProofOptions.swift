@@ -51,6 +51,9 @@ struct EnclaveProofOptions: ParsableArguments {
     private func vouching(
         for own: CheckedManifest, in session: CommandSession
     ) throws(CommandFailure) -> EnclaveVouching {
+        if own.level.isServer, manifest != "-" {
+            return try ReleaseTrust(of: own, accepted, in: session).vouchingForCallers(accepted)
+        }
         if !accepted.isGiven, manifest != "-", let trust = try? ReleaseTrust(of: own, accepted, in: session) {
             return trust.vouching
         }

@@ -104,15 +104,25 @@ struct ShareSealCommand: MemberCommand {
         try nonces.demandDirectory(in: session)
         if asksGateway { _ = try gateway.address(in: session) }
         try checkRoom()
-        let vouching =
+        var vouching =
             insecureDevelopment
             ? nil : EnclaveVouching(policy: try accepted.read(in: session), clock: session.clock)
         let checked = try OfferedManifest.read(manifest, in: session).checked()
         var memory = try nonces.check(checked, in: session)
+        let levels = try memory.levels(of: checked, in: session)
+        if checked.level.isServer {
+            guard levels.accepts(checked) else {
+                throw CommandFailure.failed(
+                    "You never approved the level and all machines of this manifest.",
+                    hint: "First run renclave approve, or renclave manifest approve.")
+            }
+            if !insecureDevelopment { vouching = try ReleaseTrust(of: checked, accepted, in: session).vouching }
+        }
         let enclave = try await enclave(under: checked, by: vouching, in: session)
         let pair = try member.read(for: checked.shareSet, "share set", in: session)
         let sealing = try seal(with: pair, checked, enclave, in: session)
         try memory.remember(checked, in: session)
+        try levels.rememberShare(under: checked, in: session)
         try give(sealing, to: session.output)
         say(checked, enclave, to: session.output)
         return .done

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Client
+import Contract
 import TextFormats
 
 /// The status of several gateways for a person: one line for each.
@@ -68,6 +69,7 @@ struct FleetTable {
     }
 
     private func mark(of member: FleetStatus.Member) -> String {
+        guard member.status?.placeDifference == nil else { return "NOT APPROVED" }
         guard member.status?.memberDifference == nil else { return "OTHER MEMBERS" }
         return switch member.hasSameKey {
         case true: ""
@@ -92,10 +94,11 @@ struct FleetTable {
     /// The lines below the table: why a gateway gave no answer, or is not ready.
     private var remarks: [String] {
         fleet.members.flatMap { member -> [String] in
-            if let failure = member.failure ?? member.status?.memberDifference {
+            if let failure = member.failure ?? member.status?.difference {
                 return ["\(member.address.text): \(failure.sentence)"]
             }
-            return (member.status?.readiness.shortcomings ?? []).map { "\(member.address.text): \($0)" }
+            let problem = [member.status?.enclave?.machine?.problem].compactMap(\.self)
+            return ((member.status?.readiness.shortcomings ?? []) + problem).map { "\(member.address.text): \($0)" }
         }
     }
 }

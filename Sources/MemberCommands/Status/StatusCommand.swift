@@ -15,7 +15,7 @@ struct StatusCommand: MemberCommand {
             One gateway is shown as a page, several as a table. The table marks enclaves whose quorum key differs from \
             the expected key or, without one, from the first enclave's key.
 
-            With your quorum file, it also marks enclaves that have other members.
+            With your quorum file, it also marks enclaves that have other members, another level or an unlisted machine.
             The exit status is 0 if every gateway is ready and no enclave is marked, and 1 if not.
             """
     )
@@ -71,9 +71,9 @@ struct StatusCommand: MemberCommand {
     }
 
     /// The environment may name a file that a ceremony has yet to create.
-    private func manifest(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
-        guard own.quorum != nil || own.path(in: session).map(MemberFiles.exists) == true else { return nil }
-        return try own.manifest(in: session)
+    private func manifests(in session: CommandSession) throws(CommandFailure) -> [CheckedManifest] {
+        guard own.quorum != nil || own.path(in: session).map(MemberFiles.exists) == true else { return [] }
+        return try own.manifests(in: session)
     }
 
     private func show(
@@ -81,15 +81,15 @@ struct StatusCommand: MemberCommand {
         _ expectation: FleetKey.Expectation,
         in session: CommandSession
     ) async throws -> CommandStatus {
-        let manifest = try manifest(in: session)
-        let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: manifest, in: session)
-        if let key = manifest?.quorumKey {
+        let history = try manifests(in: session)
+        let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: history, in: session)
+        if let key = history.last?.quorumKey {
             try RulesMemory(quorumKey: key.fingerprint, in: session)
                 .rememberFreeze(among: fleet.members.flatMap { $0.status?.runs ?? [] }, in: session)
         }
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {
-            try show(member, expectation, to: session.output)
+            try show(member, expectation, history, to: session.output)
         } else if json {
             for member in fleet.members { try session.output.json(member.json(isFleet: true)) }
         } else {
@@ -103,14 +103,16 @@ struct StatusCommand: MemberCommand {
     private func show(
         _ member: FleetStatus.Member,
         _ expectation: FleetKey.Expectation,
+        _ history: [CheckedManifest],
         to output: CommandOutput
     ) throws {
         if json {
             try output.json(member.json(isFleet: expectation != .any))
         } else if let status = member.status {
-            try output.lines(StatusPage(status, expecting: expectation, hasSameKey: member.hasSameKey).lines)
+            try output.lines(
+                StatusPage(status, expecting: expectation, hasSameKey: member.hasSameKey, history: history).lines)
         }
-        if let failure = member.failure ?? member.status?.memberDifference { output.failure(failure) }
+        if let failure = member.failure ?? member.status?.difference { output.failure(failure) }
     }
 }
 

@@ -2,18 +2,27 @@
 // Copyright (c) the renclave authors
 
 import Client
+import Contract
 import Protocol
+import Quorum
+import TextFormats
 
 /// The status of one gateway for a person.
 struct StatusPage {
     private let status: GatewayStatus
     /// Whether the expected key is held; nil if none is expected.
     private let keyVerdict: String?
+    private let history: [CheckedManifest]
 
     /// - Parameters:
     ///   - expectation: which key the enclave must hold.
     ///   - hasSameKey: whether it does; nil if it holds none.
-    init(_ status: GatewayStatus, expecting expectation: FleetKey.Expectation = .any, hasSameKey: Bool? = nil) {
+    ///   - history: the user's own manifests, the oldest first.
+    init(
+        _ status: GatewayStatus, expecting expectation: FleetKey.Expectation = .any, hasSameKey: Bool? = nil,
+        history: [CheckedManifest] = []
+    ) {
+        self.history = history
         self.status = status
         guard expectation != .any else {
             keyVerdict = nil
@@ -54,10 +63,21 @@ struct StatusPage {
         if let next = Self.next(enclave) { rows.add("Next", next) }
         if let rules = enclave.rules { rows.add("Rules", rules) }
         for row in status.runs.budgetRows where row.label != "Frozen" { rows.add(row.label, row.text) }
+        addPlace(of: enclave, to: &rows)
         rows.add("Mode", enclave.mode)
         rows.add("Attestation", enclave.attestation + Self.meaning(of: enclave.attestation))
         rows.add("Sandbox", enclave.sandbox)
         return rows.lines
+    }
+
+    private func addPlace(of enclave: EnclaveReport, to rows: inout LabelledLines) {
+        if enclave.place.isServer {
+            let proven = status.machine
+            rows.addLevel(enclave.place.level)
+            rows.add("Machine", proven.map { "\($0.machine.name.quoted), verified" } ?? "not verified by a quorum file")
+            if let problem = (proven?.status ?? enclave.machine)?.problem { rows.add("Stored state", problem) }
+        }
+        rows.addFormerMachines(in: history)
     }
 
     /// What brings the enclave to its key and its rules; nil if it has both.

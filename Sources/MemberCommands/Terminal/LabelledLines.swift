@@ -15,6 +15,11 @@ struct LabelledLines {
         rows.append((label, value))
     }
 
+    /// Adds a line for each value. Only the first has the label.
+    mutating func add(_ label: String, all values: [String]) {
+        for (index, value) in values.enumerated() { add(index == 0 ? label : "", value) }
+    }
+
     /// Adds an empty line.
     mutating func addGap() {
         rows.append(("", ""))

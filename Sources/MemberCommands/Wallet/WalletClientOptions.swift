@@ -52,7 +52,7 @@ struct WalletClientOptions: ParsableArguments {
         let manifests = try own.manifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
         let release = try ReleaseTrust(of: manifest, accepted, in: session).remarked(on: session.output)
-        return EnclaveTrust(release.vouching, manifest: manifest, confirmed: manifests)
+        return EnclaveTrust(release.vouchingForCallers(accepted), manifest: manifest, confirmed: manifests)
     }
 }
 

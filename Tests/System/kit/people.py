@@ -50,8 +50,7 @@ class Company:
     def __init__(self, folder, stack, size=1):
         self.folder, self._stack = folder, stack
         self.people = self.alice, self.bob, self.carol = [Person(name, folder) for name in ("alice", "bob", "carol")]
-        self.instances = [Instance(f"i{n}", folder, find_executables(), {
-            "ENCLAVE_REHEARSE_PRODUCTION": "true", "AUDIT_FILE": str(folder / f"i{n}.jsonl")}) for n in range(size)]
+        self.instances = [self._instance(f"i{n}") for n in range(size)]
         self.first = stack.enter_context(self.instances[0].running())
         if not self.alice.file.exists():
             self._found()
@@ -59,13 +58,23 @@ class Company:
         self.quorum_key, self.version = information(self.first)["quorum_key_fingerprint"], 0
         self.caller = json.loads((self.alice.home / "caller.json").read_text())
 
+    def _instance(self, name):
+        return Instance(name, self.folder, find_executables(), {
+            "ENCLAVE_REHEARSE_PRODUCTION": "true", "AUDIT_FILE": str(self.folder / f"{name}.jsonl")})
+
+    def _start_ceremony(self, *options):
+        """Return the words."""
+        return json.loads(self.alice.run(self.first, "ceremony", "start", "treasury", "--need", 2, *options, "--json",
+                                         "alice.pub", "bob.pub", "carol.pub").stdout)["words"]
+
+    def _create_key(self):
+        self.approve(self._start_ceremony("--trial"), self.alice, self.bob)
+        self.bob.send(FILE, *self.people)
+
     def _found(self):
         for person in self.people:
             person.send(f"{person.name}.pub", self.alice)
-        started = json.loads(self.alice.run(self.first, "ceremony", "start", "treasury", "--need", 2, "--trial",
-                                            "--json", "alice.pub", "bob.pub", "carol.pub").stdout)
-        self.approve(started["words"], self.alice, self.bob)
-        self.bob.send(FILE, *self.people)
+        self._create_key()
         (self.alice.home / "caller.json").write_text(self.alice.run(None, "caller", "create", "payouts").stdout)
 
     def form_fleet(self):
@@ -82,8 +91,7 @@ class Company:
 
     def start(self, name, program=None):
         """Start one more instance, without the key and without PEERS."""
-        instance = Instance(name, self.folder, find_executables(), {
-            "ENCLAVE_REHEARSE_PRODUCTION": "true", "AUDIT_FILE": str(self.folder / f"{name}.jsonl")})
+        instance = self._instance(name)
         if program:
             instance.commands["enclave"] = [program]
         return self._stack.enter_context(instance.running())

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+package import Quorum
+
+/// Whom a quorum key must trust. A manifest says it with its roots and PCR3.
+package enum KeyLevel: Equatable, Sendable {
+    /// Under the development root, a private root, or anything else that is neither of the others.
+    case trial
+    case server(ServerLevel)
+    case nitro
+
+    /// What the server level costs.
+    package static let price = "Root on any approved machine can take the key alone."
+
+    package init(_ enclave: NitroConfig) {
+        if let level = enclave.serverLevel {
+            self = enclave.machines.isEmpty ? .trial : .server(level)
+        } else {
+            self = KnownRoot(enclave.awsRootCertificate) == .nitro ? .nitro : .trial
+        }
+    }
+
+    init?(name: String) {
+        let all: [KeyLevel] = [.trial, .nitro] + ServerLevel.allCases.map(KeyLevel.server)
+        guard let level = all.first(where: { $0.name == name }) else { return nil }
+        self = level
+    }
+
+    /// For a script, and for the record of levels.
+    package var name: String {
+        switch self {
+        case .trial: "trial"
+        case .server(.membersUnlock): "server"
+        case .server(.unlocksItself): "server_auto_unlock"
+        case .nitro: "nitro"
+        }
+    }
+
+    /// For a person.
+    package var words: String {
+        switch self {
+        case .trial: "trial"
+        case .server(.membersUnlock): "server, members unlock"
+        case .server(.unlocksItself): "server, unlocks itself"
+        case .nitro: "AWS Nitro Enclaves"
+        }
+    }
+
+    /// Whether it is either kind of server.
+    package var isServer: Bool {
+        if case .server = self { true } else { false }
+    }
+
+    /// What people must know before they choose a server.
+    package var warnings: [String] {
+        switch self {
+        case .trial, .nitro: []
+        case .server(.membersUnlock): [Self.price]
+        case .server(.unlocksItself): [Self.price, "So can a thief of the machine or, without a TPM, of its disk."]
+        }
+    }
+}
+
+/// Where a manifest lets the key be.
+struct KeyPlace: Equatable, Sendable {
+    let level: KeyLevel
+    let roots: [RootFingerprint]
+
+    private var hasPublicRoot: Bool { roots.contains { KnownRoot($0) == .development } }
+
+    private var words: String {
+        guard level == .trial else { return level.isServer ? "a server" : level.words }
+        return "a trial under \(hasPublicRoot ? "the public" : "a private") root"
+    }
+
+    /// Members can change a server's machines and how it unlocks, and move from a server to Nitro.
+    func mayMove(to next: KeyPlace) -> Bool {
+        switch (level, next.level) {
+        case (.server, .server), (.server, .nitro), (.nitro, .nitro): true
+        case (.trial, .trial): hasPublicRoot || !next.hasPublicRoot
+        case (.trial, _), (.server, .trial), (.nitro, _): false
+        }
+    }
+
+    /// Refuses every other move.
+    func requireMove(to next: KeyPlace) throws(CommandFailure) {
+        guard mayMove(to: next) else {
+            throw .failed(
+                "This manifest moves the key from \(words) to \(next.words). A key's level cannot change that way.",
+                hint: "Give it no approval and no share. For another level, create a new key with renclave ceremony "
+                    + "start, and move the money.")
+        }
+    }
+}
+
+extension CheckedManifest {
+    /// Whom the key must trust under this manifest.
+    package var level: KeyLevel { KeyLevel(manifest.enclave) }
+
+    var place: KeyPlace {
+        KeyPlace(level: level, roots: manifest.enclave.roots.map { RootFingerprint(ofCertificate: $0) })
+    }
+
+    /// Whether both have the same level, and the same machines or root.
+    package func hasPlace(of other: CheckedManifest) -> Bool { place == other.place }
+}

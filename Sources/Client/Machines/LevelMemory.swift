@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+package import Quorum
+import TextFormats
+
+/// The levels and machines that this member has accepted for a quorum key. Unlike a quorum file, no one else writes it.
+///
+/// `levels-FINGERPRINT.json` has an entry for the manifest of the member's last share, and one for each later approval.
+package struct LevelMemory: Sendable {
+    fileprivate struct Entry {
+        let nonce: UInt32
+        let place: KeyPlace
+    }
+
+    private static let mark = "renclave_levels"
+    private static let version = 1
+
+    private let directory: String
+    private let path: String
+    /// The lowest nonce first.
+    private let entries: [Entry]
+
+    /// - Throws: ``CommandFailure`` for a damaged file, which is never treated as empty.
+    init(of quorumKey: QuorumPublicKey, directory: String, in session: CommandSession) throws(CommandFailure) {
+        self.directory = directory
+        path = Directory.path(of: "levels-\(Hex.encode(quorumKey.fingerprint)).json", in: directory)
+        entries = try Self.read(path, in: session)
+    }
+
+    private static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> [Entry] {
+        guard MemberFiles.exists(path) else { return [] }
+        let bytes = try MemberFiles.read(path, "record of levels", in: session)
+        guard let json = try? JSONValue(parsing: bytes), json.member(mark) == .number(version),
+            let entries = try? json.required("manifests").elements().map({ try Entry($0) })
+        else {
+            throw .failed(
+                "The record of levels \(path.quoted) is damaged, or from a later version of renclave.",
+                hint: "Restore it. If you move it away instead, you must confirm the key's machines again.")
+        }
+        return entries
+    }
+
+    /// What a manifest follows. One that is older than all entries is compared with the first.
+    private func place(before manifest: CheckedManifest) -> KeyPlace? {
+        (entries.last { $0.nonce <= manifest.nonce } ?? entries.first)?.place
+    }
+
+    /// Refuses a level that the key cannot get.
+    func check(_ manifest: CheckedManifest) throws(CommandFailure) {
+        try place(before: manifest)?.requireMove(to: manifest.place)
+    }
+
+    /// The machines of a manifest that this member has not accepted.
+    package func newMachines(in manifest: CheckedManifest) -> [Machine] {
+        let known = place(before: manifest)?.roots ?? []
+        return manifest.machines.filter { !known.contains($0.root) }
+    }
+
+    /// The level that this member has accepted, if a manifest has another.
+    package func otherLevel(than manifest: CheckedManifest) -> KeyLevel? {
+        place(before: manifest).flatMap { $0.level == manifest.level ? nil : $0.level }
+    }
+
+    /// Whether a manifest has neither a machine nor a level that is new to this member.
+    package func accepts(_ manifest: CheckedManifest) -> Bool {
+        newMachines(in: manifest).isEmpty && otherLevel(than: manifest) == nil
+    }
+
+    /// Records an approval.
+    package func rememberApproval(of manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+        try change(in: session) { $0.filter { $0.nonce != manifest.nonce } + [Entry(of: manifest)] }
+    }
+
+    /// Records a share. The key is then on this level, and no earlier manifest leads back.
+    package func rememberShare(under manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+        try change(in: session) { $0.filter { $0.nonce > manifest.nonce } + [Entry(of: manifest)] }
+    }
+
+    /// Forgets the approvals of proposals that were dropped.
+    func forget(after present: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+        try change(in: session) { $0.filter { $0.nonce <= present.nonce } }
+    }
+
+    private func change(in session: CommandSession, _ next: ([Entry]) -> [Entry]) throws(CommandFailure) {
+        try Directory.make(directory)
+        let lock = try FileLock(Directory.path(of: NonceMemory.lockName, in: directory))
+        defer { lock.release() }
+        let entries = next(try Self.read(path, in: session)).sorted { $0.nonce < $1.nonce }
+        let json = JSONValue.fields([Self.mark: .number(Self.version), "manifests": .array(entries.map(\.json))])
+        try StagedFile((json.compact() + [UInt8(ascii: "\n")]).span, for: path, mode: 0o600).publish(replacing: true)
+    }
+}
+
+extension LevelMemory.Entry {
+    fileprivate init(of manifest: CheckedManifest) {
+        self.init(nonce: manifest.nonce, place: manifest.place)
+    }
+
+    fileprivate init(_ json: JSONValue) throws {
+        guard let level = KeyLevel(name: try json.required("level").text()) else { throw QuorumError.malformedJSON }
+        let roots = try json.required("roots").elements().compactMap {
+            RootFingerprint(bytes: try $0.hexBytes(count: 32))
+        }
+        self.init(
+            nonce: UInt32(clamping: try json.required("nonce").unsigned(max: UInt64(UInt32.max))),
+            place: KeyPlace(level: level, roots: roots))
+    }
+
+    fileprivate var json: JSONValue {
+        .fields([
+            "nonce": .number(nonce), "level": .string(place.level.name),
+            "roots": .array(place.roots.map { .hex($0.bytes) }),
+        ])
+    }
+}

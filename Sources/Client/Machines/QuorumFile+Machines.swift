@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Quorum
+import TextFormats
+
+extension QuorumFile {
+    /// The machines that the members have removed, or left for Nitro.
+    package var formerMachines: [Machine] { confirmed.map(\.checked).formerMachines }
+
+    /// The confirmed manifests that lead to one, the oldest first, and then that one.
+    package func history(through manifest: CheckedManifest) -> [CheckedManifest] {
+        let earlier = confirmed.map(\.checked).prefix { $0.hash != manifest.hash && $0.nonce <= manifest.nonce }
+        return Array(earlier) + [manifest]
+    }
+
+    /// The confirmed manifest that one follows; nil for that of the genesis.
+    package func manifest(before manifest: CheckedManifest) -> CheckedManifest? {
+        history(through: manifest).dropLast().last
+    }
+
+    /// Refuses a manifest with a level that the key cannot get, or with machines that people cannot tell apart.
+    package func requireLevel(of manifest: CheckedManifest) throws(CommandFailure) {
+        try (self.manifest(before: manifest) ?? genesis.manifest).place.requireMove(to: manifest.place)
+        let names = manifest.machines.map(\.name)
+        if let name = names.first(where: { name in names.count { $0 == name } > 1 }) {
+            throw .failed(
+                "Two machines would have the name \(name.quoted).",
+                hint: "To replace a machine, give renclave ceremony machines both --add and --remove \(name.shellWord)")
+        }
+    }
+
+    /// Refuses a server's manifest from before a change of machines or of the level. Under it, a removed machine could
+    /// get the key.
+    package func requirePresentPlace(_ manifest: CheckedManifest) throws(CommandFailure) {
+        guard manifest.level.isServer, !manifest.hasPlace(of: present.manifest.checked) else { return }
+        throw .failed(
+            "Manifest \(manifest.nonce) is from before the last change of machines or of the level.",
+            hint: "Restart the enclave with the release of manifest \(present.manifest.checked.nonce), and run the "
+                + "command again.")
+    }
+}
+
+extension [CheckedManifest] {
+    /// The machines of earlier manifests that the last one does not list.
+    package var formerMachines: [Machine] {
+        reduce(into: [Machine]()) { $0 += $1.machines.except($0) }.except(last?.machines ?? [])
+    }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+package import Contract
+import Protocol
+package import Quorum
+import TextFormats
+
+/// Where an enclave runs, as its gateway reports it. It serves to explain a refusal, and proves nothing.
+package struct ReportedPlace: Sendable {
+    package let isServer: Bool
+    /// On a server: what it stores.
+    package let machine: MachineStatus?
+    let root: RootFingerprint?
+
+    /// Reads the response of `GET /enclave/info`.
+    init(_ body: JSONBody) throws(RequestError) {
+        let keys = EnclaveInformation.keys
+        isServer = try body[keys.attestation.reading(Text().optional)] == EnclaveInfo.AttestationKind.server.rawValue
+        machine = try body[keys.machine].flatMap { try? MachineStatus($0) }
+        root = try body[keys.root.optional].flatMap { RootFingerprint(bytes: $0) }
+    }
+
+    package var level: KeyLevel {
+        guard isServer else { return root == .awsNitro ? .nitro : .trial }
+        return .server(machine?.autoUnlock == true ? .unlocksItself : .membersUnlock)
+    }
+
+    /// Why the key of a manifest does not belong here; nil if it does, or if neither is a server.
+    package func difference(from own: CheckedManifest, former: [Machine]) -> CommandFailure? {
+        guard isServer || own.level.isServer else { return nil }
+        let otherLevel = "This enclave has another level (\(level.words)) than the key (\(own.level.words))."
+        guard isServer, own.level.isServer else {
+            return .failed(
+                otherLevel,
+                hint: level == .nitro
+                    ? "To move the key there: renclave ceremony update FILE.quorum --to-nitro"
+                    : "Is --url the right gateway? Another level needs a new key: renclave ceremony start")
+        }
+        if let removed = former.first(where: { $0.root == root }) {
+            return .failed(
+                "The members have removed this machine, \(removed.name.quoted).",
+                hint: "Use the gateway of \(own.machines.names). On the removed one: sudo renclave server forget")
+        }
+        guard own.machines.contains(where: { $0.root == root }) else { return .unlistedMachine(beside: own.machines) }
+        guard let machine, level != own.level else { return nil }
+        return .failed(
+            otherLevel,
+            hint: "Set AUTO_UNLOCK=\(!machine.autoUnlock) there, and restart the enclave. Or let the members approve: "
+                + "renclave ceremony update FILE.quorum --\(machine.autoUnlock ? "" : "no-")auto-unlock")
+    }
+}
+
+extension CommandFailure {
+    /// An enclave on none of the machines of a quorum file.
+    static func unlistedMachine(beside listed: [Machine]) -> Self {
+        .failed(
+            "This enclave runs on none of the machines that your quorum file lists: \(listed.names).",
+            hint: "If the members have added it, get their new file. To add it: renclave ceremony machines "
+                + "FILE.quorum --add NAME.machine")
+    }
+}

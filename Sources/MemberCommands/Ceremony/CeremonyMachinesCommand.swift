@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Quorum
+import TextFormats
+
+/// `renclave ceremony machines`
+struct CeremonyMachinesCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "machines",
+        abstract: "Change or list the servers that may have a quorum key.",
+        discussion: """
+            With --add or --remove, the command adds the change to the file, and the members run renclave approve. No \
+            enclave needs to run. \(KeyLevel.price)
+
+            Without them, it gives the approved list to the gateway's machine and its peers, and shows what each has \
+            signed. The exit status is then 1 while a machine has not signed, or a removal is not complete.
+            """
+    )
+
+    @Argument(help: "The quorum file.", completion: .file())
+    var file: String
+
+    @Option(
+        parsing: .upToNextOption,
+        help: ArgumentHelp("The files NAME.machine of new machines, from renclave server init.", valueName: "file"),
+        completion: .file())
+    var add: [String] = []
+
+    @Option(parsing: .upToNextOption, help: ArgumentHelp("The names of machines to remove.", valueName: "name"))
+    var remove: [String] = []
+
+    @Flag(help: ArgumentHelp(Proposal.jsonHelp + " For the list: level, manifest_hash, machines, removal."))
+    var json = false
+
+    @OptionGroup var gateway: GatewayOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        var quorum = try QuorumFile.read(file, in: session)
+        let present = quorum.presentManifest(in: session).checked
+        try present.requireServer()
+        guard !add.isEmpty || !remove.isEmpty else { return try await list(quorum, in: session) }
+        let machines = try machines(after: present.machines, in: session)
+        var manifest = present.manifest
+        manifest.namespace.nonce = try quorum.nextNonce()
+        manifest.enclave.awsRootCertificate = machines.flatMap(\.certificate)
+        let next = try quorum.propose(manifest, in: session)
+        let path = try quorum.save(to: file, in: session)
+        try say(present, next, path, to: session.output)
+        return .done
+    }
+
+    private func machines(after listed: [Machine], in session: CommandSession) throws(CommandFailure) -> [Machine] {
+        for name in remove where !listed.contains(where: { $0.name == name }) {
+            throw .failed("There is no machine \(name.quoted) in this file.", hint: "It lists \(listed.names).")
+        }
+        let added = try add.map { (path) throws(CommandFailure) in try Machine.read(path, in: session) }
+        for machine in added where listed.contains(machine) {
+            throw .failed("The file already lists the machine \(machine.name.quoted). Nothing was changed.")
+        }
+        let machines = listed.filter { !remove.contains($0.name) } + added
+        guard !machines.isEmpty else {
+            throw .failed("No machine would be left.", hint: "Name its successor with --add, in the same command.")
+        }
+        return machines
+    }
+
+    private func say(_ old: CheckedManifest, _ next: CheckedManifest, _ path: String, to output: CommandOutput) throws {
+        let proposal = try Proposal(next, in: path)
+        let lines = ManifestDifference(old: old, new: next).lines + ["Added to \(path)", proposal.line]
+        try json ? output.json(proposal.json) : output.lines(lines)
+        for machine in next.machines.except(old.machines) { try machine.remarkWords(on: output) }
+        if !add.isEmpty { next.level.warnings.forEach(output.remark) }
+        if !remove.isEmpty { output.remark(MachinesPage.takesNothingBack) }
+        output.remark("Send \(path) to all members. Each of them runs: renclave approve \(path.shellWord)")
+    }
+
+    private func list(_ quorum: QuorumFile, in session: CommandSession) async throws -> CommandStatus {
+        let page = MachinesPage(try await MachineDelivery(quorum, to: gateway.address(in: session), in: session))
+        var rows = LabelledLines()
+        rows.addLevel(quorum.present.manifest.checked.level)
+        page.add(to: &rows)
+        try json ? session.output.json(page.json) : session.output.lines(rows.lines)
+        if quorum.nonceBeforeProposal != nil {
+            session.output.remark("Note: Manifest \(quorum.newest.checked.nonce) still waits for approvals.")
+        }
+        page.remark(path: file, on: session.output)
+        return page.isSettled ? .done : .failed
+    }
+}
+
+extension CheckedManifest {
+    /// Refuses a key on another level.
+    func requireServer() throws(CommandFailure) {
+        guard level.isServer else {
+            throw .failed(
+                "This key is not on a server, and its level (\(level.words)) cannot change.",
+                hint: "For another level, create a new key with renclave ceremony start, and move the money.")
+        }
+    }
+}
+
+extension QuorumFile {
+    /// Adds a manifest for the members to approve.
+    mutating func propose(_ manifest: Manifest, in session: CommandSession) throws(CommandFailure) -> CheckedManifest {
+        let envelope = ManifestEnvelope(manifest: manifest)
+        let checked = try OfferedManifest(envelope).checked()
+        try requireLevel(of: checked)
+        if nonceBeforeProposal != nil {
+            session.output.remark("Warning: This drops the changes of manifest \(newest.checked.nonce), a proposal.")
+        }
+        try add(envelope)
+        return checked
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+import Client
+import Quorum
+import TextFormats
+
+// What every screen says about where a key is, and where it has been.
+extension LabelledLines {
+    /// The level with its price.
+    mutating func addLevel(_ level: KeyLevel) {
+        add("Level", all: [level.words] + level.warnings)
+    }
+
+    /// The machines that may have the key without being listed.
+    ///
+    /// - Parameter history: manifests, the oldest first.
+    mutating func addFormerMachines(in history: [CheckedManifest]) {
+        let former = history.formerMachines
+        guard !former.isEmpty else { return }
+        add("Has been on", "the server\(former.count == 1 ? "" : "s") \(former.names), where root could take the key")
+    }
+
+    /// The level, and the machines or the root, of the last manifest.
+    ///
+    /// - Parameter memory: marks what is new to a member; nil if the reader is no member.
+    mutating func addPlace(_ history: [CheckedManifest], against memory: LevelMemory?) throws(CommandFailure) {
+        guard let manifest = history.last else { return }
+        addLevel(manifest.level)
+        if let accepted = memory?.otherLevel(than: manifest) { addBelow("NEW TO YOU. You accepted: \(accepted.words)") }
+        let new = memory?.newMachines(in: manifest) ?? []
+        let machines = try manifest.machines.map { (machine) throws(CommandFailure) -> String in
+            guard new.contains(machine) else { return machine.name.quoted }
+            return "\(machine.name.quoted), NEW TO YOU: \(try machine.words().text)"
+        }
+        add("Machines", all: machines)
+        if manifest.level == .trial { add("Root", manifest.rootWords) }
+        addFormerMachines(in: history)
+    }
+}
+
+/// What differs between two manifests, besides the members of the share set.
+struct ManifestDifference {
+    let old: CheckedManifest
+    let new: CheckedManifest
+
+    /// For a person; empty if nothing changes.
+    var lines: [String] {
+        var lines: [String] = []
+        let before = old.manifest.enclave
+        let after = new.manifest.enclave
+        if old.level != new.level {
+            lines.append("THE LEVEL CHANGES. Before: \(old.level.words)")
+        } else if before.pcr3 != after.pcr3 {
+            lines.append("another role. Before: PCR3 \(Hex.encode(before.pcr3))")
+        }
+        if !old.level.isServer, !new.hasPlace(of: old) { lines.append("THE ROOT CHANGES. Before: \(old.rootWords)") }
+        lines += old.machines.except(new.machines).map { "the machine \($0.name.quoted) is removed" }
+        lines += new.machines.except(old.machines).map { "the machine \($0.name.quoted) is added" }
+        if before.registers.prefix(3) != after.registers.prefix(3) || old.manifest.pivot != new.manifest.pivot {
+            lines.append("another build. Before: \(before.qosCommit.quoted), manifest \(old.nonce)")
+        }
+        return lines
+    }
+}
+
+extension CheckedManifest {
+    fileprivate var rootWords: String {
+        let root = RootFingerprint(ofCertificate: manifest.enclave.awsRootCertificate)
+        return KnownRoot(root)?.meaning ?? "private, SHA-256 \(root)"
+    }
+}
