@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Attestation
+import Crypto
+import Foundation
 import Synchronization
 
 @testable import DevelopmentAttestation
@@ -40,5 +42,11 @@ extension EmulatedSecurityModule {
     /// A decoded document without data.
     func document() throws -> AttestationDocument {
         try AttestationDocument(parsing: try attest(userData: nil, nonce: nil, publicKey: nil))
+    }
+}
+
+extension AttestationRoot {
+    var privateKeyScalar: [UInt8] {
+        get throws { try key.withKey { Array($0.rawRepresentation) } }
     }
 }

@@ -82,19 +82,18 @@ struct EmulatedSecurityModuleTests {
         #expect(try await Self.verifier.verify(late, at: .at(milliseconds: clock.milliseconds)).document.nonce == [9])
     }
 
-    @Test("the module's time and its documents' timestamps follow the clock, but never go back")
-    func time() throws {
+    @Test("documents are valid at once after each jump of the clock, forward or back")
+    func time() async throws {
         let clock = ManualClock()
         let module = try EmulatedSecurityModule.sample(clock)
-        #expect(try module.milliseconds() == ManualClock.start)
-        clock.set(ManualClock.start + 5)
-        #expect(try module.milliseconds() == ManualClock.start + 5)
-        clock.set(ManualClock.start - ManualClock.hour)
-        #expect(try module.milliseconds() == ManualClock.start + 5)
-        #expect(try module.document().timestamp == UInt64(ManualClock.start + 5))
-        clock.set(ManualClock.start + 6)
-        #expect(try module.document().timestamp == UInt64(ManualClock.start + 6))
-        #expect(try module.milliseconds() == ManualClock.start + 6)
+        for offset in [5, 24 * ManualClock.hour, 0, -ManualClock.hour] {
+            let now = ManualClock.start + offset
+            clock.set(now)
+            #expect(try module.milliseconds() == now)
+            let document = try module.attest(userData: nil, nonce: [9], publicKey: nil)
+            let verified = try await Self.verifier.verify(document, at: .at(milliseconds: now))
+            #expect(verified.document.timestamp == UInt64(now))
+        }
     }
 
     @Test("a document can be created even if the clock shows 1970 or earlier", arguments: [0, -1, Int64.min / 2000])
@@ -112,8 +111,8 @@ struct EmulatedSecurityModuleTests {
     @Test("a root without a certificate or a private key is refused at the start")
     func badRoot() {
         for root in [
-            AttestationRoot(certificate: [], privateKeyScalar: DevelopmentRoot.privateKeyScalar),
-            AttestationRoot(certificate: DevelopmentRoot.certificate, privateKeyScalar: []),
+            AttestationRoot(certificate: [], key: AttestingKey(plain: DevelopmentRoot.privateKeyScalar)),
+            AttestationRoot(certificate: DevelopmentRoot.certificate, key: AttestingKey(plain: [])),
         ] {
             #expect(throws: SecurityModuleError.failed) { try EmulatedSecurityModule.sample(under: root) }
         }

@@ -62,7 +62,7 @@ struct RootFileContentsTests {
         let sec1 = try sec1Text(of: key)
         for text in [certificate + keyText, keyText + certificate, certificate + sec1] {
             let root = try read(text)
-            #expect(root.privateKeyScalar == Array(key.rawRepresentation))
+            #expect(try root.privateKeyScalar == Array(key.rawRepresentation))
             #expect(try PEMDocument(pemString: certificate).derBytes == root.certificate)
         }
     }
@@ -81,7 +81,8 @@ struct RootFileContentsTests {
         let key = try P384.Signing.PrivateKey(rawRepresentation: scalar)
         let certificate = PEMDocument(type: "CERTIFICATE", derBytes: Self.development)
         let root = try read("\(certificate.pemString)\n\(key.pemRepresentation)\n")
-        #expect(root.certificate == Self.development && root.privateKeyScalar == scalar)
+        #expect(root.certificate == Self.development)
+        #expect(try root.privateKeyScalar == scalar)
     }
 
     @Test("a file must contain exactly one certificate and one private key in PEM")

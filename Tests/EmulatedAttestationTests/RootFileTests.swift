@@ -36,7 +36,7 @@ struct RootFileTests {
         #expect(try folder.names() == ["root.pem"])
         let again = try AttestationRoot(file: folder.path())
         #expect(again.certificate == root.certificate)
-        #expect(again.privateKeyScalar == root.privateKeyScalar)
+        #expect(try again.privateKeyScalar == root.privateKeyScalar)
         #expect(try folder.text() == text)
         #expect(text.utf8.count <= RootFile.limit / 4)
     }
@@ -63,7 +63,8 @@ struct RootFileTests {
         #expect(days == 30 * 365 + 1)
         #expect(certificate.notValidBefore < Date() && certificate.serialNumber.bytes.count >= 16)
         let other = try AttestationRoot(file: folder.path("other.pem"))
-        #expect(other.certificate != root.certificate && other.privateKeyScalar != root.privateKeyScalar)
+        #expect(other.certificate != root.certificate)
+        #expect(try other.privateKeyScalar != root.privateKeyScalar)
     }
 
     @Test("documents chain to the private root instead of the built-in one")
@@ -86,7 +87,7 @@ struct RootFileTests {
             Thread.detachNewThread {
                 gate.wait()
                 let root = try? AttestationRoot(file: path)
-                roots.withLock { $0.append(root.map { $0.certificate + $0.privateKeyScalar }) }
+                roots.withLock { $0.append(root.flatMap { try? $0.certificate + $0.privateKeyScalar }) }
                 done.signal()
             }
         }

@@ -79,6 +79,13 @@ struct EnclaveSettingsTests {
         #expect(directives.logLevelWarning != nil)
     }
 
+    @Test("a server listens only on a Unix socket")
+    func serverSocket() throws {
+        let settings = try settings(["ENCLAVE_SOCKET": "vsock:5000"])
+        let failure = #expect(throws: StartFailure.self) { try settings.requireSeparateUsers() }
+        #expect(failure?.message.hasPrefix("ENCLAVE_SOCKET must be a path") == true)
+    }
+
     @Test("each setting has the expected name, which is allowed in a configuration file")
     func names() {
         let names = [

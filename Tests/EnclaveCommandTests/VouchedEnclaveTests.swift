@@ -170,9 +170,11 @@ struct VouchedEnclaveTests {
 
     // MARK: Time
 
-    @Test("in development, the enclave uses the host's clock, even if the module's fails")
-    func hostClock() throws {
-        let clock = try vouched(Module(time: .failure(.failed))).clock(.development)
+    @Test(
+        "in development and on a server, the enclave uses the host's clock, even if the module's fails",
+        arguments: [EnclavePolicy.development, .server])
+    func hostClock(policy: EnclavePolicy) throws {
+        let clock = try vouched(Module(time: .failure(.failed))).clock(policy)
         let before = WallClock.milliseconds()
         let told = clock()
         #expect((before...max(before, WallClock.milliseconds())).contains(told))

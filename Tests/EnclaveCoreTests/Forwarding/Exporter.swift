@@ -24,7 +24,7 @@ struct Exporter: Sendable {
         let quorum = try quorum ?? KnownQuorum()
         self.quorum = quorum
         let measured = quorum.draft.enclave
-        module = RecordingModule(measured.registers, root: measured.awsRootCertificate, signing: true)
+        module = RecordingModule(measured.registers, root: try #require(measured.roots.first), signing: true)
         enclave = try TestEnclave(policy, module: module, entropy: entropy)
         let scene = try quorum.scene(on: enclave, approvals: 2, commitments: try quorum.commitments())
         let threshold = quorum.draft.shareSet.threshold
