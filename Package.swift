@@ -67,6 +67,7 @@ let package = Package(
         .target(name: "CFileAccess"),
         .target(name: "CConstantTime"),
         .target(name: "CPrimitives", linkerSettings: [.linkedLibrary("crypto"), .linkedLibrary("secp256k1")]),
+        .target(name: "CClock"),
         .target(name: "CNetwork"),
         .target(name: "CTokenHash"),
         .target(name: "CRecovery", linkerSettings: [.linkedLibrary("secp256k1")]),
@@ -251,7 +252,7 @@ let package = Package(
             dependencies: [
                 "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
                 "HTTPClient", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
-                "Wallets",
+                "CClock", "Wallets",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),

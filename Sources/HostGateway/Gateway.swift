@@ -47,7 +47,8 @@ package enum Gateway {
             settings, file: file, enclave: own, peers: peers, on: eventLoopGroup, registry: registry, logger: logger)
         let table = routes(
             settings, networkRoutes(settings, network, eventLoopGroup.next(), registry, logger), registry,
-            enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports), budgets, approvals)
+            enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports), budgets, approvals,
+            Installation(settings: settings, lock: lock, audit: audit, webhook: approvals.webhook))
         registry.gauge(
             "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without authentication: 1 or 0."
         ) {
@@ -132,7 +133,8 @@ package enum Gateway {
         _ drain: Drain,
         _ readiness: Readiness,
         _ budgets: BudgetServices,
-        _ approvals: ApprovalServices
+        _ approvals: ApprovalServices,
+        _ installation: Installation
     ) -> RouteTable {
         let timeout = TimeAmount.milliseconds(settings.enclaveTimeout)
         let service = ServiceCalls(
@@ -142,6 +144,7 @@ package enum Gateway {
             enclaveMetrics: enclaveMetrics,
             startedAt: .now,
             isUnprotected: settings.isUnprotected,
+            installation: installation,
             budgets: BudgetMetrics(registry: registry),
             machine: MachineMetrics(registry: registry),
             joining: joining,

@@ -24,7 +24,7 @@ package struct RenclaveCommand: ParsableCommand {
         version: Version.product,
         subcommands: [
             JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
-            DrillCommand.self, RecoverCommand.self, WalletCommand.self, SignerCommand.self,
+            DoctorCommand.self, DrillCommand.self, RecoverCommand.self, WalletCommand.self, SignerCommand.self,
             BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
             FreezeCommand.self, InboxCommand.self, ConsoleCommand.self, CallerCommand.self,
             AuditCommand.self, TokenCommand.self, ProfileCommand.self, KeyCommand.self, BootCommand.self,

@@ -81,6 +81,11 @@ package struct GatewayClient: Sendable {
         return try await exchange(request)
     }
 
+    /// Makes a `GET` call as a client that has no token.
+    func callWithoutToken(_ call: Call) async throws(CommandFailure) -> GatewayAnswer {
+        try await exchange(JSONRequest(address.path + call.path))
+    }
+
     private func exchange(_ request: JSONRequest) async throws(CommandFailure) -> GatewayAnswer {
         do {
             let reply = try await http.send(request, to: address.origin, tls: credentials.tls, within: exchangeLimit)

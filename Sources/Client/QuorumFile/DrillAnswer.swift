@@ -38,6 +38,13 @@ package struct DrillAnswer: Equatable, Sendable {
     }
 }
 
+extension QuorumFile {
+    /// The last answer of each present member for their present share, in the order of the share set.
+    package var lastDrills: [DrillAnswer?] {
+        present.shares.commitments.shares.map { share in drills.first { $0.isValid(for: share) } }
+    }
+}
+
 extension DrillAnswer {
     package var json: JSONValue {
         .fields([

@@ -17,6 +17,8 @@ package struct EnclaveReport: Sendable {
     package let attestation: String
     /// The active protections of the kernel, on one line.
     package let sandbox: String
+    /// The fingerprint of the root of its documents.
+    let root: [UInt8]?
     /// The manifest's nonce.
     package let nonce: UInt32?
     /// 32 bytes.
@@ -51,6 +53,7 @@ package struct EnclaveReport: Sendable {
         attestation = try body[keys.attestation.reading(Text())]
         place = try ReportedPlace(body)
         sandbox = Self.sandbox(try body[keys.sandbox.reading(Sealed())])
+        root = try? body[keys.root]
         nonce = try body[keys.namespace]?[EnclaveInformation.Namespace.keys.nonce]
         manifestHash = try body[keys.manifestHash]
         if let fingerprint = try body[keys.fingerprint], let keyCheck = try body[keys.keyCheck] {

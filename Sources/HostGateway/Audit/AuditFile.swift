@@ -79,10 +79,13 @@ package final class AuditFile: Sendable {
 
     func read(_ range: Range<Int>) -> [UInt8] { Array(range, ofFile: descriptor) }
 
-    var hasRoom: Bool {
+    var hasRoom: Bool { freeBytes.map { $0 >= Self.reserveBytes } ?? true }
+
+    /// nil if the file system does not tell.
+    var freeBytes: UInt? {
         var status = statvfs()
-        return unsafe fstatvfs(descriptor, &status) != 0 || status.f_blocks == 0
-            || status.f_bavail * status.f_frsize >= Self.reserveBytes
+        guard unsafe fstatvfs(descriptor, &status) == 0, status.f_blocks > 0 else { return nil }
+        return status.f_bavail * status.f_frsize
     }
 
     /// Appends lines and flushes them; this blocks. After an error, the next call continues where this one stopped.

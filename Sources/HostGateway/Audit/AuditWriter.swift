@@ -60,6 +60,7 @@ final class AuditWriter: ServiceLifecycle.Service {
     }
 
     var isWritable: Bool { state.withLock { $0.problem == nil } }
+    var freeBytes: UInt? { file.freeBytes }
 
     /// Why no entries are written; nil if they are. It names no path, because anyone may ask.
     var obstacle: String? {

@@ -19,6 +19,7 @@ struct ServiceCalls: Sendable {
     let enclaveMetrics: EnclaveMetrics
     let startedAt: ContinuousClock.Instant
     var isUnprotected = false
+    var installation: Installation?
     var budgets: BudgetMetrics?
     var machine: MachineMetrics?
     /// Nil without peers.
@@ -34,7 +35,9 @@ struct ServiceCalls: Sendable {
             Route(Service.Readiness.call) { received in
                 watch { readyz($0, isVerbose: Self.isVerbose(received.query)) }
             },
-            Route(Service.Information.call) { _ in watch { info($0) } },
+            Route(Service.Information.call) { received in
+                watch { info($0, isVerbose: Self.isVerbose(received.query)) }
+            },
             Route(EnclaveInformation.call) { _ in
                 .ask(.info, NoFields(), within: timeout) { info in
                     .json(capacity: 2048) { Self.write(info, to: &$0) }
@@ -112,7 +115,7 @@ struct ServiceCalls: Sendable {
 
     // MARK: Information
 
-    private func info(_ info: EnclaveInfo?) -> Answer {
+    private func info(_ info: EnclaveInfo?, isVerbose: Bool) -> Answer {
         .json { object in
             let keys = Service.Information.keys
             object.write(keys.version, Version.product)
@@ -122,6 +125,7 @@ struct ServiceCalls: Sendable {
                 keys.capabilities, (info?.capabilities ?? Version.capabilities) + Service.Information.ownCapabilities)
             object.write(keys.network, NetworkTestReport.Reach(lastNetworkTest()).rawValue)
             object.write(keys.isHealthy, info?.isHealthy ?? false)
+            if isVerbose, let installation { object.write(keys.installation) { installation.write(to: &$0) } }
         }
     }
 

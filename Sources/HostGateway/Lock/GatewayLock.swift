@@ -46,6 +46,12 @@ final class GatewayLock: ServiceLifecycle.Service {
     /// For a new connection; nil without TLS.
     var tlsContext: NIOSSLContext? { tls.withLock { $0?.context } }
 
+    /// In milliseconds since 1970; nil without TLS.
+    var certificateEnd: Int64? { tls.withLock { $0?.files }?.certificateEnd }
+
+    /// nil without a file of tokens.
+    var tokenCount: Int? { tokens.withLock { $0?.read.count } }
+
     /// Lets a request in, before its body is read.
     ///
     /// - Parameter route: nil for a wrong method, which any token may learn about.

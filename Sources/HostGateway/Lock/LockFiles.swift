@@ -66,6 +66,8 @@ struct Tokens: Sendable {
         }
     }
 
+    var count: Int { holders.count }
+
     /// Compares with every hash, in constant time. All of them have 32 bytes.
     func holder(of token: Substring) -> Holder? {
         var (token, found): (Substring, Int?) = (token, nil)
@@ -82,7 +84,7 @@ struct Tokens: Sendable {
 
 /// The bytes of a certificate chain and of its key, and the settings that name their files.
 private struct IdentityFiles: Equatable, Sendable {
-    private let certificate: [UInt8]
+    let certificate: [UInt8]
     private let key: [UInt8]
     private let isForPeers: Bool
 
@@ -125,6 +127,11 @@ struct TLSFiles: Equatable, Sendable {
         guard let paths = settings.tls else { return nil }
         own = try IdentityFiles(paths, isForPeers: false)
         clientAuthorities = try settings.clientAuthorityFile.map(LockSettings.clientAuthority.read)
+    }
+
+    /// In milliseconds since 1970.
+    var certificateEnd: Int64? {
+        (try? LockSettings.certificate.certificates(own.certificate))?.first.map { Int64($0.notValidAfter) * 1000 }
     }
 
     func server() throws(FileProblem) -> NIOSSLContext {

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import CTokenHash
+import Contract
 import Glibc
 import HTTPClient
 import Logging
@@ -43,6 +44,7 @@ final class Webhook: ServiceLifecycle.Service {
     private let waiting = Mutex<[Waiting]>([])
     /// By the budget's name.
     private let told = Mutex<[String: (level: Level, at: ContinuousClock.Instant)]>([:])
+    private let delivery = Mutex(InstallationReport.Delivery.untried)
     private let lost = Atomic(0)
     private let wake = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
@@ -64,6 +66,8 @@ final class Webhook: ServiceLifecycle.Service {
             Double(lost.load(ordering: .relaxed))
         }
     }
+
+    var lastDelivery: InstallationReport.Delivery { delivery.withLock { $0 } }
 
     func send(_ event: WebhookEvent) {
         waiting.withLock { waiting in
@@ -127,6 +131,7 @@ final class Webhook: ServiceLifecycle.Service {
 
     private func attempt(_ event: WebhookEvent) async {
         let problem = await post(event)
+        delivery.withLock { $0 = problem == nil ? .succeeded : .failed }
         if let problem, !Task.isCancelled {
             logger.warning(
                 "WEBHOOK_URL has not taken an event", metadata: ["type": "\(event.type)", "cause": "\(problem)"])

@@ -35,6 +35,8 @@ package struct WebhookSettings: Sendable {
         self.url = url
     }
 
+    var isSigned: Bool { secretFile != nil }
+
     func target() throws(FileProblem) -> Target {
         guard let target = Target(url) else { throw FileProblem(Self.url, "must be \(Self.url.allowed)") }
         return target

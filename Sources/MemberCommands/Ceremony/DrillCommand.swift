@@ -57,9 +57,8 @@ struct DrillCommand: MemberCommand {
     }
 
     private func report(_ quorum: QuorumFile, to session: CommandSession) throws -> CommandStatus {
-        let (members, shares) = (quorum.present.manifest.checked.shareSet, quorum.present.shares.commitments.shares)
+        let (members, answers) = (quorum.present.manifest.checked.shareSet, quorum.lastDrills)
         let earliest = session.clock().milliseconds - Int64(days) * 86_400_000
-        let answers = shares.map { share in quorum.drills.first { $0.isValid(for: share) } }
         let count = answers.count { $0.map { $0.moment.milliseconds >= earliest } ?? false }
         if json {
             try session.output.json(

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Quorum
+import Rules
+import TextFormats
+
+/// The points about rules and budgets.
+extension Examination {
+    private static let newRules = "Members approve a higher version: renclave rules approve FILE, then rules load FILE."
+
+    func rulesAndLimits() async -> (rules: Finding, limits: Finding) {
+        guard let enclave, enclave.key != nil else { return (.noResponse, .noResponse) }
+        let unknown = Finding.unchecked("There are no valid rules to judge.", cure: "Cure the point \"rules\" first.")
+        guard !enclave.isFrozen else {
+            return (.failure("A member has frozen the rules.", cure: Self.newRules).reported(), unknown)
+        }
+        guard let end = enclave.rulesValidUntil else {
+            let cure = "Run renclave rules new, then rules approve and rules load."
+            return (.failure("The enclave holds no rules.", cure: cure).reported(), unknown)
+        }
+        let held: ApprovedRules
+        do {
+            held = try await heldRules()
+        } catch {
+            return (ending(at: end)?.reported() ?? .unchecked(after: error), .unchecked(after: error))
+        }
+        let rules = held.rules
+        if let manifest, rules.quorumKey != manifest.quorumKey.fingerprint || !held.isComplete(under: manifest) {
+            let text = "Too few of today's members have approved these rules for your key."
+            return (.failure(text, cure: Self.newRules), unknown)
+        }
+        // Approvals do not prove that these are the rules in force, so both stay the gateway's report.
+        return (term(of: rules).reported(), Self.limits(of: rules).reported())
+    }
+
+    private func heldRules() async throws(CommandFailure) -> ApprovedRules {
+        let answer = try await client.call(RulesCalls.held)
+        guard answer.status == 200 else { throw answer.refusal(from: client.address) }
+        guard let held = try? ApprovedRules(JSONBody(answer: answer.body, RulesCalls.held)) else {
+            throw .failed("This tool cannot read the enclave's rules.", hint: "Use the tool of the enclave's release.")
+        }
+        return held
+    }
+
+    private func term(of rules: SigningRules) -> Finding {
+        if let ending = ending(at: rules.validUntil) { return ending }
+        let seen = RulesMemory(quorumKey: rules.quorumKey, in: session).highest
+        guard seen <= rules.version else {
+            return .warning(
+                "Version \(rules.version) is in force, but you have seen version \(seen).",
+                cure: "Once it has its approvals, run: renclave rules load FILE")
+        }
+        return .ok("Version \(rules.version) holds until \(Moment(milliseconds: rules.validUntil).text).")
+    }
+
+    /// nil if the end is far off.
+    private func ending(at end: Int64) -> Finding? {
+        let (now, time) = (session.clock(), Moment(milliseconds: end).text)
+        guard end > now.milliseconds else { return .failure("The rules ended at \(time).", cure: Self.newRules) }
+        guard RulesEnding(validUntil: end, now: now) != nil else { return nil }
+        return .warning("The rules end at \(time). Then nothing is signed.", cure: Self.newRules)
+    }
+
+    private static func limits(of rules: SigningRules) -> Finding {
+        func names(_ exposures: [Exposure]) -> String {
+            Set(exposures.map(\.rule.quoted)).sorted().joined(separator: ", ")
+        }
+        let all = rules.callers.flatMap { rules.exposures(of: $0.name) }
+        let open = all.filter(\.budgets.isEmpty)
+        let (payments, calls) = (open.filter { !$0.isOnlyFee }, all.filter { $0.method != nil })
+        let cure = "Add budgets or approvals. For details, run: renclave rules exposure FILE"
+        guard payments.isEmpty else {
+            return .failure("A caller's stolen key can spend without limit under \(names(payments)).", cure: cure)
+        }
+        var gaps = open.isEmpty ? [] : ["the fees under \(names(open))"]
+        if !calls.isEmpty { gaps.append("what contracts do by themselves under \(names(calls))") }
+        guard gaps.isEmpty else { return .warning("No budget counts \(gaps.joined(separator: ", or ")).", cure: cure) }
+        return .ok("Every payment needs approvals, or counts against a budget.")
+    }
+
+    func grant() async -> Finding {
+        guard let enclave, enclave.key != nil else { return .noResponse }
+        let needless = Finding.notApplicable("The enclave has no budgets.").reported()
+        guard enclave.hasRunToTell else { return needless }
+        let runs: [ProvenRun]
+        do {
+            runs = try await client.runs(of: manifest?.quorumKey)
+        } catch {
+            return .unchecked(after: error)
+        }
+        let cure = "Members run renclave budget grant."
+        do {
+            try runs.requireOneGrant()
+        } catch {
+            return .failure(of: error, cure: cure).reported(manifest == nil)
+        }
+        guard runs.contains(where: { !$0.status.budgets.isEmpty }) else { return needless }
+        guard let holder = runs.holder, holder.status.custody == .held, let end = holder.status.grant?.validUntil else {
+            return .failure("No enclave holds a grant, so rules with budgets sign nothing.", cure: cure).reported()
+        }
+        let text = "It is held by \(holder.words), until \(Moment(milliseconds: end).text)."
+        let endsSoon = RulesEnding(validUntil: end, now: session.clock()) != nil
+        return (endsSoon ? Finding.warning(text, cure: Self.newRules) : .ok(text)).reported(manifest == nil)
+    }
+}

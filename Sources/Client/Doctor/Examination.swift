@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+import Contract
+import Quorum
+import TextFormats
+
+/// Finds out whether an installation is fit for money. It calls one gateway, and writes nothing.
+package struct Examination {
+    static let day: Int64 = 86_400_000
+
+    let client: GatewayClient
+    let quorum: QuorumFile?
+    let session: CommandSession
+    private let status: Result<GatewayStatus, CommandFailure>
+
+    /// nil if the gateway or its enclave does not respond.
+    var enclave: EnclaveReport? { (try? status.get())?.enclave }
+    var manifest: CheckedManifest? { quorum?.present.manifest.checked }
+
+    /// Asks the gateway for its status.
+    package init(of client: GatewayClient, under quorum: QuorumFile?, in session: CommandSession) async throws {
+        self.client = client
+        self.quorum = quorum
+        self.session = session
+        do {
+            status = .success(try await GatewayStatus.ask(client, under: quorum?.presentManifest(in: session).checked))
+        } catch let failure as CommandFailure {
+            status = .failure(failure)
+        }
+    }
+
+    /// One finding for each point, always in the same order.
+    ///
+    /// - Parameter isLocal: whether the user says that the enclave runs on this machine.
+    package func findings(
+        accepting accepted: some AttestationChoices, isLocal: Bool
+    ) async -> [(point: String, finding: Finding)] {
+        let responds = (try? status.get()) != nil
+        let setup = responds ? await GatewaySetup.ask(client, in: session) : nil
+        let unknown = responds ? GatewaySetup.unknown : .noResponse
+        let server = LocalMachine(running: enclave, at: client.address, isLocal: isLocal, in: session)
+        let level = await level(accepting: accepted)
+        let tokens = responds ? await tokens(setup) : .noResponse
+        let (rules, limits) = await rulesAndLimits()
+        let grant = await grant()
+        return [
+            ("ready", readiness(server)), ("level", level),
+            ("tpm", onServer(server?.tpm(unlocksItself: enclave?.machine?.autoUnlock == true))),
+            ("swap", onServer(server?.swap)), ("clock", setup.map { clock($0, isHere: server != nil) } ?? unknown),
+            ("tls", tls(setup) ?? unknown), ("tokens", tokens), ("audit", setup?.audit.reported() ?? unknown),
+            ("disk", setup?.disk.reported() ?? unknown), ("state", onServer(state)),
+            ("webhook", setup?.webhook.reported() ?? unknown), ("rules", rules), ("limits", limits), ("grant", grant),
+            ("drill", drill),
+        ]
+    }
+
+    // MARK: The enclave
+
+    private func readiness(_ server: LocalMachine?) -> Finding {
+        if enclave == nil, let problem = server?.identityProblem { return problem }
+        let report: GatewayStatus
+        do {
+            report = try status.get()
+        } catch {
+            return .failure(of: error, cure: "Check the gateway's address, and your token.")
+        }
+        guard let enclave = report.enclave else {
+            return .failure(
+                "The gateway does not reach its enclave.",
+                cure: "Read the enclave's log; with the packages: journalctl -u renclave-enclave"
+            ).reported()
+        }
+        guard enclave.key != nil else {
+            return .failure(
+                "The enclave is locked: it has no quorum key.",
+                cure: "Members run renclave unlock FILE.quorum; renclave ceremony start creates a key."
+            ).reported()
+        }
+        if let difference = report.memberDifference {
+            return .failure(of: difference, cure: "Compare your quorum file with those of the other members.")
+        }
+        guard report.isReady else {
+            let causes = report.readiness.shortcomings.joined(separator: "; ")
+            return .failure("It is not ready: \(causes).", cure: "For the next step, run: renclave status").reported()
+        }
+        return .ok("\(client.address.text) is ready, and its enclave has a key.").reported()
+    }
+
+    private func level(accepting accepted: some AttestationChoices) async -> Finding {
+        let trial = Finding.failure(
+            "This is a trial: nothing protects its key.",
+            cure: "Create a new key on a server (sudo renclave server init NAME), or on AWS Nitro.")
+        if manifest?.level == .trial { return trial }
+        guard let enclave else { return .noResponse }
+        guard enclave.mode == "production", enclave.attestation != "emulated" else { return trial.reported() }
+        guard let quorum, let manifest else {
+            return .unchecked("The level \(enclave.attestation.quoted) is not verified.", cure: Finding.quorumCure)
+                .reported()
+        }
+        guard let key = enclave.key else { return .noResponse }
+        guard key.fingerprint == Hex.encode(manifest.quorumKey.fingerprint) else {
+            return .failure("The enclave has another key than your quorum file.", cure: "Check --url and --quorum.")
+        }
+        let trust: EnclaveTrust
+        do {
+            let vouching = try ReleaseTrust(of: manifest, accepted, in: session).vouching
+            trust = EnclaveTrust(vouching, manifest: manifest, confirmed: quorum.confirmed.map(\.checked))
+        } catch {
+            return .unchecked(after: error)
+        }
+        do {
+            _ = try await trust.liveKey(from: client)
+        } catch {
+            guard error.detail("reason") != Reason.wrongRole.rawValue else { return .unchecked(after: error) }
+            return .failure(error.sentence, cure: "Get the newest quorum file, and run the build that it names.")
+        }
+        let price = manifest.level.isServer ? " \(KeyLevel.price)" : ""
+        return .ok("Verified: \(manifest.level.words).\(price)")
+    }
+
+    /// For a point that only the server level has.
+    private func onServer(_ finding: Finding?) -> Finding {
+        let isServer = manifest?.level.isServer ?? enclave.map { $0.attestation == "server" }
+        if isServer == false { return .notApplicable("Only the server level needs this.").reported(manifest == nil) }
+        return finding
+            ?? .unchecked(
+                "Only the enclave's machine shows this.",
+                cure: "Run sudo renclave doctor there; for a container, on its host with --local.")
+    }
+
+    private var state: Finding {
+        guard let machine = enclave?.machine else { return .noResponse }
+        return Self.state(of: machine).reported()
+    }
+
+    private static func state(of machine: MachineStatus) -> Finding {
+        guard machine.isWritable else {
+            return .failure(
+                machine.problem ?? "The state cannot be written, so nothing is signed.",
+                cure: "Free or repair the disk of STATE_DIRECTORY.")
+        }
+        if let problem = machine.problem { return .failure(problem, cure: "Follow docs/server-recovery.md.") }
+        guard machine.stored != nil else {
+            return .warning("The enclave has stored nothing yet.", cure: "Members run renclave unlock FILE.quorum.")
+        }
+        guard !machine.awaitsFloor else {
+            return .failure(
+                "The enclave signs nothing until it knows of freezes from while it was off.",
+                cure: "Start a peer, or let a member run renclave unlock FILE.quorum.")
+        }
+        return .ok("Stored. After a restart, \(machine.autoUnlock ? "the enclave unlocks itself" : "members unlock").")
+    }
+
+    // MARK: The members
+
+    private static let drillDays = 90
+
+    private var drill: Finding {
+        guard let quorum, let members = manifest?.shareSet else {
+            return .unchecked("Drills are recorded in the quorum file.", cure: Finding.quorumCure)
+        }
+        let now = session.clock().milliseconds
+        // An answer from a clock that is far ahead would count for too long.
+        let recent = (now - Int64(Self.drillDays) * Self.day)...(now + Self.day)
+        let silent = zip(members.set.members, quorum.lastDrills).filter { _, answer in
+            !(answer.map { recent.contains($0.moment.milliseconds) } ?? false)
+        }.map(\.0.alias.quoted)
+        let count = members.keys.count - silent.count
+        let text =
+            "By your file, \(count) of \(members.keys.count) members opened their share within \(Self.drillDays) days; "
+            + "\(members.threshold) are needed."
+        guard !silent.isEmpty else { return .ok(text) }
+        let cure = "Ask \(silent.joined(separator: ", ")) to run renclave drill FILE.quorum, and --add their lines."
+        return count < members.threshold ? .failure(text, cure: cure) : .warning(text, cure: cure)
+    }
+}

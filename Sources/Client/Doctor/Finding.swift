@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// What `renclave doctor` has found out about one point.
+package struct Finding: Sendable {
+    /// Only a failure makes an installation unfit.
+    package enum Verdict: String, Sendable {
+        case ok, warning, failure, unchecked
+        case notApplicable = "not_applicable"
+    }
+
+    package let verdict: Verdict
+    package let text: String
+    /// What to do, or how to let the point be checked.
+    package let cure: String?
+    /// Whether it rests on what the gateway says, which nothing proves.
+    package private(set) var isReported = false
+
+    static func ok(_ text: String) -> Finding { Finding(verdict: .ok, text: text, cure: nil) }
+
+    static func notApplicable(_ text: String) -> Finding { Finding(verdict: .notApplicable, text: text, cure: nil) }
+
+    static func warning(_ text: String, cure: String) -> Finding { Finding(verdict: .warning, text: text, cure: cure) }
+
+    static func failure(_ text: String, cure: String) -> Finding { Finding(verdict: .failure, text: text, cure: cure) }
+
+    /// With the failure's own hint, if it has one.
+    static func failure(of cause: CommandFailure, cure: String) -> Finding {
+        .failure(cause.sentence, cure: cause.detail("hint") ?? cure)
+    }
+
+    static func unchecked(_ text: String, cure: String) -> Finding {
+        Finding(verdict: .unchecked, text: text, cure: cure)
+    }
+
+    /// For a call that has failed.
+    static func unchecked(after cause: CommandFailure) -> Finding {
+        .unchecked(cause.sentence, cure: cause.detail("hint") ?? "Run renclave doctor again.")
+    }
+
+    static let noResponse = unchecked(
+        "The gateway or its enclave has not told.", cure: "Cure the point \"ready\" first.")
+
+    static let quorumCure = "Run renclave doctor as a member, or add --quorum FILE."
+
+    /// The same, marked as the gateway's report.
+    func reported(_ isReported: Bool = true) -> Finding {
+        var marked = self
+        marked.isReported = isReported
+        return marked
+    }
+}
+
+extension CommandFailure {
+    func detail(_ label: String) -> String? { details.first { $0.label == label }?.text }
+}

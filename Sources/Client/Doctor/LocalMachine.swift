@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+import TextFormats
+
+/// This machine, if the examined enclave runs on it.
+struct LocalMachine {
+    /// A credential of systemd begins with the id of its kind of key.
+    private static let keyOfHostAndTPM = "93a894094874449090caf2fc93cab553"
+    private static let keyOfHost = "5a1c6a86df9d4096b1d5a65e0862f19a"
+    private static let swapLimitFile = "/sys/fs/cgroup/system.slice/renclave-enclave.service/memory.swap.max"
+
+    /// Whether `server init` has set up that enclave, so that the files and units here are its own.
+    private let isInstalled: Bool
+    private let session: CommandSession
+
+    /// nil if the enclave runs elsewhere. Its root decides, because a tunnel also has an address on loopback.
+    ///
+    /// - Parameter isLocal: whether the user says that it runs here.
+    init?(running enclave: EnclaveReport?, at address: GatewayAddress, isLocal: Bool, in session: CommandSession) {
+        if let root = enclave?.root {
+            isInstalled = (try? Machine.read("/etc/renclave/machine", in: session))?.root.bytes == root
+        } else {
+            isInstalled = (try? Invitation.read(Invitation.installedFile, in: session))?.isFor(address) ?? false
+        }
+        self.session = session
+        guard isInstalled || isLocal else { return nil }
+    }
+
+    /// Why systemd cannot decrypt the identity; nil if it can.
+    var identityProblem: Finding? {
+        guard isInstalled, let lines = lines(of: "/run/renclave-identity/problem"), lines.count >= 2 else { return nil }
+        return .failure(lines[0], cure: lines[1])
+    }
+
+    func tpm(unlocksItself: Bool) -> Finding {
+        guard isInstalled else {
+            return .unchecked(
+                "The identity is not in systemd's care, so its protection is unknown.",
+                cure: "Keep MACHINE_IDENTITY_FILE on an encrypted disk, and out of backups.")
+        }
+        if let identityProblem { return identityProblem }
+        let path = "/etc/renclave/identity.cred"
+        guard let text = lines(of: path)?.joined() else {
+            return .unchecked("\(path) cannot be read.", cure: "Run: sudo renclave doctor")
+        }
+        let digits = Array(text.utf8.prefix(24))
+        let cure = "Give the machine a TPM 2.0, then run: sudo renclave server init NAME --replace-identity"
+        switch Hex.encode(Array((Base64.decode(digits.span) ?? []).prefix(16))) {
+        case Self.keyOfHostAndTPM:
+            return .ok("The identity is encrypted with the TPM.")
+        case Self.keyOfHost where unlocksItself:
+            return .failure("Without a TPM, a copy of the disk gives the key itself.", cure: cure)
+        case Self.keyOfHost:
+            return .warning("Without a TPM, a copy of the disk gives the identity, which can get the key.", cure: cure)
+        default:
+            return .unchecked("\(path) has a kind of key that this tool does not know.", cure: "Update renclave.")
+        }
+    }
+
+    var swap: Finding {
+        guard let table = lines(of: "/proc/swaps"), !table.isEmpty else {
+            return .unchecked("/proc/swaps cannot be read.", cure: "Check that swapon --show prints nothing.")
+        }
+        guard table.count > 1 else { return .ok("This machine has no swap.") }
+        let cure = "Run sudo swapoff -a, and remove the swap from /etc/fstab."
+        guard isInstalled, let limit = lines(of: Self.swapLimitFile) else {
+            return .warning("This machine has swap, and nothing shows that the enclave stays out of it.", cure: cure)
+        }
+        guard limit == ["0"] else { return .failure("The enclave's memory can be swapped to the disk.", cure: cure) }
+        if let device = lines(of: "/sys/power/resume"), device != ["0:0"] {
+            return .warning("This machine can hibernate, which would write the key to its swap.", cure: cure)
+        }
+        return .ok("The enclave's unit may use no swap.")
+    }
+
+    /// nil if the file cannot be read.
+    private func lines(of path: String) -> [String]? {
+        guard let bytes = try? MemberFiles.read(path, "file", in: session) else { return nil }
+        return bytes.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+    }
+}

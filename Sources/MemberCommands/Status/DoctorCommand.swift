@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import TextFormats
+
+/// `renclave doctor`
+struct DoctorCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "doctor",
+        abstract: "Check whether an installation is fit for money.",
+        discussion: """
+            Each point gets one line, and a cure if it needs one. Root on the server sees the TPM and the swap. A \
+            quorum file proves the level, and has the drills. The command calls one gateway, and changes nothing.
+
+            The exit status is 1 if a point fails. Warnings and unchecked points leave it at 0.
+            """
+    )
+
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var accepted: AttestationOptions
+
+    @Flag(help: "The enclave runs in a container on this machine: check this machine's swap and clock.")
+    var local = false
+
+    @Flag(help: "Print one JSON object: url, fit, and checks, each with name, result, finding, cure, reported.")
+    var json = false
+
+    @OptionGroup var gateway: GatewayOptions
+
+    private typealias Findings = [(point: String, finding: Finding)]
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let address = try gateway.address(in: session)
+        // Without the session, the file leaves no record.
+        let quorum = try own.bytes(in: session).map { try QuorumFile($0) }
+        let findings = try await GatewayClient.withClients(of: [address], in: session) { clients in
+            try await Examination(of: clients[0], under: quorum, in: session)
+                .findings(accepting: accepted, isLocal: local)
+        }
+        if json {
+            try session.output.json(Self.json(of: findings, at: address).line)
+        } else {
+            try session.output.lines(Self.page(of: findings))
+        }
+        return Self.points(.failure, in: findings) == nil ? .done : .failed
+    }
+
+    /// The names of the points with a verdict; nil if none has it.
+    private static func points(_ verdict: Finding.Verdict, in findings: Findings) -> String? {
+        let names = findings.filter { $0.finding.verdict == verdict }.map(\.point)
+        return names.isEmpty ? nil : names.joined(separator: ", ")
+    }
+
+    private static func page(of findings: Findings) -> [String] {
+        var rows = LabelledLines()
+        for (point, finding) in findings {
+            rows.add(point.padded(to: 9) + finding.verdict.label + (finding.isReported ? "*" : ""), finding.text)
+            if let cure = finding.cure { rows.addBelow("Cure: \(cure)") }
+        }
+        let unchecked = points(.unchecked, in: findings)
+        let withoutFailure = unchecked == nil ? "Fit for money, as far as these points go." : "No checked point fails."
+        let summary = [
+            findings.contains(where: \.finding.isReported) ? "* Reported by the gateway, and not verified." : nil,
+            unchecked.map { "Not checked: \($0)." }, points(.warning, in: findings).map { "Warnings: \($0)." },
+            points(.failure, in: findings).map { "NOT FIT for money: \($0)." } ?? withoutFailure,
+        ]
+        return rows.lines + [""] + summary.compactMap(\.self)
+    }
+
+    private static func json(of findings: Findings, at address: GatewayAddress) -> JSONValue {
+        let checks = findings.map { point, finding in
+            JSONValue.fields([
+                "name": .string(point), "result": .string(finding.verdict.rawValue), "finding": .string(finding.text),
+                "cure": finding.cure.map { .string($0) } ?? .null, "reported": .bool(finding.isReported),
+            ])
+        }
+        let withoutFailure: JSONValue = points(.unchecked, in: findings) == nil ? .bool(true) : .null
+        let fit = points(.failure, in: findings) == nil ? withoutFailure : .bool(false)
+        return .fields(["url": .string(address.text), "fit": fit, "checks": .array(checks)])
+    }
+}
+
+extension Finding.Verdict {
+    fileprivate var label: String {
+        switch self {
+        case .ok, .warning, .unchecked: rawValue
+        case .failure: "FAILURE"
+        case .notApplicable: "n/a"
+        }
+    }
+}
