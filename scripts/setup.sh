@@ -11,7 +11,7 @@
 #   scripts/setup.sh              installs everything to build, run and test
 #   scripts/setup.sh --bench      installs the additional tools for the benchmark
 #   scripts/setup.sh --image      installs the additional tools for enclave images
-#   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc 2.34
+#   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc and Python
 #   scripts/setup.sh --machine    installs the additional tools to run an enclave in a virtual machine
 #   --check                       installs nothing; prints what is missing and exits with 1, or exits with 0
 #   --build-only                  only the tools and libraries to build, run and call renclave
@@ -80,6 +80,7 @@ libfdt-dev|-|QEMU needs it
 libcbor-dev|-|the emulated security module in QEMU
 libgnutls28-dev|-|the emulated security module in QEMU
 busybox|busybox|starts the parent instance in the test
+systemd|systemctl|runs the acceptance script there
 socat|socat|answers the heartbeat there, and passes requests to its gateway
 bubblewrap|bwrap|runs the archive with the C library of Amazon Linux 2023
 '
@@ -201,11 +202,12 @@ install_helm() {
     micromamba create --quiet --yes --prefix "$PWD/$tools/helm" --channel conda-forge kubernetes-helm=4.2.0
 }
 
-has_glibc() { [[ -d $tools/glibc ]] || ! command -v micromamba >/dev/null; }
+has_glibc() { [[ -x $tools/glibc/bin/python3.9 ]] || ! command -v micromamba >/dev/null; }
 
 install_glibc() {
-    say "Installing glibc 2.34 into $tools."
-    micromamba create --quiet --yes --prefix "$PWD/$tools/glibc" --channel conda-forge sysroot_linux-64=2.34 libgcc
+    say "Installing glibc 2.34 and Python 3.9, as Amazon Linux 2023 has them, into $tools."
+    micromamba create --quiet --yes --prefix "$PWD/$tools/glibc" --channel conda-forge sysroot_linux-64=2.34 libgcc \
+        python=3.9
 }
 
 cd "$(dirname "$0")/.."

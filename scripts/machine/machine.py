@@ -108,6 +108,9 @@ def processor(emulated):
 class Machine:
     """A virtual machine. Its files are in a folder, whose path must be short, because Unix sockets are in it."""
 
+    cid = 4
+    megabytes = MEGABYTES
+
     def __init__(self, folder, disk, program, settings=None, kernel=None, emulated=False):
         self.folder = folder
         self.guest = folder / "guest"
@@ -127,7 +130,8 @@ class Machine:
         device, hidden = self.folder / "device", self.folder / "early"
         for path in (self.guest, hidden, device, self.console):
             path.unlink(missing_ok=True)
-        self._run("vsock.log", PARTS / "vhost-device-vsock", "--guest-cid", 4, "--socket", device, "--uds-path", hidden)
+        self._run("vsock.log", PARTS / "vhost-device-vsock", "--guest-cid", self.cid, "--socket", device,
+                  "--uds-path", hidden)
         backend = self._processes[0]
         wait_until("vhost-device-vsock is ready", lambda: device.exists() or backend.poll() is not None)
         self._publisher = threading.Thread(target=self._publish, args=(hidden, backend), daemon=True)
@@ -156,7 +160,7 @@ class Machine:
         # The kernel of `make image` finds devices on its command line, Debian's in the tables of ACPI.
         tables = "off" if self._kernel else "on"
         # That kernel also zeroes all memory when it starts, and is given only release builds.
-        megabytes = 128 if self._kernel else MEGABYTES
+        megabytes = 128 if self._kernel else self.megabytes
         return ["qemu-system-x86_64", *self._processor, "-m", f"{megabytes}M",
                 "-M", f"microvm,acpi={tables},rtc=on,memory-backend=memory", "-nodefaults", "-no-user-config",
                 "-object", f"memory-backend-memfd,id=memory,size={megabytes}M,share=on",

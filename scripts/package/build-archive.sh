@@ -5,6 +5,7 @@
 # Packs what "make install" puts into /usr/local, for the parent instance of a Nitro enclave. Gateway and tools are
 # linked again, so that they need only glibc 2.34 and libgcc, as Amazon Linux 2023 has them. "make archive" runs this.
 #
+#   RENCLAVE_BIN_DIR    executables that were built with RENCLAVE_PORTABLE=1; then nothing is built
 #   SOURCE_DATE_EPOCH   the date of all files, by default the last commit's
 set -euo pipefail
 umask 022
@@ -22,10 +23,13 @@ archive=.build/archive/renclave-$version-linux-x86_64.tar.gz
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || stat -c %Y CHANGELOG.md)}
 export SOURCE_DATE_EPOCH
 work=$(mktemp -d)
-# The release build gets its usual executables back.
-trap 'rm -rf "$work"; scripts/build.sh "${programs[@]}"' EXIT
+trap 'rm -rf "$work"' EXIT
 
-RENCLAVE_PORTABLE=1 scripts/build.sh "${programs[@]}"
+if [[ -z ${RENCLAVE_BIN_DIR:-} ]]; then
+    # The release build gets its usual executables back.
+    trap 'rm -rf "$work"; scripts/build.sh "${programs[@]}"' EXIT
+    RENCLAVE_PORTABLE=1 scripts/build.sh "${programs[@]}"
+fi
 DESTDIR=$work PREFIX=/usr/local scripts/package/install.sh
 root=$work/usr/local
 for name in "${programs[@]}"; do
@@ -36,6 +40,7 @@ for name in "${programs[@]}"; do
     fi
 done
 install -m 644 -D -t "$root/lib/systemd/system/renclave-host.service.d" packaging/systemd/examples/nitro.conf
+install -m 755 packaging/archive/nitro-acceptance.py "$root/lib/renclave/nitro-acceptance"
 install -m 644 packaging/debian/copyright "$root/share/doc/renclave"
 
 rm -rf "${archive%/*}"

@@ -11,27 +11,21 @@ the parent instance, with a gateway that uses vsock itself. "make test-nitro" bu
 """
 
 import contextlib
-import hashlib
 import http.client
 import json
 import pathlib
 import re
 import shutil
-import socket
-import ssl
 import subprocess
 import zlib
 
-import image
 import pytest
-from instances import ENVIRONMENT, ROOT, Instance, Server, ask, find_executables, wait_until
-from machine import BOOT_SECONDS, MEGABYTES, PARTS, PORT, Machine, disk_of, files_of, open_port
+from instances import ENVIRONMENT, Instance, Server, ask, find_executables, wait_until
+from machine import BOOT_SECONDS, PARTS, PORT, Machine, disk_of, files_of, open_port
 from needs import lacks_tool
+from nitro_machine import GLIBC, IMAGE, NitroMachine, signing_image, unpack
 
-IMAGE = ROOT / ".build/image"
-GLIBC = ROOT / ".build/tools/glibc"
 REFUSAL = "the security module does not sign its documents"
-ROLE = "arn:aws:iam::123456789012:role/renclave"
 
 # The first program of the parent instance. It returns the heartbeat, as nitro-cli does, and then starts the gateway,
 # to which it passes vsock port 80.
@@ -44,42 +38,6 @@ for module in $(/busybox cat /modules/order); do /busybox insmod /modules/$modul
 /socat VSOCK-LISTEN:80,fork TCP:127.0.0.1:3000 &
 exec /renclave-host
 """
-
-
-class NitroMachine(Machine):
-    """A machine that boots an enclave image, and stays paused after its end, so that its memory can be read."""
-
-    def __init__(self, folder, image):
-        super().__init__(folder, None, "")
-        self._image = image
-        self._control = folder / "control"
-
-    def command(self, device):
-        return [PARTS / "qemu-nitro", "-M", f"nitro-enclave,vsock=vsock,id=test,parent-role={ROLE}",
-                *self._processor, "-m", f"{MEGABYTES}M",
-                "-nodefaults", "-no-user-config", "-display", "none",
-                "-L", "/usr/share/qemu", "-L", "/usr/share/seabios", "-kernel", self._image,
-                "-chardev", f"socket,id=vsock,path={device}", "-serial", f"file:{self.console}",
-                "-action", "reboot=shutdown,shutdown=pause", "-qmp", f"unix:{self._control},server=on,wait=off"]
-
-    def memory(self):
-        """Wait until the machine has ended, and return its memory."""
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.connect(str(self._control))
-            lines = connection.makefile("rw")
-
-            def ask(command, **arguments):
-                lines.write(json.dumps({"execute": command, "arguments": arguments}) + "\n")
-                lines.flush()
-                while "return" not in (answer := json.loads(lines.readline())):
-                    assert "error" not in answer, answer["error"]["desc"]
-                return answer["return"]
-
-            ask("qmp_capabilities")
-            wait_until("the machine ends", lambda: ask("query-status")["status"] == "shutdown", 0.05)
-            file = self.folder / "memory"
-            ask("pmemsave", val=0, size=MEGABYTES << 20, filename=str(file))
-            return file.read_bytes()
 
 
 def reported(memory):
@@ -172,21 +130,6 @@ def gateway_of(machine, kind=Server):
                 {"ENCLAVE_SOCKET": machine.address, "AUDIT_FILE": str(machine.folder / "account")})
 
 
-def signing_image(folder):
-    """Write an image of the enclave for tests, with a root of its own. Return its path, and that of its policy."""
-    enclave = find_executables() / "renclave-enclave-rehearsal"
-    root = folder / "root.pem"
-    certificate = subprocess.run([enclave, "--attestation-root"], env=ENVIRONMENT | {"REHEARSAL_ROOT_FILE": str(root)},
-                                 capture_output=True, text=True, check=True).stdout
-    content, measured = image.image_of((IMAGE / "kernel").read_bytes(), enclave, {"REHEARSAL_ROOT_FILE": "/root.pem"},
-                                       {"root.pem": root.read_bytes()})
-    file, policy = folder / "signing.eif", folder / "policy.json"
-    file.write_bytes(content)
-    fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(certificate)).hexdigest()
-    policy.write_text(json.dumps(image.policy(measured, enclave) | {"roots": [fingerprint]}))
-    return file, policy
-
-
 @pytest.fixture(scope="module")
 def signing(shared_folder):
     return signing_image(shared_folder)
@@ -243,13 +186,6 @@ def test_with_rules_it_signs_for_a_caller_and_its_audit_log_proves_that(folder, 
         people.run(url, "unlock", "treasury.quorum", "--from", first)
         people.run(url, "audit", "verify", shared_folder / "first/account", folder / "third/account", "--quorum",
                    "treasury.quorum", "--head", "--receipt", people.sign(url))
-
-
-def unpack(folder):
-    """Unpack the archive. Return the folder that stands for /usr/local."""
-    archive, = (ROOT / ".build/archive").glob("*.tar.gz")
-    subprocess.run(["tar", "-xzf", archive, "-C", folder, "--one-top-level=local"], check=True)
-    return folder / "local"
 
 
 def test_the_archives_unit_starts_its_gateway_for_an_enclave_with_cid_16(folder):
