@@ -3,6 +3,7 @@
 
 import Attestation
 import DevelopmentAttestation
+import EmulatedAttestation
 import Quorum
 import Testing
 import TextFormats

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import DevelopmentAttestation
+import EmulatedAttestation
 import Quorum
 import Testing
 import TextFormats
