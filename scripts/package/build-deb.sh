@@ -9,6 +9,8 @@
 #   RENCLAVE_BIN_DIR    where the executables are, by default .build/release
 #   SOURCE_DATE_EPOCH   the date of all files, by default the last commit's; the same executables and the same date
 #                       give the same packages, byte for byte
+#   RENCLAVE_VERSION_SUFFIX   is appended to the version, such as +local1
+#   RENCLAVE_COMPRESSION      by default xz; none is faster
 set -euo pipefail
 umask 022
 
@@ -19,6 +21,7 @@ if ! command -v dpkg-shlibdeps >/dev/null; then
 fi
 target=$(realpath -m "${1:-.build/deb}")
 version=$(sed -n 's/.*static let product = "\(.*\)"/\1/p' Sources/Protocol/Version.swift)
+version+=${RENCLAVE_VERSION_SUFFIX:-}
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || stat -c %Y CHANGELOG.md)}
 export SOURCE_DATE_EPOCH
 work=$(mktemp -d)
@@ -44,7 +47,7 @@ install -m 644 -D -t "$tools/lib/systemd/system" "$server/lib/systemd/system/ren
 rm "$server/lib/systemd/system/renclave-signer@.service"
 mv "$server"/share/doc/renclave/{cli,key-management,tools}.md "$tools/share/doc/renclave"
 mv "$server"/share/doc/renclave{,-server}
-[[ ! -d $server/share/renclave ]] || mv "$server/share/renclave" "$tools/share"
+mv "$server/share/renclave" "$tools/share"
 rm "$server"/share/doc/renclave-server/{LICENSE,THIRD-PARTY-NOTICES.md} # the file copyright replaces them
 gzip -9n debian/renclave*/usr/share/man/man1/* "$server/share/doc/renclave-server/CHANGELOG.md"
 install -m 644 -D debian/needrestart.conf debian/renclave-server/etc/needrestart/conf.d/renclave.conf
@@ -69,5 +72,5 @@ for package in renclave-server renclave; do
         [[ ! -d etc ]] || find etc -type f -printf '/%p\n' | LC_ALL=C sort >DEBIAN/conffiles
     )
     # One thread, because xz's output depends on the number of threads.
-    dpkg-deb --root-owner-group --threads-max=1 -Zxz -z2 --build "$root" "$target"
+    dpkg-deb --root-owner-group --threads-max=1 -Z"${RENCLAVE_COMPRESSION:-xz}" -z2 --build "$root" "$target"
 done

@@ -30,7 +30,7 @@ esac
 documents=$prefix/share/doc/renclave
 settings=/etc/renclave/renclave.conf
 make_users=("$prefix/lib/renclave/make-users" "$prefix/lib/sysusers.d/renclave.conf")
-programs=(renclave renclave-enclave renclave-enclave-dev renclave-host genesis_key_generator)
+programs=(renclave renclave-enclave renclave-enclave-dev renclave-enclave-server renclave-host genesis_key_generator)
 
 fail() {
     printf 'install: %s\n' "$*" >&2
@@ -41,23 +41,24 @@ fail() {
 files() {
     printf "$prefix/bin %s\n" "${programs[@]/#/$executables/}"
     printf "$prefix/share/man/man1 %s.1\n" "${programs[@]/#/$made/}"
-    printf "$prefix/share/renclave %s\n" "$policy"
+    printf "$prefix/share/renclave %s\n" "$policy" "$made/renclave-server.policy.json"
     printf "$prefix/lib/renclave %s\n" packaging/systemd/make-{users,token}
+    printf "$prefix/lib/renclave %s\n" packaging/systemd/{enclave-server.conf,rotate-log,wait-for-{clock,identity}}
     printf "$prefix/lib/sysusers.d %s\n" packaging/systemd/sysusers.d/renclave.conf
-    printf "$units %s\n" packaging/systemd/*.service
+    printf "$units %s\n" packaging/systemd/*.{service,timer}
     printf "$units/nftables.service.d %s\n" packaging/systemd/nftables.service.d/renclave.conf
     printf "$documents %s\n" docs/*.{md,json} CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md
     printf "$documents/examples %s\n" packaging/systemd/examples/*.conf packaging/renclave.conf
     printf "$documents/examples %s\n" examples/rules/*.json
 }
 
-# place <folder> <source>: installs a file. In units and their examples it replaces /usr/bin.
+# place <folder> <source>: installs a file. In units and their examples it replaces /usr in our paths.
 place() {
     local target=$destination$1/${2##*/} mode=644
     [[ ! -x $2 ]] || mode=755
     # Writes a new file and renames it, so that a program that starts meanwhile never sees half a file.
     install -D -m "$mode" "$2" "$target.new" &&
-        { [[ $2 != packaging/systemd/* ]] || sed -i "s,/usr/bin/,$prefix/bin/,g" "$target.new"; } &&
+        { [[ $2 != packaging/systemd/* ]] || sed -Ei "s,/usr/(bin|lib/renclave)/,$prefix/\1/,g" "$target.new"; } &&
         mv -f "$target.new" "$target" || fail "cannot write $target; run this as root, or set DESTDIR"
 }
 
@@ -66,6 +67,14 @@ has_policy() {
     local hash
     hash=$(sha256sum "$executables/renclave-enclave")
     grep -qsF "${hash%% *}" "$policy"
+}
+
+# Prints the policy by which members' tools recognise the server's enclave of this release.
+server_policy() {
+    local enclave=$executables/renclave-enclave-server registers hash
+    registers=$(env -i "$enclave" --measurements | sed -n 's/^\(\w*\) PCR\([012]\)$/"pcr\2":"\1"/p' | paste -sd ,) &&
+        hash=$(sha256sum <"$enclave") &&
+        printf '{"measurements":[{%s}],"application_hash":"%s"}\n' "$registers" "${hash%% *}"
 }
 
 runs_systemd() {
@@ -79,6 +88,7 @@ install_all() {
         [[ -x $executables/$name ]] || fail "$executables/$name does not exist; run \"make build\" first"
     done
     scripts/package/manual-pages.py "$made" "${programs[@]/#/$executables/}" || exit 1
+    server_policy >"$made/renclave-server.policy.json" || fail "cannot measure renclave-enclave-server"
     while read -r folder source; do
         [[ $source == "$policy" ]] && ! has_policy || place "$folder" "$source"
     done < <(files)
@@ -90,7 +100,9 @@ install_all() {
     fi
     "${make_users[@]}" || fail "cannot create the users of the services"
     ! runs_systemd || systemctl daemon-reload
-    printf 'Installed in %s. To demand a token, and start the services now and at boot:\n' "$prefix"
+    printf 'Installed in %s. For production:\n' "$prefix"
+    printf '    %s/bin/renclave server init NAME --member MEMBER...\n' "$prefix"
+    printf 'For a trial, demand a token, and start the services now and at boot:\n'
     printf '    %s/lib/renclave/make-token\n' "$prefix"
     printf '    systemctl enable --now renclave-enclave renclave-host\n'
 }

@@ -14,7 +14,7 @@ set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=scripts/lib/instances.sh
 . scripts/lib/instances.sh
-programs=(genesis_key_generator renclave renclave-enclave renclave-enclave-dev renclave-host)
+programs=(genesis_key_generator renclave renclave-enclave renclave-enclave-dev renclave-enclave-server renclave-host)
 export SOURCE_DATE_EPOCH=1700000000
 
 make_stand_ins() {
@@ -34,7 +34,10 @@ make_stand_ins() {
 # expected_files <prefix> <folder of the units>
 expected_files() {
     local documents=(docs/*.{md,json} CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md) rules=(examples/rules/*.json)
-    printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1"/lib/renclave/make-{users,token}
+    printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1"/lib/renclave/{make-{users,token},rotate-log}
+    printf '755 %s\n' "$1"/lib/renclave/wait-for-{clock,identity}
+    printf '644 %s\n' "$1"/{lib/renclave/enclave-server.conf,share/renclave/renclave-server.policy.json}
+    printf "644 $2/%s\n" renclave-{clock,identity,rotate}.service renclave-rotate.timer
     printf "644 $1/share/man/man1/%s.1\n" "${programs[@]}"
     printf "644 $2/%s\n" renclave-{enclave,host,network,signer@}.service nftables.service.d/renclave.conf
     printf "644 $1/share/doc/renclave/%s\n" "${documents[@]##*/}" examples/{nitro,private-root,production,renclave}.conf
@@ -50,8 +53,8 @@ test_install() {
     clean "it installs these files to $1, with these modes" \
         "$(diff <(expected_files "$@" | sort) <(cd "$DESTDIR" && find . -type f -printf '%m /%P\n' | sort))"
     clean "every user can read its folders" "$(find "$DESTDIR" -mindepth 1 -type d ! -perm 755)"
-    clean "the units call the executables in $1" "$(grep -h '^Exec' "$DESTDIR$2"/*{.service,/renclave.conf} |
-        grep -v "^Exec[A-Za-z]*=-\?$1/bin/renclave")"
+    clean "the units call the executables in $1" "$(grep -h '^Exec' "$DESTDIR$2"/*{.service,/renclave.conf} \
+        "$DESTDIR$1"/lib/renclave/*.conf | grep -vE "^Exec[A-Za-z]*=(-?$1/(bin|lib)/renclave|$)")"
     clean "make uninstall succeeds without output" "$(scripts/package/install.sh --uninstall 2>&1)"
     clean "it removes all files" "$(find "$DESTDIR" -type f -o -path '*/[a-z]*/renclave' ! -path "$DESTDIR$1")"
 
@@ -71,7 +74,7 @@ test_refusals() {
     echo 'of another enclave' >"$folder/old.json"
     RENCLAVE_POLICY=$folder/old.json scripts/package/install.sh
     clean "measurements of another enclave are not installed" \
-        "$(find "$DESTDIR" -name old.json -o -name '*.policy.json')"
+        "$(find "$DESTDIR" -name old.json -o -name renclave.policy.json)"
     DESTDIR=$folder/none
     equal "without executables make install says so" \
         "install: $folder/renclave does not exist; run \"make build\" first" \
@@ -111,6 +114,20 @@ test_units() {
         "$(grep -nE '^RestartPreventExitStatus=.*\<(69|70|75)\>' packaging/systemd/*.service)"
     clean "no unit changes the user ids by which the processes recognise each other" \
         "$(grep -nE '^(PrivateUsers|DynamicUser)=' packaging/systemd/renclave-{enclave,host}.service)"
+}
+
+test_server_units() {
+    local units=$folder/server name
+    mkdir -p "$units/renclave-enclave.service.d"
+    for name in renclave-{enclave,clock,identity,rotate}.service renclave-rotate.timer enclave-server.conf; do
+        sed "s,/usr/bin/,$folder/bin/,; s,/usr/lib/renclave/,$PWD/packaging/systemd/," "packaging/systemd/$name" \
+            >"$units/$name"
+    done
+    mv "$units/enclave-server.conf" "$units/renclave-enclave.service.d"
+    clean "systemd accepts every line of a server's units" \
+        "$(systemd-analyze verify --man=no --recursive-errors=no "$units"/*.{service,timer} 2>&1)"
+    run "a server's enclave is as confined as the trial's" \
+        systemd-analyze security --no-pager --offline=true --threshold=6 "$units/renclave-enclave.service"
 }
 
 # make_users <check> <expected output> <user> <group>: stand-ins provide this user and group, and refuse every change.
@@ -163,11 +180,11 @@ test_packages() {
         dpkg-deb -R "$file" "$root"
         clean "all files of $package belong to root" "$(dpkg-deb -c "$file" | grep -v ' root/root ')"
         clean "its files have the right modes" "$(cd "$root" && find . -type f ! -perm 644 \
-            ! \( -perm 755 \( -path './usr/bin/*' -o -path './DEBIAN/p*' -o -name 'make-*' \) \))"
+            ! \( -perm 755 \( -path './usr/bin/*' -o -path './DEBIAN/p*' -o -path './usr/lib/renclave/*' \) \))"
         clean "its checksums are correct and complete" "$(cd "$root" && md5sum --quiet -c DEBIAN/md5sums 2>&1
             diff <(find . -type f ! -path './DEBIAN/*' -printf '%P\n' | sort) <(cut -c 35- DEBIAN/md5sums | sort))"
-        # For https, and for the services' users.
-        [[ $package == renclave ]] && others=ca-certificates || others='ca-certificates, passwd'
+        # For https, a server's certificate, the services' users, and the TPM.
+        [[ $package == renclave ]] && others=ca-certificates || others='ca-certificates, openssl, passwd, tpm2-tools'
         clean "it depends on $others, the C library, and only expected packages" "$(dpkg-deb -f "$file" Depends |
             grep -vE "^$others, libc6 \(>= [0-9.]+\)(, lib[a-z0-9-]+ \([^)]*\))*$")"
         for file in "$root"/usr/share/man/man1/*; do
@@ -177,6 +194,10 @@ test_packages() {
     done
     equal "members get the measurements of the enclave's image" "$(<"$RENCLAVE_POLICY")" \
         "$(<"$folder/renclave/usr/share/renclave/renclave.policy.json")"
+    equal "… and those of the server's enclave" \
+        "$(renclave-enclave-server --measurements; sha256sum <"$root/usr/bin/renclave-enclave-server")" \
+        "$(jq -r '(.measurements[0] | to_entries[] | "\(.value) \(.key | ascii_upcase)"), "\(.application_hash)  -"' \
+            "$folder/renclave/usr/share/renclave/renclave-server.policy.json")"
     clean "dpkg treats the files in /etc as configuration files" "$(cd "$folder/renclave-server" &&
         diff <(find etc -type f -printf '/%p\n' | sort) DEBIAN/conffiles)"
     ! command -v lintian >/dev/null || clean "lintian finds no problems" "$(lintian --allow-root --fail-on none \
@@ -210,6 +231,7 @@ test_install /usr /usr/lib/systemd/system
 test_install /opt/renclave /etc/systemd/system
 test_refusals
 test_units
+test_server_units
 test_users
 test_template
 test_packages
