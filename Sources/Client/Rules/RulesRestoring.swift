@@ -92,7 +92,8 @@ package struct RulesRestoring: Sendable {
         let version = max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))
         guard version > UInt64(clamping: standing.rulesVersion ?? 0) else {
             guard standing.rulesVersion == nil, !standing.signsEverything else { return }
-            return session.output.remark("Note: The enclave signs nothing until it has rules: renclave rules load FILE")
+            session.output.remark("Note: The enclave signs nothing until it has rules: renclave rules load FILE")
+            return session.output.suggest("To write the first ones: renclave rules new --quorum QUORUM.quorum")
         }
         let offered = await offers(of: client).filter {
             $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.rules.version == version

@@ -66,6 +66,11 @@ package struct CommandOutput: Sendable {
         toStandardError(Self.printable(text) + "\n")
     }
 
+    /// Tells a person at a terminal what comes next. A script gets nothing.
+    package func suggest(_ text: String) {
+        if isTerminal { remark(text) }
+    }
+
     /// Writes a prompt and leaves the cursor after it.
     package func prompt(_ text: String) {
         toStandardError(text)

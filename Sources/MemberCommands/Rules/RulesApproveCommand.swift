@@ -67,6 +67,7 @@ struct RulesApproveCommand: MemberCommand {
                 + "\($0.manifestSet.threshold) approvals."
         }
         try session.output.lines(["Approved in \(file.approvalsPath).\(count ?? "")"])
+        session.output.suggest("Pass both files on. With enough approvals: renclave rules load \(self.file.shellWord)")
         return .done
     }
 

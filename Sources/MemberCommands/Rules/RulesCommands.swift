@@ -39,7 +39,9 @@ struct RulesCheckCommand: MemberCommand {
         guard let request else {
             try session.output.lines(LabelledLines(file.rules.words).lines)
             file.remarkOnGrant(under: try own.manifest(in: session), to: session.output)
-            return file.remarkOnOrder(to: session.output) ? .done : .failed
+            guard file.remarkOnOrder(to: session.output) else { return .failed }
+            session.output.suggest("If this is right, members run: renclave rules approve \(self.file.shellWord)")
+            return .done
         }
         let node = try JSONNode(file: MemberFiles.read(request, "request", in: session), "request")
         var use = try CommandFailure.explaining { try WalletOperation(node).use }
@@ -116,6 +118,7 @@ struct RulesLoadCommand: MemberCommand {
             ? session.output.json(answer.json ?? "")
             : session.output.lines(["Version \(version) of the rules is in force."])
         session.warnIfRulesEnd(at: file.rules.validUntil)
+        session.output.suggest("Callers sign with renclave wallet sign. To check the installation: renclave doctor")
         if manifest != nil {
             try RulesMemory(quorumKey: file.rules.quorumKey, in: session).rememberInForce(approved, in: session)
         }
