@@ -55,7 +55,7 @@ extension ParsableCommand {
 
     /// Refuses a phrase in the arguments before the parser sees it, because the parser's errors repeat unknown words.
     private static func refusePhrase(in arguments: [String]) throws(CommandFailure) {
-        let words = withoutReason(withoutShareNames(arguments)).flatMap {
+        let words = withoutReason(withoutShareNames(withoutInvited(arguments))).flatMap {
             $0.split(whereSeparator: { $0.isWhitespace || $0 == "=" || $0 == "," })
         }
         // The shortest phrase has 12 words; no correct command line has nearly as many.
@@ -65,6 +65,12 @@ extension ParsableCommand {
                 hint: "Delete it from the history, then run: renclave seed validate"
             )
         }
+    }
+
+    /// The arguments without the names that `server init` invites, of which there may be many.
+    private static func withoutInvited(_ arguments: [String]) -> [String] {
+        guard arguments.starts(with: ["server", "init"]) else { return arguments }
+        return Array(arguments.prefix { $0 != "--member" && $0 != "--caller" })
     }
 
     /// The arguments without the reason of a rejection, which is a sentence.

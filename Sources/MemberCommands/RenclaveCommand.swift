@@ -28,7 +28,7 @@ package struct RenclaveCommand: ParsableCommand {
             BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
             FreezeCommand.self, InboxCommand.self, ConsoleCommand.self, CallerCommand.self,
             AuditCommand.self, TokenCommand.self, ProfileCommand.self, KeyCommand.self, BootCommand.self,
-            ManifestCommand.self,
+            ManifestCommand.self, ServerCommand.self,
             ShareCommand.self, ForwardCommand.self,
             AttestationCommand.self, SeedCommand.self, ApproveOperationCommand.self, NetworkCommand.self,
         ]

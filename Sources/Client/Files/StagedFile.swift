@@ -39,6 +39,13 @@ package final class StagedFile {
         if let temporaryPath { unsafe unlink(temporaryPath) }
     }
 
+    /// Sets its owner, and its permissions whatever the umask is. The group stays.
+    func give(to owner: UInt32, mode: UInt32) throws(CommandFailure) {
+        guard fchmod(number, mode) == 0, fchown(number, owner, gid_t.max) == 0 else {
+            throw .system("\(path) cannot be given to its user", errno)
+        }
+    }
+
     /// Gives the file its name.
     ///
     /// - Parameter replacing: whether to replace an existing file, in one step; if false, it is not touched.
@@ -168,7 +175,7 @@ extension StagedFile {
     }
 
     /// Writes the new name to the disk. If that fails, the system does it later.
-    private static func syncDirectory(of path: String) {
+    static func syncDirectory(of path: String) {
         let number = unsafe Glibc.open(directory(of: path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard number >= 0 else { return }
         _ = fsync(number)

@@ -13,7 +13,7 @@ package struct GatewayAddress: Sendable, Equatable {
     package let text: String
     /// The host in lower case; an IPv6 address has no brackets.
     package let host: String
-    private let port: UInt16?
+    let port: UInt16?
     /// Empty, or a slash and more.
     package let path: String
     package let isEncrypted: Bool

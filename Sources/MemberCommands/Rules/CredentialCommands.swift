@@ -54,14 +54,15 @@ struct TokenCreateCommand: MemberCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let token = "rt1_" + Hex.encode(try CommandFailure.explaining { try EntropySource().bytes(32) })
+        var added = TokenList()
+        let token = try added.create(name, role)
         let before = MemberFiles.exists(file) ? try MemberFiles.read(file, "file of tokens", in: session) : []
-        guard !before.split(separator: 0x0A).contains(where: { $0.starts(with: "\(name) ".utf8) }) else {
+        guard !TokenList(before).has(name) else {
             throw CommandFailure.failed(
                 "\(file) already has a token for \(name).", hint: "Delete its line to revoke it, or use another name.")
         }
         let gap = before.last ?? 0x0A == 0x0A ? "" : "\n"
-        let line = "\(gap)\(name) \(role.rawValue) \(Hex.encode(SHA256.digest(Array(token.utf8))))\n"
+        let line = gap + added.text
         // Appending keeps the file's owner, and works in a container that has the file mounted. Both texts are copied
         // for the calls.
         let descriptor = unsafe open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o644)

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+import Primitives
+package import Quorum
+import TAPNetwork
+import TextFormats
+
+/// This machine's server after `renclave server init`, and what root can change about it.
+package struct InstalledServer {
+    private let session: CommandSession
+    private let units: ServerUnits
+    private let card: PeerCard
+
+    package init(in session: CommandSession) throws(CommandFailure) {
+        try ServerFiles.lock()
+        self.session = session
+        units = try ServerUnits(in: session)
+        card = try Self.card(in: session)
+    }
+
+    static func card(in session: CommandSession) throws(CommandFailure) -> PeerCard {
+        guard MemberFiles.exists(ServerFiles.peerCard) else {
+            throw .failed("This machine is not set up as a server.", hint: "sudo renclave server init NAME")
+        }
+        return try PeerCard.read(ServerFiles.peerCard, in: session)
+    }
+
+    static func tokens(in session: CommandSession) throws(CommandFailure) -> TokenList {
+        TokenList(try MemberFiles.read(ServerFiles.tokens, "file of tokens", in: session))
+    }
+
+    // MARK: Invitations
+
+    /// Writes `NAME.invitation`, and returns its role.
+    ///
+    /// - Parameter role: nil for that of the token that is renewed, or else a member's.
+    package func invite(_ name: String, as role: Role?, renewing: Bool) throws(CommandFailure) -> Role {
+        var tokens = try Self.tokens(in: session)
+        guard tokens.has(name) == renewing else {
+            throw renewing
+                ? Self.noToken(name)
+                : .failed("\(name) already has a token. Nothing was changed.", hint: "To replace it, add --renew.")
+        }
+        let usualRole = tokens.role(of: name) ?? .member
+        let role = role ?? usualRole
+        var change = try ServerChange(in: session)
+        let text = try card.invitation(for: name, as: role, in: &tokens)
+        try change.handOut(text, as: "\(name).invitation", isSecret: true, replacing: renewing)
+        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
+        try change.publish()
+        return role
+    }
+
+    /// Ends the token of an invitation.
+    package func revoke(_ name: String) throws(CommandFailure) {
+        var tokens = try Self.tokens(in: session)
+        guard tokens.has(name) else { throw Self.noToken(name) }
+        tokens.revoke(name)
+        var change = try ServerChange(in: session)
+        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
+        try change.publish()
+    }
+
+    private static func noToken(_ name: String) -> CommandFailure {
+        .failed("\(name) has no token. Nothing was changed.", hint: "The names are in \(ServerFiles.tokens).")
+    }
+
+    // MARK: Peers
+
+    /// Replaces the gateway's peers and their tokens, and returns their names.
+    ///
+    /// - Parameters:
+    ///   - files: each `NAME.peer`. This machine's own is left out.
+    ///   - manifest: names the only key that they may give; nil without files.
+    package func setPeers(_ files: [String], under manifest: CheckedManifest?) async throws -> [String] {
+        let peers = try files.map { try PeerCard.read($0, in: session) }.filter { $0.tokenHash != card.tokenHash }
+        if let manifest { try require(peers, areListedIn: manifest) }
+        var tokens = try Self.tokens(in: session)
+        tokens.revokeAll(of: .peer)
+        for peer in peers { tokens.add(peer.name, .peer, hash: peer.tokenHash) }
+        var settings = try UnitSettings(ServerFiles.settings, in: session)
+        settings["PEERS"] = peers.isEmpty ? nil : peers.map(\.address.gateway.text).joined(separator: ",")
+        settings["PEER_CA_FILE"] = peers.isEmpty ? nil : ServerFiles.peerCertificates
+        settings["PEER_TOKEN_FILE"] = peers.isEmpty ? nil : ServerFiles.peerToken
+        settings["EXPECTED_QUORUM_KEY"] = manifest.map { Hex.encode($0.quorumKey.fingerprint) }
+        let certificates = peers.map(\.certificate).joined(separator: "\n")
+        var change = try ServerChange(in: session)
+        try change.write(certificates, to: ServerFiles.peerCertificates, for: .everyone)
+        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
+        try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
+        try change.publish()
+        try await units.restartGateway()
+        return peers.map(\.name)
+    }
+
+    private func require(_ peers: [PeerCard], areListedIn manifest: CheckedManifest) throws(CommandFailure) {
+        let all = [card] + peers
+        let counts = [Set(all.map(\.name)).count, Set(all.map(\.address.gateway.text)).count]
+        guard counts == [all.count, all.count], Set(all.map(\.tokenHash)).count == all.count else {
+            throw .failed(
+                "Two machines have the same name, address or token. Nothing was changed.",
+                hint: "Name one file for each machine.")
+        }
+        let listed = manifest.machines.map(\.name)
+        guard let stranger = all.first(where: { !listed.contains($0.name) })?.name else { return }
+        throw .failed(
+            "The quorum file has no approved machine \(stranger.quoted). Nothing was changed.",
+            hint: "Use the file that members approved after: renclave ceremony machines FILE --add \(stranger).machine")
+    }
+
+    // MARK: The webhook
+
+    /// Sets where the gateway posts events; nil for nowhere. The secret that signs them is created once.
+    package func setWebhook(_ url: String?) async throws {
+        if let url, !Self.isWebhook(url) {
+            throw CommandFailure.misuse(
+                "The URL must begin with https:// or http://, and have no user name, quotation mark or backslash.")
+        }
+        var change = try ServerChange(in: session)
+        if url != nil, !MemberFiles.exists(ServerFiles.webhookSecret) {
+            let secret = Base64.encode(try CommandFailure.explaining { try EntropySource().bytes(32) })
+            try change.write("whsec_\(secret)\n", to: ServerFiles.webhookSecret, for: .gateway)
+        }
+        var settings = try UnitSettings(ServerFiles.settings, in: session)
+        settings["WEBHOOK_URL"] = url
+        settings["WEBHOOK_SECRET_FILE"] = url == nil ? nil : ServerFiles.webhookSecret
+        try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
+        try change.publish()
+        try await units.restartGateway()
+    }
+
+    /// Whether systemd passes the URL on unchanged, and the gateway starts with it.
+    private static func isWebhook(_ url: String) -> Bool {
+        guard url.hasPrefix("https://") || url.hasPrefix("http://"),
+            url.utf8.allSatisfy({ (0x21...0x7E).contains($0) && !"\"'\\".utf8.contains($0) }),
+            let host = GatewayAddress(String(url.prefix { $0 != "?" }))?.host
+        else { return false }
+        return IPAddress(text: host) != nil || HostName(text: host) != nil
+    }
+
+    // MARK: The state
+
+    /// Fails unless the enclave is known to hold no quorum key.
+    package func requireNoKey() async throws {
+        try await units.requireNoKey()
+    }
+
+    /// Erases the state, and starts the enclave again if it ran.
+    ///
+    /// - Returns: whether a state existed.
+    package func forget() async throws -> Bool {
+        let wasRunning = units.runsEnclave
+        try units.stop()
+        let existed = try ServerState.erase(in: ServerFiles.stateDirectory)
+        if wasRunning { try await units.start() }
+        if try UnitSettings(ServerFiles.settings, in: session)["EXPECTED_QUORUM_KEY"] != nil {
+            session.output.remark(
+                "Note: The gateway still expects the same key, and asks its peers for it. To end that: "
+                    + "sudo renclave server peers --none")
+        }
+        return existed
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import MachineCreation
+import MachineIdentity
+import SecretMemory
+
+/// A machine's identity that was just created. Its secret is in locked memory.
+package struct NewIdentity: ~Copyable {
+    private let created: NewMachine
+    let machine: Machine
+
+    /// The rule for names, for error messages.
+    package static let nameRule =
+        "must have 1 to 63 letters, digits, hyphens or underscores, begin with a letter or digit, and not end with a "
+        + "hyphen"
+
+    /// Whether a machine can have this name.
+    package static func isValid(name: String) -> Bool { NewMachine.isValid(name: name) && KeyName(name) != nil }
+
+    init(name: String) throws(CommandFailure) {
+        let created = try Self.create(name)
+        guard let machine = Machine(certificate: created.certificate) else {
+            throw .misuse("The name \(Self.nameRule).")
+        }
+        self.machine = machine
+        self.created = created
+    }
+
+    /// The text of `NAME.machine`.
+    var machineFile: [UInt8] { Array(created.machineFile.utf8) }
+
+    /// Writes `NAME.identity`, which is not encrypted, and `NAME.machine`.
+    package static func write(
+        name: String, to directory: String, replacing: Bool, in session: CommandSession
+    ) throws(CommandFailure) -> Machine {
+        let place = Directory.path(of: name, in: directory)
+        if !replacing, let path = ["\(place).identity", "\(place).machine"].first(where: MemberFiles.exists) {
+            throw .failed(
+                "\(path) already exists. Nothing was changed.",
+                hint: "With --replace-identity it becomes another machine, which the members must approve.")
+        }
+        let identity = try NewIdentity(name: name)
+        try Directory.make(directory)
+        let secret = try identity.created.identityFile.withBytes { (text) throws(CommandFailure) in
+            try StagedFile(text, for: "\(place).identity", mode: 0o600)
+        }
+        let text = identity.machineFile
+        let certificate = try StagedFile(text.span, for: "\(place).machine", mode: 0o644)
+        for file in [secret, certificate] { try file.publish(replacing: replacing) }
+        return identity.machine
+    }
+
+    /// The identity as systemd's credential. It is decrypted once, because systemd-creds can succeed with a result
+    /// that it cannot decrypt.
+    func encrypted(usesTPM: Bool) throws(CommandFailure) -> [UInt8] {
+        guard !usesTPM || MemberFiles.exists("/dev/tpmrm0") else {
+            throw .failed(
+                "This machine has no TPM 2.0. Nothing was changed.",
+                hint: "Enable it in the firmware or the hypervisor. Or add --no-tpm: then a copy of the disk is enough "
+                    + "to pass for this machine.")
+        }
+        // Nothing extends register 16, so no update of firmware or kernel changes it. systemd 252 needs a register.
+        let encrypt = SystemProgram(
+            "systemd-creds", "encrypt", "--name=identity", "--with-key=\(usesTPM ? "host+tpm2" : "host")",
+            "--tpm2-pcrs=16", "-", "-")
+        let decrypt = SystemProgram("systemd-creds", "decrypt", "--name=identity", "-", "-")
+        do throws(SystemProgram.Failure) {
+            let credential = try created.identityFile.withBytes { (text) throws(SystemProgram.Failure) in
+                try encrypt.run(secret: text)
+            }
+            let opened = try decrypt.runForSecret(input: credential.span)
+            guard opened.withBytes({ try? ServerIdentity(text: $0).certificate }) == machine.certificate else {
+                throw SystemProgram.Failure(program: "systemd-creds", cause: "it decrypted something else")
+            }
+            return credential
+        } catch {
+            guard error.cause.contains("lockout") else {
+                throw error.explained(hint: "Nothing was changed. It needs systemd 252, and for a TPM tpm2-tools.")
+            }
+            throw .failed(
+                "The TPM is locked, as after several power cuts. Nothing was changed.",
+                hint: "Wait until it unlocks itself, or run: sudo tpm2_dictionarylockout --clear-lockout")
+        }
+    }
+
+    private static func create(_ name: String) throws(CommandFailure) -> NewMachine {
+        do {
+            return try NewMachine(name: name)
+        } catch {
+            throw .failed(error.words)
+        }
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Glibc
+import TAPNetwork
+
+/// The host and port at which others reach a server's gateway.
+package struct ServerAddress: Sendable {
+    /// The rule for addresses, for error messages.
+    package static let rule =
+        "must be a host name or an address, perhaps with a port from 1024 on, such as vault.example.com:3000"
+    private static let usualPort: UInt16 = 3000
+
+    /// With `https` and the port.
+    package let gateway: GatewayAddress
+    /// The same gateway, from this machine.
+    let local: GatewayAddress
+    let port: UInt16
+
+    /// - Returns: nil if the text breaks ``rule``.
+    package init?(_ text: String) {
+        guard let given = GatewayAddress("https://" + text.trimmingPrefix("https://")), given.path.isEmpty else {
+            return nil
+        }
+        let numeric = IPAddress(text: given.host)
+        let isHost = numeric.map { $0.bytes.contains { $0 != 0 } } ?? (HostName(text: given.host) != nil)
+        let port = given.port ?? Self.usualPort
+        guard isHost, port >= 1024, let gateway = GatewayAddress("https://\(numeric?.bracketed ?? given.host):\(port)"),
+            let loopback = GatewayAddress("https://127.0.0.1:\(port)")
+        else { return nil }
+        self.gateway = gateway
+        self.port = port
+        local = numeric != nil && gateway.isLoopback ? gateway : loopback
+    }
+
+    static func ofThisMachine() throws(CommandFailure) -> ServerAddress {
+        var name = [CChar](repeating: 0, count: 256)
+        // The buffer has room for the count, and its last byte stays zero.
+        _ = unsafe gethostname(&name, 255)
+        let bytes = name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
+        guard let address = ServerAddress(String(decoding: bytes, as: UTF8.self)) else {
+            throw .misuse("This machine has no valid host name.", hint: "Add --address with its name or address.")
+        }
+        return address
+    }
+
+    /// nil if the host is an address.
+    var name: String? { IPAddress(text: gateway.host) == nil ? gateway.host : nil }
+
+    /// `HOST_ADDRESS`. Behind NAT, no interface has the address that others use.
+    var listening: String {
+        if gateway.isLoopback { return local.host }
+        return gateway.host.contains(":") ? "::" : "0.0.0.0"
+    }
+
+    /// Creates a certificate for this host and for loopback, and its key, both in PEM. It signs itself and can sign no
+    /// other, so a client that trusts it trusts only this gateway.
+    func newCertificate(for machine: String) throws(CommandFailure) -> (certificate: String, key: String) {
+        let names = "\(name == nil ? "IP" : "DNS"):\(gateway.host),DNS:localhost,IP:127.0.0.1"
+        let program = SystemProgram(
+            "openssl", "req", "-x509", "-config", "/dev/null", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+            "-noenc", "-keyout", "-", "-days", "3650", "-subj", "/O=renclave/OU=\(machine)",
+            "-addext", "subjectAltName=\(names)", "-addext", "basicConstraints=critical,CA:FALSE",
+            "-addext", "extendedKeyUsage=serverAuth,clientAuth")
+        let text: String
+        do {
+            text = String(decoding: try program.run(), as: UTF8.self)
+        } catch {
+            throw error.explained(hint: "Nothing was changed. The gateway's certificate needs OpenSSL 3.")
+        }
+        guard let start = text.firstRange(of: "-----BEGIN CERTIFICATE-----")?.lowerBound else {
+            throw .failed("openssl wrote no certificate. Nothing was changed.")
+        }
+        return (String(text[start...]), String(text[..<start]))
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Glibc
+
+/// The files that one command writes. All are on the disk before the first gets its name, so bad input and a full
+/// disk change nothing.
+struct ServerChange {
+    /// Who can read a file, besides root.
+    enum Reader {
+        case everyone
+        case noOne
+        case gateway
+    }
+
+    private let gatewayUser: UInt32
+    /// The user who called sudo.
+    private let administrator: UInt32
+    private var staged: [StagedFile] = []
+
+    init(in session: CommandSession) throws(CommandFailure) {
+        let users = try UnitSettings(ServerFiles.users, in: session)
+        guard let user = users["ENCLAVE_ALLOWED_UIDS"].flatMap({ UInt32($0) }) else {
+            throw .failed(
+                "\(ServerFiles.users) does not name the gateway's user.", hint: "Install renclave-server again.")
+        }
+        gatewayUser = user
+        administrator = session.environment("SUDO_UID").flatMap { UInt32($0) } ?? geteuid()
+    }
+
+    mutating func write(_ text: String, to path: String, for reader: Reader) throws(CommandFailure) {
+        try write(Array(text.utf8), to: path, for: reader)
+    }
+
+    mutating func write(_ bytes: [UInt8], to path: String, for reader: Reader) throws(CommandFailure) {
+        try stage(bytes, for: path, isSecret: reader != .everyone, owner: reader == .gateway ? gatewayUser : 0)
+    }
+
+    /// Writes a file into the current directory, for the administrator to pass on.
+    mutating func handOut(
+        _ bytes: [UInt8], as name: String, isSecret: Bool, replacing: Bool
+    ) throws(CommandFailure) {
+        guard replacing || !MemberFiles.exists(name) else {
+            throw .failed(
+                "\(name) already exists. Nothing was changed.", hint: "Run the command in another directory.")
+        }
+        try stage(bytes, for: name, isSecret: isSecret, owner: administrator)
+    }
+
+    /// Gives the files their names, in the order in which they were written.
+    func publish() throws(CommandFailure) {
+        for file in staged { try file.publish(replacing: true) }
+    }
+
+    private mutating func stage(
+        _ bytes: [UInt8], for path: String, isSecret: Bool, owner: UInt32
+    ) throws(CommandFailure) {
+        try MemberFiles.demandReplaceable(path)
+        guard !MemberFiles.isDirectory(path) else { throw .failed("\(path) is a directory. Nothing was changed.") }
+        let file = try StagedFile(bytes.span, for: path, mode: 0o600)
+        try file.give(to: owner, mode: isSecret ? 0o600 : 0o644)
+        staged.append(file)
+    }
+}
+
+/// A file of `NAME=value` lines. A change keeps all other lines.
+struct UnitSettings {
+    private var lines = ["# Written by \"renclave server\". These settings override renclave.conf."]
+
+    /// A missing file has no settings.
+    init(_ path: String, in session: CommandSession) throws(CommandFailure) {
+        guard MemberFiles.exists(path) else { return }
+        lines = try ServerFiles.text(of: path, in: session).split(whereSeparator: \.isNewline).map(String.init)
+    }
+
+    var text: String { lines.map { $0 + "\n" }.joined() }
+
+    /// A value without white space and quotation marks; nil if it is missing or empty.
+    subscript(name: String) -> String? {
+        get {
+            let value = lines.compactMap { Self.value(of: name, in: $0) }.last
+            return value == "" ? nil : value
+        }
+        set {
+            lines.removeAll { Self.value(of: name, in: $0) != nil }
+            if let newValue { lines.append("\(name)=\(newValue)") }
+        }
+    }
+
+    private static func value(of name: String, in line: String) -> String? {
+        let bare = line.filter { !$0.isWhitespace && $0 != "\"" && $0 != "'" }
+        return bare.hasPrefix("\(name)=") ? String(bare.dropFirst(name.count + 1)) : nil
+    }
+}

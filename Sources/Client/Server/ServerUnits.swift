@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Attestation
+
+/// The systemd services of this machine's enclave and gateway.
+struct ServerUnits {
+    private static let enclave = "renclave-enclave.service"
+    private static let gateway = "renclave-host.service"
+    private static let logs = "sudo journalctl -e -u renclave-enclave -u renclave-host -u renclave-identity"
+
+    private let session: CommandSession
+
+    init(in session: CommandSession) throws(CommandFailure) {
+        guard MemberFiles.isDirectory("/run/systemd/system") else {
+            throw .failed("systemd does not run here.", hint: "For a container, use --directory.")
+        }
+        self.session = session
+    }
+
+    var runsEnclave: Bool { isActive(Self.enclave) }
+
+    /// Fails unless the enclave is known to hold no quorum key.
+    func requireNoKey() async throws {
+        guard runsEnclave else { return }
+        let hint = "If members or a peer can bring its key back, or it was a trial, add --stop-enclave."
+        guard let standing = try await standing(within: session.timeLimit) else {
+            throw CommandFailure.failed(
+                "An enclave runs here, and its gateway does not tell whether it holds a key. Nothing was changed.",
+                hint: hint)
+        }
+        guard standing.key == nil else {
+            throw CommandFailure.failed(
+                "The enclave here holds a quorum key, which it would lose. Nothing was changed.", hint: hint)
+        }
+    }
+
+    /// The units' order stops the gateway first, which hands the grant to a peer.
+    func stop() throws(CommandFailure) {
+        try run(SystemProgram("systemctl", "stop", Self.gateway, Self.enclave))
+    }
+
+    /// Lets both start with the machine.
+    func enable() throws(CommandFailure) {
+        try run(SystemProgram("systemctl", "enable", "--no-reload", Self.gateway, Self.enclave))
+        try run(SystemProgram("systemctl", "daemon-reload"))
+    }
+
+    func start() async throws {
+        try run(SystemProgram("systemctl", "start", Self.enclave, Self.gateway))
+        try await requireResponse()
+    }
+
+    /// Applies the gateway's settings. The enclave keeps running.
+    func restartGateway() async throws {
+        guard runsEnclave else { return }
+        try run(SystemProgram("systemctl", "restart", Self.gateway))
+        try await requireResponse()
+    }
+
+    private func requireResponse() async throws {
+        let machine = try Machine.read(ServerFiles.machine, in: session)
+        guard try await standing(within: .seconds(120))?.attestationRoot == machine.root else {
+            throw CommandFailure.failed(
+                "The change is saved, but this machine's enclave does not respond through its gateway.",
+                hint: Self.logs)
+        }
+    }
+
+    /// Asks until the enclave responds; nil if the time or one of the services ends first.
+    private func standing(within patience: Duration) async throws -> EnclaveStanding? {
+        let (address, local) = try localGateway()
+        let deadline = ContinuousClock.now + patience
+        while ContinuousClock.now < deadline, isActive(Self.gateway), runsEnclave {
+            let standing = try? await GatewayClient.withClient(of: address, in: local) { client in
+                try await EnclaveStanding.ask(client)
+            }
+            if let standing { return standing }
+            try await Task.sleep(for: .milliseconds(500))
+        }
+        return nil
+    }
+
+    /// The units' gateway, and a session in which no variable or profile of the user names another.
+    private func localGateway() throws(CommandFailure) -> (GatewayAddress, CommandSession) {
+        let local = CommandSession(
+            environment: { _ in nil }, input: session.input, output: session.output, timeLimit: session.timeLimit)
+        if MemberFiles.exists(Invitation.installedFile) {
+            return (try Invitation.read(Invitation.installedFile, in: session).address, local)
+        }
+        let ports = try UnitSettings(ServerFiles.administratorSettings, in: session)["HOST_PORT"]
+        let address = ports.flatMap { GatewayAddress("http://127.0.0.1:" + $0.prefix(while: \.isNumber)) }
+        return (address ?? .standard, local)
+    }
+
+    private func isActive(_ unit: String) -> Bool {
+        (try? SystemProgram("systemctl", "is-active", unit).run()) != nil
+    }
+
+    private func run(_ program: SystemProgram) throws(CommandFailure) {
+        do {
+            try program.run()
+        } catch {
+            throw error.explained(hint: Self.logs)
+        }
+    }
+}

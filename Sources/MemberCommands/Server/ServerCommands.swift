@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Contract
+import Quorum
+import SecretMemory
+import TextFormats
+
+/// `renclave server …`
+struct ServerCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "server", abstract: "Set up this machine for production, as root.",
+        subcommands: [
+            ServerInitCommand.self, ServerInviteCommand.self, ServerPeersCommand.self, ServerWebhookCommand.self,
+            ServerForgetCommand.self,
+        ])
+}
+
+/// For the commands that stop this machine's enclave.
+struct StopOptions: ParsableArguments {
+    @Flag(help: "Stop the enclave even if it holds a quorum key.")
+    var stopEnclave = false
+}
+
+/// `renclave server invite`
+struct ServerInviteCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "invite", abstract: "Invite a person or a program to this gateway.",
+        discussion: "It writes NAME.invitation, with the gateway's address, its certificate and a new token.")
+
+    @Argument(help: "Who is invited. The gateway's log shows this name.")
+    var name: String
+
+    @Option(help: "What the token may call. A paying program needs seed. (default: member, or as before)")
+    var role: Role?
+
+    @Flag(help: "Replace the token that this name has.")
+    var renew = false
+
+    @Flag(help: "End the token that this name has, and write no invitation.")
+    var revoke = false
+
+    static func validate(name: String) throws {
+        guard name.isPlainName else { throw ValidationError("An invited name must have \(String.plainNameRule).") }
+        guard name != ServerSetup.administrator else {
+            throw ValidationError("\(name) is the name of the administrator's token. Choose another.")
+        }
+    }
+
+    func validate() throws {
+        try Self.validate(name: name)
+        if revoke, renew || role != nil { throw ValidationError("--revoke excludes --renew and --role.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let server = try InstalledServer(in: session)
+        if revoke {
+            try server.revoke(name)
+            try session.output.lines(["Revoked: the token of \(name) on this machine"])
+            return .done
+        }
+        let role = try server.invite(name, as: role, renewing: renew)
+        try session.output.lines(["Created: \(name).invitation, with the role \(role.rawValue)"])
+        let command = role == .member && !renew ? "join QUORUM --invitation" : "profile add QUORUM"
+        session.output.remark("Send it privately. \(name) runs: renclave \(command) \(name).invitation")
+        return .done
+    }
+}
+
+/// `renclave server peers`
+struct ServerPeersCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "peers", abstract: "Connect this gateway with those of the other machines.",
+        discussion: """
+            Run it on every machine, with the files of all. They replace the earlier peers, and all tokens of the role \
+            peer. The gateway restarts; the enclave keeps running.
+            """)
+
+    @Argument(help: ArgumentHelp("Each machine's NAME.peer.", valueName: "file"), completion: .file())
+    var files: [String] = []
+
+    @Flag(name: .customLong("none"), help: "Have no peers.")
+    var isAlone = false
+
+    @OptionGroup var own: QuorumOptions
+
+    func validate() throws {
+        guard files.isEmpty == isAlone else { throw ValidationError("Name either the machines' files or --none.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let manifest = isAlone ? nil : try own.manifest(in: session)
+        guard isAlone || manifest != nil else { throw QuorumOptions.missing }
+        let names = try await InstalledServer(in: session).setPeers(files, under: manifest)
+        try session.output.lines(["Peers: \(names.isEmpty ? "none" : names.joined(separator: ", "))"])
+        if !names.isEmpty { session.output.remark("Run the same on each of them. Then run: sudo renclave status") }
+        return .done
+    }
+}
+
+/// `renclave server webhook`
+struct ServerWebhookCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "webhook", abstract: "Set where this gateway posts its events.",
+        discussion: """
+            The URL often holds a secret, so the command asks for it, or reads it from standard input. The gateway \
+            restarts; the enclave keeps running.
+            """)
+
+    @Flag(name: .customLong("none"), help: "Post no events.")
+    var isOff = false
+
+    /// Catches unexpected arguments. The parser would repeat them in its error, and one may be a secret.
+    @Argument(help: .hidden) var misplaced: [String] = []
+
+    func validate() throws {
+        guard misplaced.isEmpty else { throw ValidationError("Run the command without the URL. It asks for it.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let server = try InstalledServer(in: session)
+        try await server.setWebhook(isOff ? nil : url(in: session))
+        try session.output.lines(["Webhook: \(isOff ? "none" : "set, and signed with \(ServerFiles.webhookSecret)")"])
+        session.output.remark("To check the installation: sudo renclave doctor --quorum QUORUM.quorum")
+        return .done
+    }
+
+    private func url(in session: CommandSession) throws(CommandFailure) -> String {
+        let secret = try MemberFiles.readSecret("-", "webhook's URL", in: session)
+        return secret.withBytes { text in String(decoding: SavedText.trimmed(text).map { text[$0] }, as: UTF8.self) }
+    }
+}
+
+/// `renclave server forget`
+struct ServerForgetCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "forget", abstract: "Erase what this machine's enclave has stored.",
+        discussion: """
+            Rules, freeze, grant, counts and a stored key are erased. The identity and the audit log stay. Shares or a \
+            peer bring the key back, and the machine can also take another quorum key.
+            """)
+
+    @Option(
+        help: ArgumentHelp(
+            "The STATE_DIRECTORY of a stopped enclave that is no service of this machine.", valueName: "directory"),
+        completion: .directory)
+    var directory: String?
+
+    @OptionGroup var stopping: StopOptions
+
+    @Flag(help: "Do not ask for confirmation.")
+    var yes = false
+
+    func validate() throws {
+        if directory != nil, stopping.stopEnclave {
+            throw ValidationError("With --directory, stop the enclave yourself.")
+        }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try Confirmation.demandPossible(isGiven: yes, in: session)
+        let place = directory ?? ServerFiles.stateDirectory
+        let existed = try await erase(in: session)
+        try session.output.lines([existed ? "Erased: the state in \(place)" : "\(place) has no state."])
+        session.output.remark("To bring the key back, members run: renclave unlock QUORUM.quorum")
+        return .done
+    }
+
+    private func erase(in session: CommandSession) async throws -> Bool {
+        let question = "Erase the stored rules, freeze, grant, counts and key?"
+        if let directory {
+            guard MemberFiles.isDirectory(directory) else {
+                throw CommandFailure.failed("\(directory) is not a directory.", hint: "Name the STATE_DIRECTORY.")
+            }
+            try Confirmation.ask(question, isGiven: yes, in: session)
+            return try ServerState.erase(in: directory)
+        }
+        let server = try InstalledServer(in: session)
+        try Confirmation.ask(question, isGiven: yes, in: session)
+        if !stopping.stopEnclave { try await server.requireNoKey() }
+        return try await server.forget()
+    }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Contract
+import Quorum
+import TextFormats
+
+/// `renclave server init`
+struct ServerInitCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "init", abstract: "Set up this machine as a server for production.",
+        discussion: """
+            Creates the machine's identity under its TPM, replaces the trial's enclave, and sets up TLS, tokens, the \
+            audit log and readiness. NAME.machine, NAME.peer and the invitations are written to the current directory.
+
+            \(KeyLevel.price)
+            """)
+
+    @Argument(help: "The machine's name, which members see, such as vault1.")
+    var name: String
+
+    @Option(
+        help: ArgumentHelp(
+            "Where members and programs reach the gateway. (default: the host name, and port 3000)",
+            valueName: "host[:port]"))
+    var address: String?
+
+    @Option(parsing: .upToNextOption, help: ArgumentHelp("Invite these members.", valueName: "name"))
+    var member: [String] = []
+
+    @Option(parsing: .upToNextOption, help: ArgumentHelp("Invite these paying programs.", valueName: "name"))
+    var caller: [String] = []
+
+    @Flag(help: "Store the quorum key, so that a restart within an hour needs no member.")
+    var autoUnlock = false
+
+    @Flag(help: "Use no TPM. A copy of the disk is then enough to pass for this machine.")
+    var noTpm = false
+
+    @Flag(help: "Set up a server again with other options. Repeat --auto-unlock if it is to stay.")
+    var keepIdentity = false
+
+    @Flag(help: "Destroy the identity and its state, and create another. Members must approve the new machine.")
+    var replaceIdentity = false
+
+    @Flag(help: "Replace the gateway's certificate. Everyone then needs a new invitation.")
+    var newCertificate = false
+
+    @OptionGroup var stopping: StopOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "Only write NAME.identity and NAME.machine there, for a container. It needs --no-tpm.",
+            valueName: "directory"),
+        completion: .directory)
+    var directory: String?
+
+    func validate() throws {
+        guard NewIdentity.isValid(name: name) else { throw ValidationError("The name \(NewIdentity.nameRule).") }
+        if let address, ServerAddress(address) == nil { throw ValidationError("--address \(ServerAddress.rule).") }
+        let invited = member + caller
+        for name in invited { try ServerInviteCommand.validate(name: name) }
+        guard Set(invited).count == invited.count else { throw ValidationError("Invite each name only once.") }
+        if keepIdentity, replaceIdentity || noTpm {
+            throw ValidationError("--keep-identity excludes --replace-identity and --no-tpm.")
+        }
+        guard let directory else { return }
+        guard !directory.isEmpty else { throw ValidationError("--directory must not be empty.") }
+        guard noTpm else { throw ValidationError("--directory writes the identity unencrypted, so it needs --no-tpm.") }
+        guard !autoUnlock else { throw ValidationError("With --directory, set AUTO_UNLOCK=true for the enclave.") }
+        guard address == nil, invited.isEmpty, !newCertificate, !stopping.stopEnclave else {
+            throw ValidationError("--directory sets up no service, so it takes only --no-tpm and --replace-identity.")
+        }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        if let directory {
+            try writeIdentity(to: directory, in: session)
+            return .done
+        }
+        var setup = ServerSetup(name: name, identity: identity, in: session)
+        setup.usesTPM = !noTpm
+        setup.unlocksItself = autoUnlock
+        setup.mayStopEnclave = stopping.stopEnclave
+        setup.renewsCertificate = newCertificate
+        setup.address = address.flatMap { ServerAddress($0) }
+        setup.invited = member.map { (name: $0, role: Role.member) } + caller.map { (name: $0, role: Role.seed) }
+        let (machine, gateway) = try await setup.run()
+        try session.output.lines(page(of: machine, at: gateway).lines)
+        for line in [""] + warnings + [""] + nextSteps { session.output.remark(line) }
+        return .done
+    }
+
+    private var identity: ServerSetup.Identity {
+        if keepIdentity { return .kept }
+        return replaceIdentity ? .replaced : .first
+    }
+
+    private var level: KeyLevel { .server(autoUnlock ? .unlocksItself : .membersUnlock) }
+
+    private func writeIdentity(to directory: String, in session: CommandSession) throws {
+        let machine = try NewIdentity.write(name: name, to: directory, replacing: replaceIdentity, in: session)
+        let place = Directory.path(of: name, in: directory)
+        var rows = LabelledLines()
+        rows.add("Machine", "\(place).machine")
+        rows.add("Words", try machine.words().text)
+        rows.add("Identity", "\(place).identity")
+        try session.output.lines(rows.lines)
+        for line in warnings { session.output.remark(line) }
+        session.output.remark(
+            "Give the identity to one enclave as MACHINE_IDENTITY_FILE, and keep no copy. Then run: "
+                + "renclave ceremony start QUORUM --need 2 --machine \("\(place).machine".shellWord) MEMBER.pub...")
+    }
+
+    private func page(of machine: Machine, at gateway: GatewayAddress) throws -> LabelledLines {
+        var rows = LabelledLines()
+        rows.add("Machine", "\(name).machine")
+        rows.add("Words", try machine.words().text)
+        rows.add("Level", level.words)
+        if !keepIdentity { rows.add("Identity", noTpm ? "on this disk, WITHOUT a TPM" : "encrypted under the TPM") }
+        rows.add("Gateway", gateway.text)
+        rows.add("Audit log", "\(ServerFiles.auditLog), a new file each month")
+        rows.add("For peers", "\(name).peer")
+        let invitations = (member + caller).map { "\($0).invitation" }
+        if !invitations.isEmpty { rows.add("Invitations", invitations.joined(separator: " ")) }
+        return rows
+    }
+
+    private var warnings: [String] {
+        var lines = [KeyLevel.price]
+        if autoUnlock { lines.append("It unlocks itself, so a thief of the whole machine has the key too.") }
+        if noTpm {
+            let gain = autoUnlock ? "has the key" : "can pass for this machine, and so get the key"
+            lines.append("Without a TPM, anyone who reads the disk or a backup \(gain).")
+        }
+        return lines
+    }
+
+    private var nextSteps: [String] {
+        let adding = "    renclave ceremony machines QUORUM.quorum --add \(name).machine"
+        switch identity {
+        case .kept:
+            return ["To see whether members must unlock it: sudo renclave status"]
+        case .replaced:
+            return ["Read the words to the members, who approve the new machine after:", "\(adding) --remove OLD-NAME"]
+        case .first:
+            let keys = member.isEmpty ? "MEMBER.pub..." : member.map { "\($0).pub" }.joined(separator: " ")
+            let need = max(2, member.count / 2 + 1)
+            return (member.isEmpty ? ["Invite each member: sudo renclave server invite NAME"] : []) + [
+                "Any tokens of a trial have ended. Send each invitation privately. Each member runs:",
+                "    renclave join treasury --invitation NAME.invitation",
+                "Read the words to them. With the files that they send back, run:",
+                "    sudo renclave ceremony start treasury --need \(need) --machine \(name).machine \(keys)",
+                "If the quorum key exists already, a member runs instead:", adding,
+            ]
+        }
+    }
+}
