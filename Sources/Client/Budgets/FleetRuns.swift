@@ -88,7 +88,7 @@ extension [ProvenRun] {
         throw .failed(
             "\(holders.count) runs hold a grant, and each can spend the budgets in full: "
                 + holders.map(\.words).joined(separator: "; ") + ".",
-            hint: "Kill these enclaves; a planned stop would hand their grants over. "
+            hint: "Kill these enclaves; a planned stop would hand their grants over. \(GrantKeeper.erasing). "
                 + "Then members run renclave budget grant, or renclave unlock if no enclave has the key.")
     }
 

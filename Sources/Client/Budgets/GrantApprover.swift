@@ -3,32 +3,9 @@
 
 package import Contract
 import Protocol
-package import Quorum
+import Quorum
 package import Rules
 import TextFormats
-
-/// Why a member's tool cannot rule out that an earlier grant is still in use.
-package enum GrantDoubt: Sendable {
-    /// The member has signed for one, which no run shows.
-    case lost(approvedAt: Int64, until: Int64)
-    /// The members have changed, and the earlier ones may have given one.
-    case otherMembers
-}
-
-/// What only the member can tell.
-package protocol GrantQuestions {
-    /// Whether the member says that the members before a change never gave a grant.
-    var isFirstGrant: Bool { get }
-
-    /// Whether every enclave with the key is stopped now, except these runs.
-    func areOthersStopped(because doubt: GrantDoubt, except runs: [ProvenRun]) -> Bool
-
-    /// What earlier grants have spent.
-    ///
-    /// - Parameter assumed: what counts without an audit log.
-    /// - Returns: nil if the member accepts no figures.
-    func loss(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss?
-}
 
 /// Decides which grant a member approves, and signs it. `docs/decisions/0013-one-grant.md` has the argument.
 package struct GrantApprover: Sendable {
@@ -41,6 +18,8 @@ package struct GrantApprover: Sendable {
         case declined(String)
     }
 
+    private static let unsteady = "the enclaves have changed meanwhile. Run the command again"
+
     private let member: OwnKey
     private let exchange: GrantExchange
     private let haveMembersChanged: Bool
@@ -48,11 +27,10 @@ package struct GrantApprover: Sendable {
     private var manifest: CheckedManifest { exchange.manifest }
     private var session: CommandSession { exchange.session }
 
-    /// - Parameter manifests: all that the members have stood behind, the present one last.
-    package init(_ member: OwnKey, at exchange: GrantExchange, after manifests: [CheckedManifest]) {
+    package init(_ member: OwnKey, at exchange: GrantExchange) {
         self.member = member
         self.exchange = exchange
-        haveMembersChanged = manifests.contains { $0.manifestSet.set != exchange.manifest.manifestSet.set }
+        haveMembersChanged = exchange.manifests.contains { $0.manifestSet.set != exchange.manifest.manifestSet.set }
     }
 
     /// Approves a new grant or a renewal, if one is needed and safe.
@@ -89,6 +67,11 @@ package struct GrantApprover: Sendable {
         guard situation.failure != nil || situation.runs.rivalHolders.isEmpty else {
             return .decline("more than one run holds a grant. See: renclave budget show")
         }
+        if let keeper = situation.keeper {
+            // A renewal is safe wherever the grant is, because only its holder takes one.
+            guard let record, knowsAllGrants(record), end > record.validUntil else { return .decline(keeper.words) }
+            return .sign(record.grant, .renewal)
+        }
         if let choice = renewal(&record, until: end, situation) { return choice }
         switch situation.target(after: record?.grant) {
         case .blocked(let cause): return .decline(cause)
@@ -109,25 +92,33 @@ package struct GrantApprover: Sendable {
     ) async throws -> Choice {
         let past = past(before: proposed, record, isFirstGrant: questions.isFirstGrant)
         if let doubt = past.doubt {
-            guard questions.areOthersStopped(because: doubt, except: situation.provenRuns(beside: proposed)) else {
-                return .decline(doubt.words)
-            }
+            let cleared = situation.clearedMachines
+            let proof = GrantProof(
+                runs: situation.provenRuns(beside: proposed), machines: cleared,
+                unprovenMachines: exchange.manifests.allMachines.except(cleared))
+            guard questions.areOthersGone(because: doubt, beyond: proof) else { return .decline(doubt.words) }
         }
         let assumed = situation.hasOnlyFigures(below: rulesVersion) ? .everything : past.loss
         guard let loss = try await questions.loss(assuming: assumed) else {
             return .decline("you have accepted no figures for what is spent")
         }
 
-        let after = await exchange.situation(with: situation.offers, waiting: situation.waiting)
-        if after.runs.holder?.status.custody == .held {
-            return try await choose(&record, rulesVersion, until: end, after, questions)
+        // A locked server has no ticket that would show a handover. If it has joined since, its run proves twice.
+        var after = situation
+        for round in 1... {
+            let before = after
+            after = await exchange.situation(with: situation.offers, waiting: situation.waiting)
+            if after.runs.holder?.status.custody == .held || after.keeper != nil {
+                return try await choose(&record, rulesVersion, until: end, after, questions)
+            }
+            if let change = after.change(since: before) { return .decline("\(change). Run the command again") }
+            guard after.hasNewRuns(since: before) else { break }
+            guard round <= after.machines.count else { return .decline(Self.unsteady) }
         }
-        if let change = after.change(since: situation) { return .decline("\(change). Run the command again") }
-        // Another member may have chosen a run meanwhile. Only one whose proof covers the question will do.
-        let proven = situation.failure == nil ? situation.runs.map(\.status.ticket) : []
+        // Another member may have chosen a run meanwhile.
         guard case .ticket(let ticket) = after.target(after: record?.grant),
-            ticket == proposed || proven.contains(ticket) && proven.contains(proposed)
-        else { return .decline("the enclaves have changed meanwhile. Run the command again") }
+            situation.covers(ticket, inPlaceOf: proposed)
+        else { return .decline(Self.unsteady) }
 
         let kind = GrantTerms.Kind.new(loss, notBefore: past.end, before: now + Limits.longestApprovalMilliseconds)
         record = self.record(ofNew: ticket, kind, until: end, after: record, after)
@@ -196,22 +187,12 @@ package struct GrantApprover: Sendable {
     /// Why this member must not renew a grant that a run shows.
     private func objection(to grant: RunStatus.Grant, _ record: GrantMemory.Record?) -> String? {
         guard let record, record.grant != grant.identifier else { return nil }
-        if grant.since <= record.since { return "a run holds a grant that you have replaced. Stop its machine" }
+        if grant.since <= record.since {
+            return "a run holds a grant that you have replaced. Stop its machine. \(GrantKeeper.erasing)"
+        }
         guard record.isPending(at: now) else { return nil }
         return
             "you approved another one in the last seven days, which a run could still take. "
             + "Let other members renew this one"
-    }
-}
-
-extension GrantDoubt {
-    /// A sentence without a full stop.
-    package var words: String {
-        switch self {
-        case .lost(let time, let end):
-            "no run shows the grant that you approved at \(Moment(milliseconds: time).text), "
-                + "which lasts until \(Moment(milliseconds: end).text)"
-        case .otherMembers: "the members have changed, and the earlier ones may have given a grant"
-        }
     }
 }

@@ -41,13 +41,20 @@ package struct GrantExchange: Sendable {
         case waiting(approvals: Int)
         /// Members have approved different runs, and none has enough. Each text names a run with its members.
         case split([String])
+        case stored(GrantKeeper)
     }
 
     package let address: GatewayAddress
     package let manifest: CheckedManifest
+    /// All that the members have stood behind.
+    package let manifests: [CheckedManifest]
     package let session: CommandSession
 
-    package init(address: GatewayAddress, manifest: CheckedManifest, session: CommandSession) {
+    /// - Parameter manifests: nil if only the present one is known.
+    package init(
+        address: GatewayAddress, manifest: CheckedManifest, among manifests: [CheckedManifest]?, session: CommandSession
+    ) {
+        self.manifests = manifests ?? [manifest]
         self.address = address
         self.manifest = manifest
         self.session = session
@@ -64,11 +71,24 @@ package struct GrantExchange: Sendable {
         return runs
     }
 
+    /// The present and former servers that respond, except those that serve another key.
+    private func machines() async -> [ProvenMachine] {
+        let all = manifests.allMachines
+        guard !all.isEmpty else { return [] }
+        let roll = try? await GatewayClient.withClient(of: address, in: session) {
+            try await $0.machines(of: manifest, former: all.except(manifest.machines), in: session)
+        }
+        guard let roll else { return [] }
+        return (roll.proven + roll.removed).filter { $0.status.stored == nil || $0.stored(for: manifest) != nil }
+    }
+
     /// What a member can know: from the gateway, or else from the offers of those who reach it.
     ///
     /// - Parameter waiting: the ticket of an enclave that still waits for its key.
     package func situation(with offers: [GrantOffer], waiting: [UInt8]? = nil) async -> GrantSituation {
         var situation = GrantSituation(offers: offers, waiting: waiting)
+        // The machines come first, so that one that gets its key in between shows its run too.
+        situation.machines = await machines()
         do {
             situation.runs = try await runs()
         } catch {
@@ -113,7 +133,11 @@ package struct GrantExchange: Sendable {
     /// - Parameter rules: for a peer that does not have them yet.
     package func deliver(_ approvals: [SignedText], rules: ApprovedRules? = nil) async throws -> Delivery {
         await leave(approvals)
-        let runs = try await runs()
+        var fleet = GrantSituation(offers: [], waiting: nil)
+        fleet.machines = await machines()
+        fleet.runs = try await self.runs()
+        let runs = fleet.runs
+        if let keeper = fleet.keeper { return .stored(keeper) }
         let version = runs.map(\.status.rulesVersion).max() ?? 0
         let all = valid(await offered() + approvals).filter {
             $0.terms.rulesVersion <= version && $0.terms.isOpen(to: runs, in: session)
@@ -153,6 +177,7 @@ package struct GrantExchange: Sendable {
         case .waiting(let count):
             "The grant for the budgets has \(count) of \(manifest.manifestSet.neededForGrant) approvals. "
                 + "Members run: renclave budget grant"
+        case .stored(let keeper): "The budgets need no new grant: \(keeper.words)."
         case .split(let sides):
             "The approvals of the grant are split: \(sides.joined(separator: "; ")). An approval cannot be taken "
                 + "back while its run lasts. Restart all but one of these enclaves. "
@@ -177,9 +202,9 @@ extension GrantTerms {
                 $0.status.grant?.identifier == grant && $0.status.grant?.validUntil ?? 0 < validUntil
             }
         }
-        let hasRival = runs.contains {
-            $0.status.custody == .held || $0.status.grant != nil && $0.status.ticket != grant
-        }
-        return !hasRival && now < before && runs.contains { $0.status.ticket == grant }
+        let isOneInForce = runs.contains { $0.status.custody == .held }
+        let canAnotherRunRenew = runs.contains { $0.status.grant != nil && $0.status.ticket != grant }
+        guard !isOneInForce, !canAnotherRunRenew else { return false }
+        return now < before && runs.contains { $0.status.ticket == grant }
     }
 }

@@ -3,6 +3,7 @@
 
 import Contract
 import Rules
+import TextFormats
 
 /// What a member knows when they are asked for a grant.
 package struct GrantSituation: Sendable {
@@ -14,6 +15,8 @@ package struct GrantSituation: Sendable {
     package var runs: [ProvenRun] = []
     /// Why the gateway showed no runs. They are then those of the offers, and not fresh.
     package var failure: CommandFailure?
+    /// The fresh statuses of present and former servers.
+    var machines: [ProvenMachine] = []
     /// The approvals of new grants, verified.
     var approvals: [(member: String?, terms: GrantTerms)] = []
 
@@ -54,7 +57,8 @@ package struct GrantSituation: Sendable {
         guard tickets.count <= 1 else {
             return .blocked(
                 "more than one enclave has an ended grant or your approval: "
-                    + bound.map(\.words).joined(separator: "; ") + ". Kill all but one, and try again")
+                    + bound.map(\.words).joined(separator: "; ") + ". Kill all but one, and try again. "
+                    + GrantKeeper.erasing)
         }
         let open = [waiting].compactMap(\.self) + runs.map(\.status.ticket)
         let most = open.map(support).max()
@@ -68,9 +72,20 @@ package struct GrantSituation: Sendable {
         failure == nil ? runs : Array(runs.filter { $0.status.ticket == ticket }.prefix(1))
     }
 
+    /// Whether an answer about one ticket also holds for another, because both runs were listed with fresh proofs.
+    func covers(_ ticket: [UInt8], inPlaceOf proposed: [UInt8]) -> Bool {
+        if ticket == proposed { return true }
+        guard failure == nil else { return false }
+        let proven = runs.map(\.status.ticket)
+        return proven.contains(ticket) && proven.contains(proposed)
+    }
+
     /// Why an earlier proof no longer holds; nil if each of its runs has proved the same again. A run that has
     /// expected, taken or given a grant in between has another ticket.
     func change(since earlier: GrantSituation) -> String? {
+        if let machine = earlier.clearedMachines.except(clearedMachines).first {
+            return "the machine \(machine.name.quoted) no longer answers"
+        }
         guard earlier.failure == nil else { return nil }
         for run in earlier.runs {
             guard failure == nil, let again = runs.first(where: { $0.status.run == run.status.run }) else {

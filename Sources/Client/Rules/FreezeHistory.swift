@@ -9,11 +9,14 @@ package struct FreezeHistory: Sendable {
     private let memory: RulesMemory
     /// Verified.
     private var statuses: [ProvenRun]
+    /// The member's own, and those that gateways keep for locked servers. Only an enclave verifies them.
+    private var orders: [SignedText]
 
     /// From the member's record alone.
     init(of quorumKey: QuorumPublicKey, in session: CommandSession) {
         memory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session)
         statuses = [memory.freeze(in: session)].compactMap(\.self)
+        orders = [memory.freezeOrder(in: session)].compactMap(\.self)
     }
 
     /// Also asks the gateway and its peers. One of an earlier release tells nothing.
@@ -30,6 +33,7 @@ package struct FreezeHistory: Sendable {
             try (body[BudgetCalls.freezes] ?? []).map(SignedText.init)
         }
         statuses += kept.compactMap { try? ProvenRun($0, by: quorumKey) }
+        orders += kept.filter { $0.freezeOrder != nil && !orders.contains($0) }
     }
 
     /// Adds fresh statuses.
@@ -38,6 +42,17 @@ package struct FreezeHistory: Sendable {
     /// The highest version that the member has approved, or that a run is known to have had.
     package var highestVersion: UInt64 {
         max(memory.highest, statuses.map { UInt64($0.status.rulesVersion) }.max() ?? 0)
+    }
+
+    /// The orders that no known status of a run has confirmed or overtaken.
+    var openOrders: [SignedText] {
+        orders.filter { order in
+            guard let void = order.freezeOrder?.voidVersion else { return false }
+            let isConfirmed = statuses.contains { $0.status.isFrozen && $0.status.rulesVersion >= void }
+            let isLifted =
+                statuses.contains { $0.status.hasRules(above: void) } || memory.lastSightOfRules(above: void) != nil
+            return !isConfirmed && !isLifted
+        }
     }
 
     /// The highest freeze. Each restart repeats it, so its earliest status tells when it began.

@@ -45,7 +45,7 @@ package struct RulesMemory: Sendable {
 
     /// Refuses rules that would undo newer ones, or stand beside others with the same version.
     package func demandNewest(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
-        if let void = freeze(in: session)?.status.rulesVersion, rules.version <= void {
+        if let void = voidVersion(in: session), rules.version <= void {
             throw .failed(
                 "A member has frozen version \(void) of the rules, and all before it.",
                 hint: "Give these version \(nextVersion(in: session)) or higher.")
@@ -124,9 +124,20 @@ package struct RulesMemory: Sendable {
         read("freeze.json", in: session).flatMap { try? ProvenRun(SignedText(json: $0), by: nil) }
     }
 
+    /// This user's last order to freeze servers. Locked ones give no status of a run.
+    func freezeOrder(in session: CommandSession) -> SignedText? {
+        read("freeze-order.json", in: session).flatMap { try? SignedText(json: $0) }
+    }
+
+    /// The highest version that this user knows to be void.
+    func voidVersion(in session: CommandSession) -> Int64? {
+        let ordered = freezeOrder(in: session)?.freezeOrder?.voidVersion
+        return [freeze(in: session)?.status.rulesVersion, ordered].compactMap(\.self).max()
+    }
+
     /// The lowest version that an enclave may take from this user's share: their highest, unless that is frozen.
     func lowestAllowed(in session: CommandSession) -> UInt64 {
-        max(highest, freeze(in: session).map { UInt64($0.status.rulesVersion) + 1 } ?? 0)
+        max(highest, voidVersion(in: session).map { UInt64($0) + 1 } ?? 0)
     }
 
     /// The version for new rules.
@@ -134,13 +145,21 @@ package struct RulesMemory: Sendable {
 
     /// Records a freeze among verified runs.
     package func rememberFreeze(among runs: [ProvenRun], in session: CommandSession) throws(CommandFailure) {
-        guard let directory,
+        guard
             let frozen = runs.filter(\.status.isFrozen).max(by: { $0.status.rulesVersion < $1.status.rulesVersion }),
             frozen.status.rulesVersion > freeze(in: session)?.status.rulesVersion ?? -1
         else { return }
+        try write(frozen.signed, to: "freeze.json")
+    }
+
+    /// Records an order that voids at least ``voidVersion(in:)``.
+    func remember(freezeOrder: SignedText) throws(CommandFailure) { try write(freezeOrder, to: "freeze-order.json") }
+
+    private func write(_ signed: SignedText, to name: String) throws(CommandFailure) {
+        guard let directory else { return }
         try Directory.make(directory)
-        let path = Directory.path(of: "freeze.json", in: directory)
-        try StagedFile(frozen.signed.json.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+        let path = Directory.path(of: name, in: directory)
+        try StagedFile(signed.json.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
     }
 
     /// Removes a version from the record.

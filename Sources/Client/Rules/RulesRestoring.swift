@@ -32,7 +32,8 @@ package struct RulesRestoring: Sendable {
 
     /// The freeze that this member has seen, unless they have seen it lifted.
     package func ownFreeze(under manifest: CheckedManifest) -> SignedText? {
-        FreezeHistory(of: manifest.quorumKey, in: session).standingFreeze?.signed
+        let history = FreezeHistory(of: manifest.quorumKey, in: session)
+        return history.openOrders.first ?? history.standingFreeze?.signed
     }
 
     /// Leaves rules and freezes with the gateway, for the member who completes the key and may know less.
@@ -59,12 +60,10 @@ package struct RulesRestoring: Sendable {
     package func load(under manifest: CheckedManifest) async -> Bool {
         do {
             return try await GatewayClient.withClient(of: address, in: session) { client in
-                if let void = try await restoreFreeze(under: manifest, with: client) {
-                    remarkOnFreeze(of: void)
-                    return true
-                }
-                try await load(under: manifest, with: client)
-                return false
+                let void = try await restoreFreeze(under: manifest, with: client)
+                if let void { remarkOnFreeze(of: void) } else { try await load(under: manifest, with: client) }
+                if !manifest.machines.isEmpty { try await resume(with: client) }
+                return void != nil
             }
         } catch {
             session.output.remark("Warning: The rules are not loaded. \((error as? CommandFailure)?.sentence ?? "")")
@@ -75,6 +74,14 @@ package struct RulesRestoring: Sendable {
             await offer(under: manifest)
             return false
         }
+    }
+
+    /// Ends a server's wait for a peer, now that it has the freezes and rules that this member knows.
+    private func resume(with client: GatewayClient) async throws(CommandFailure) {
+        guard let machine = try await EnclaveStanding.ask(client).machine, machine.awaitsFloor else { return }
+        let answer = try await client.call(MachineCalls.resume, Array("{}".utf8))
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        if machine.hasUnlockedItself { session.output.remark("The server has stopped waiting for a peer.") }
     }
 
     private func remarkOnFreeze(of void: Int64) {
@@ -125,6 +132,14 @@ package struct RulesRestoring: Sendable {
         let quorumKey = manifest.quorumKey
         let runs = try await EnclaveStanding.ask(client).isFrozen ? client.runs(of: quorumKey) : []
         var history = try await FreezeHistory(of: quorumKey, runs: runs, asking: client, in: session)
+        for order in history.openOrders {
+            // Anyone may have left an order with a gateway, so only the refusal of this member's own is a failure.
+            do throws(CommandFailure) {
+                history.add(try await client.freeze(by: order, evidence: [], of: quorumKey))
+            } catch {
+                if order == memory(of: manifest).freezeOrder(in: session) { throw error }
+            }
+        }
         guard let freeze = history.freeze else { return nil }
         try memory(of: manifest).rememberFreeze(among: [freeze], in: session)
         history.add(try await client.freeze(by: nil, evidence: [freeze.signed], of: quorumKey))

@@ -76,9 +76,15 @@ struct BudgetGrantCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let manifests = try own.manifests(in: session)
         guard let manifest = manifests.last else { throw QuorumOptions.missing }
-        let exchange = GrantExchange(address: try gateway.address(in: session), manifest: manifest, session: session)
+        let exchange = GrantExchange(
+            address: try gateway.address(in: session), manifest: manifest, among: manifests, session: session)
         let offers = try add.map { try offer(in: $0, session) }
         let situation = await exchange.situation(with: offers)
+        if let keeper = situation.keeper {
+            throw CommandFailure.failed(
+                "You approve no grant: \(keeper.words).",
+                hint: "If that machine is removed or cannot be unlocked, root runs renclave server forget there.")
+        }
         guard
             let run = situation.runs.holder
                 ?? situation.runs.max(by: { $0.status.rulesVersion < $1.status.rulesVersion })
@@ -91,14 +97,13 @@ struct BudgetGrantCommand: MemberCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let key = try member.approver(under: manifest, in: session)
         try Confirmation.ask("Let one enclave spend these budgets?", isGiven: yes, in: session)
-        let spending = SpentQuestion(
-            options: lost.logs, windows: situation.windows,
-            exchange: exchange, manifests: manifests, accepted: accepted)
-        let outcome = try await GrantApprover(key, at: exchange, after: manifests).approve(
-            rulesVersion: UInt64(run.status.rulesVersion), until: end, in: situation,
-            asking: GrantDialogue(lost: lost, isFirstGrant: firstGrant, spending: spending))
+        let dialogue = GrantDialogue(
+            lost: lost, isFirstGrant: firstGrant, logs: lost.logs, accepted: accepted, exchange: exchange,
+            situation: situation)
+        let outcome = try await dialogue.approve(as: key, rulesVersion: UInt64(run.status.rulesVersion), until: end)
         if case .declined(let cause) = outcome {
-            let hint = "Run it at a terminal. Or stop every enclave that gives no status, and add --machines-gone."
+            let deed = manifest.machines.isEmpty ? "stop every enclave" : "run renclave server forget on every machine"
+            let hint = "Run it at a terminal. Or \(deed) that gives no status, and add --machines-gone."
             throw CommandFailure.failed(
                 "You approve no grant: \(cause).", hint: lost.machinesGone || session.input.isTerminal ? nil : hint)
         }

@@ -11,14 +11,13 @@ import TextFormats
 /// goes wrong here is a remark, not a failure.
 struct GrantAtUnlock {
     let exchange: GrantExchange
-    let quorum: QuorumFile
     let own: OwnKeyOptions
     let lost: LostGrantOptions
     let accepted: AttestationOptions
 
     private var session: CommandSession { exchange.session }
 
-    /// This member's approval; nil if the rules have no budgets, a run holds the grant, or the member does not confirm.
+    /// This member's approval; nil if the rules have no budgets, the grant exists, or the member does not confirm.
     ///
     /// - Parameter setupKey: of an enclave that still waits for shares.
     func approval(by known: OwnKey?, setupKey: QuorumPublicKey?) async -> SignedText? {
@@ -35,6 +34,11 @@ struct GrantAtUnlock {
             lost.logs.remarkIfUnused(to: session.output)
             return nil
         }
+        if let keeper = situation.keeper {
+            // Once the key is loaded, the delivery says so.
+            if setupKey != nil { session.output.remark(exchange.words(.stored(keeper))) }
+            return nil
+        }
         guard lost.machinesGone || session.input.isTerminal else {
             session.output.remark(
                 "Note: This gives no grant for the budgets. Add --machines-gone, or run: renclave budget grant")
@@ -44,15 +48,11 @@ struct GrantAtUnlock {
             let set = exchange.manifest.manifestSet
             guard let member = try known ?? own.find(for: set, in: session), set.keys.contains(member.pair.publicKey)
             else { return nil }
-            let manifests = quorum.confirmed.map(\.checked)
-            let spending = SpentQuestion(
-                options: lost.logs, windows: rules.budgets.map(\.identity.window) + situation.windows,
-                exchange: exchange,
-                manifests: manifests, accepted: accepted)
-            return try await GrantApprover(member, at: exchange, after: manifests).approve(
-                rulesVersion: rules.version, until: rules.validUntil, in: situation,
-                asking: GrantDialogue(lost: lost, spending: spending)
-            ).remarked(on: session.output)
+            let dialogue = GrantDialogue(
+                lost: lost, logs: lost.logs, accepted: accepted, exchange: exchange, situation: situation,
+                budgets: rules.budgets)
+            return try await dialogue.approve(as: member, rulesVersion: rules.version, until: rules.validUntil)
+                .remarked(on: session.output)
         } catch {
             warn(of: error)
             return nil

@@ -10,7 +10,10 @@ import TextFormats
 
 /// The answers to the two questions before a lost grant is replaced, the same for `unlock` and `budget grant`.
 struct LostGrantOptions: ParsableArguments {
-    @Flag(help: "Confirm that every enclave with this key is stopped now, except the runs that the command lists.")
+    @Flag(
+        help: ArgumentHelp(
+            "Confirm that every enclave with this key is stopped now, except the runs that the command lists; and that "
+                + "every server without a proof is forgotten, or has been off or locked for more than an hour."))
     var machinesGone = false
 
     @OptionGroup var logs: SpentOptions
@@ -21,31 +24,62 @@ struct GrantDialogue: GrantQuestions {
     /// nil for a command that replaces no lost grant.
     let lost: LostGrantOptions?
     var isFirstGrant = false
-    let spending: SpentQuestion
+    let logs: SpentOptions
+    let accepted: AttestationOptions
+    let exchange: GrantExchange
+    let situation: GrantSituation
+    /// Of the rules that the grant is for, if the runs may not have them yet.
+    var budgets: [Budget] = []
 
-    private var session: CommandSession { spending.exchange.session }
+    private var session: CommandSession { exchange.session }
 
-    func areOthersStopped(because doubt: GrantDoubt, except runs: [ProvenRun]) -> Bool {
+    /// Lets a member approve a grant or its renewal, with the questions that this takes.
+    func approve(as member: OwnKey, rulesVersion: UInt64, until end: Int64) async throws -> GrantApprover.Outcome {
+        try await GrantApprover(member, at: exchange).approve(
+            rulesVersion: rulesVersion, until: end, in: situation, asking: self)
+    }
+
+    func areOthersGone(because doubt: GrantDoubt, beyond proof: GrantProof) -> Bool {
         guard let lost, lost.machinesGone || session.input.isTerminal else { return false }
         let output = session.output
         output.remark("The budgets need a new grant, but \(doubt.words).")
-        for run in runs {
-            let proof = run.status.grant == nil ? "Proven to hold no grant" : "Its ended grant is replaced"
-            output.remark("\(proof): \(run.words).")
+        for run in proof.runs {
+            let finding = run.status.grant == nil ? "Proven to hold no grant" : "Its ended grant is replaced"
+            output.remark("\(finding): \(run.words).")
         }
-        output.remark(
-            "Every other enclave with this key must be stopped NOW, also one whose gateway is down. So must any other "
-                + "that you began to unlock, even if it still seems locked. An earlier restart proves nothing, "
-                + "because grants move. Check it with your cloud's own console.")
+        let hasServers = !(proof.machines + proof.unprovenMachines).isEmpty
+        if hasServers { remarkOnServers(proof) }
+        // A key that has moved from servers to Nitro needs both.
+        if exchange.manifest.machines.isEmpty {
+            output.remark(
+                "Every other enclave with this key must be stopped NOW, also one whose gateway is down. So must any "
+                    + "other that you began to unlock, even if it still seems locked. An earlier restart proves "
+                    + "nothing, because grants move. Check it with your cloud's own console.")
+        }
         if case .otherMembers = doubt {
             output.remark("If the earlier members began to approve a grant in the last seven days, stop its run too.")
         }
         output.remark("A hidden run costs one more budget in every window, until its grant ends.")
-        return (try? Confirmation.ask("Are they all stopped now?", isGiven: lost.machinesGone, in: session)) != nil
+        let question =
+            hasServers ? "Are they all forgotten, or off or locked for more than an hour?" : "Are they all stopped now?"
+        return (try? Confirmation.ask(question, isGiven: lost.machinesGone, in: session)) != nil
+    }
+
+    private func remarkOnServers(_ proof: GrantProof) {
+        let output = session.output
+        if !proof.machines.isEmpty { output.remark("Proven to store no other grant: \(proof.machines.names).") }
+        if !proof.unprovenMachines.isEmpty { output.remark("NO PROOF from: \(proof.unprovenMachines.names).") }
+        output.remark(
+            "A server keeps its grant when it stops or restarts. Every other machine that has had this key, also a "
+                + "removed one or a copy, must be forgotten (renclave server forget), or have been off or locked for "
+                + "MORE THAN AN HOUR. Check it at the machine, not through the gateway.")
+        output.remark("If you began to unlock another enclave that is still locked, restart it first.")
     }
 
     func loss(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss? {
-        try await spending.loss(assuming: assumed)
+        let windows = budgets.map(\.identity.window) + situation.windows
+        return try await SpentQuestion(options: logs, windows: windows, exchange: exchange, accepted: accepted)
+            .loss(assuming: assumed)
     }
 }
 

@@ -34,7 +34,7 @@ struct SpentOptions: ParsableArguments {
 struct SpentQuestion {
     fileprivate static let repair =
         "To correct the counts of a grant, kill the enclave that holds it; a planned stop hands them over. "
-        + "Then members run renclave unlock, and take the figures of the audit logs."
+        + "\(GrantKeeper.erasing). Then members run renclave unlock, and take the figures of the audit logs."
 
     private static let tornEnd = "If a crash has torn the end of a file, cut a copy after its last signed line."
 
@@ -42,7 +42,6 @@ struct SpentQuestion {
     /// Of the budgets, in milliseconds.
     let windows: [Int64]
     let exchange: GrantExchange
-    let manifests: [CheckedManifest]
     let accepted: AttestationOptions
 
     private var session: CommandSession { exchange.session }
@@ -72,7 +71,7 @@ struct SpentQuestion {
     }
 
     private func reader() throws -> WindowReader {
-        WindowReader(window: window, try RunAttestation(under: manifests, accepted, in: session), in: session)
+        WindowReader(window: window, try RunAttestation(under: exchange.manifests, accepted, in: session), in: session)
     }
 
     private func named() async throws -> GrantTerms.Loss {

@@ -78,8 +78,10 @@ struct UnlockCommand: MemberCommand {
         }
         let unlocking = QuorumUnlocking(address: address, nonces: nonces, accepted: accepted, session: session)
         let grant = GrantAtUnlock(
-            exchange: GrantExchange(address: address, manifest: quorum.present.manifest.checked, session: session),
-            quorum: quorum, own: own, lost: lost, accepted: accepted)
+            exchange: GrantExchange(
+                address: address, manifest: quorum.present.manifest.checked, among: quorum.confirmed.map(\.checked),
+                session: session),
+            own: own, lost: lost, accepted: accepted)
         switch try await unlocking.prepare(quorum) {
         case .loaded(let report):
             try say(report, to: session.output)

@@ -82,15 +82,13 @@ struct RulesApproveCommand: MemberCommand {
                 GrantOffer($0, run: nil)
             }
         }
-        let exchange = GrantExchange(address: address, manifest: manifest, session: session)
+        let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
         let situation = await exchange.situation(with: try file.grantOffers(under: manifest, in: session))
-        let spending = SpentQuestion(
-            options: logs, windows: file.rules.budgets.map(\.identity.window) + situation.windows, exchange: exchange,
-            manifests: manifests,
-            accepted: accepted)
-        let outcome = try await GrantApprover(member, at: exchange, after: manifests).approve(
-            rulesVersion: file.rules.version, until: file.rules.validUntil, in: situation,
-            asking: GrantDialogue(lost: nil, spending: spending))
+        let dialogue = GrantDialogue(
+            lost: nil, logs: logs, accepted: accepted, exchange: exchange, situation: situation,
+            budgets: file.rules.budgets)
+        let outcome = try await dialogue.approve(
+            as: member, rulesVersion: file.rules.version, until: file.rules.validUntil)
         return outcome.remarked(on: session.output).map { GrantOffer($0, run: situation.run(for: outcome)?.signed) }
     }
 

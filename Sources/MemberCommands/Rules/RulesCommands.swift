@@ -123,7 +123,7 @@ struct RulesLoadCommand: MemberCommand {
             try RulesMemory(quorumKey: file.rules.quorumKey, in: session).rememberInForce(approved, in: session)
         }
         guard !file.rules.budgets.isEmpty else { return .done }
-        let exchange = GrantExchange(address: address, manifest: members, session: session)
+        let exchange = GrantExchange(address: address, manifest: members, among: nil, session: session)
         let approvals = try file.grantOffers(under: members, in: session).compactMap(\.approval)
         session.output.remark(exchange.words(try await exchange.deliver(approvals, rules: approved)))
         return .done

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Quorum
+import TextFormats
+
+/// A server's grant outlives its run, so runs alone cannot show that a grant is lost. Machines must show it too.
+extension GrantSituation {
+    /// A present or former machine that has a grant, which none of the runs shows; nil while a run holds one in force.
+    package var keeper: GrantKeeper? {
+        guard runs.holder?.status.custody != .held else { return nil }
+        let found = machines.first { machine in
+            let isShown = runs.contains { $0.status.run == machine.status.run && $0.status.grant != nil }
+            return machine.status.grant != .none && !isShown
+        }
+        return found.map { GrantKeeper(proven: $0) }
+    }
+
+    /// The machines that have the key, and whose runs have given no fresh status.
+    var machinesWithUnseenRuns: [Machine] {
+        let seen = failure == nil ? runs.map(\.status.run) : []
+        return machines.filter { $0.status.run.map(seen.contains) == false }.map(\.machine)
+    }
+
+    /// The machines that prove that they have no grant beyond what the runs show.
+    var clearedMachines: [Machine] { machines.map(\.machine).except(machinesWithUnseenRuns) }
+
+    /// Whether a machine has got the key, or has restarted, since an earlier proof.
+    func hasNewRuns(since earlier: GrantSituation) -> Bool {
+        guard !machines.isEmpty else { return false }
+        let known = earlier.runs.map(\.status.run)
+        return runs.contains { !known.contains($0.status.run) }
+    }
+}
+
+/// A server with a grant that no run shows.
+package struct GrantKeeper: Sendable {
+    /// Follows advice to kill an enclave so that its grant ends; without a full stop.
+    package static let erasing = "A server remembers its grant, so there root runs renclave server forget"
+
+    let proven: ProvenMachine
+
+    /// Where the grant is, and what brings it back; without a full stop.
+    package var words: String {
+        let machine = "the machine \(proven.machine.name.quoted)"
+        guard proven.status.grant == .stored, let end = proven.status.stored?.freshUntil else {
+            return "\(machine) may still have the grant. Run renclave status for it"
+        }
+        return "\(machine) has stored the grant. It returns with its counts if that machine gets the key before "
+            + "\(Moment(milliseconds: end).text), from a peer or by renclave unlock"
+    }
+}
+
+extension [CheckedManifest] {
+    /// Every machine that one of them lists.
+    var allMachines: [Machine] { reduce([]) { $0 + $1.machines.except($0) } }
+}
