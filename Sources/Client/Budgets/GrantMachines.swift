@@ -37,7 +37,8 @@ extension GrantSituation {
 /// A server with a grant that no run shows.
 package struct GrantKeeper: Sendable {
     /// Follows advice to kill an enclave so that its grant ends; without a full stop.
-    package static let erasing = "A server remembers its grant, so there root runs renclave server forget"
+    package static let erasing =
+        "A server stores its grant: there, root runs systemctl kill renclave-enclave, then renclave server forget"
 
     let proven: ProvenMachine
 

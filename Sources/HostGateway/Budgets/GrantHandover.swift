@@ -119,7 +119,7 @@ final class GrantHandover: Sendable {
     }
 
     /// The ready peers with this key, those with the newest rules first. One with older rules would sign nothing until
-    /// it has caught up, so this waits for that.
+    /// it has caught up, so this waits for that. A server with a problem, such as its removal, is left out.
     private func receivers(among clients: [PeerClient], for own: EnclaveInfo) async -> [PeerClient] {
         let end = ContinuousClock.now + Self.patience
         let version = Int64(clamping: own.rules?.version ?? 0)
@@ -127,7 +127,7 @@ final class GrantHandover: Sendable {
             let ready = await clients.collect(until: { _ in false }) { peer -> (peer: PeerClient, version: Int64)? in
                 guard let theirs = try? await peer.information(), theirs.phase == .applicationReady,
                     theirs.fingerprint == own.quorum?.fingerprint, theirs.enclaveIdentifier != own.enclaveIdentifier,
-                    theirs.machine?.obstacle == nil
+                    theirs.machine?.obstacle == nil, theirs.machine?.problem == nil
                 else { return nil }
                 return (peer, theirs.rulesVersion ?? 0)
             }.sorted { $0.version > $1.version }
