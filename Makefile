@@ -14,7 +14,7 @@ PREFIX ?= /usr/local
 
 .PHONY: help setup setup-to-build setup-to-test build build-pair build-trial dev-build run trial-key run-vm
 .PHONY: run-enclave run-host docker-build docker-test setup-machine image archive test-nitro
-.PHONY: install uninstall deb test-deb
+.PHONY: install uninstall deb test-deb test-server
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
 .PHONY: test-long test-swift test-system test-documents test-openapi
 .PHONY: fuzz fmt lint clippy bench clean
@@ -158,6 +158,10 @@ deb: build ## Build the Debian packages renclave-server and renclave in .build/d
 
 test-deb: deb ## Test the Debian packages in a booted container (needs root, podman, debootstrap)
 	@scripts/test/deb.sh
+
+test-server: build ## Test docs/production.md in QEMU with a software TPM: power cuts, an upgrade (needs root)
+	@scripts/setup.sh --check --server || scripts/setup.sh --server
+	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) --capture=no Tests/System/production
 
 bench: build ## Measure the speed (ARGS=--signing-only: only signatures under rules)
 	@scripts/setup.sh --check --bench || scripts/setup.sh --bench

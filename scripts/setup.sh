@@ -13,6 +13,7 @@
 #   scripts/setup.sh --image      installs the additional tools for enclave images
 #   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc and Python
 #   scripts/setup.sh --machine    installs the additional tools to run an enclave in a virtual machine
+#   scripts/setup.sh --server     installs the additional tools to test a server in a virtual machine
 #   --check                       installs nothing; prints what is missing and exits with 1, or exits with 0
 #   --build-only                  only the tools and libraries to build, run and call renclave
 set -euo pipefail
@@ -83,6 +84,14 @@ busybox|busybox|starts the parent instance in the test
 systemd|systemctl|runs the acceptance script there
 socat|socat|answers the heartbeat there, and passes requests to its gateway
 bubblewrap|bwrap|runs the archive with the C library of Amazon Linux 2023
+'
+for_server='
+swtpm|swtpm|is the TPM of the virtual machine
+debootstrap|-|installs its Debian
+iproute2|ip|creates its network
+e2fsprogs|-|writes its disk
+dpkg-dev|dpkg-shlibdeps|builds the Debian packages
+python3-venv|-|creates the environment for tools from PyPI
 '
 
 python_tools=.build/python
@@ -222,9 +231,10 @@ for option in "$@"; do
         --image) wanted=$for_image parts=() ;;
         --nitro) wanted=$for_machine$for_nitro parts=(python_tools machine glibc) ;;
         --machine) wanted=$for_machine parts=(machine) ;;
+        --server) wanted=$for_machine$for_server parts=(python_tools) ;;
         --build-only) wanted=$for_building parts=() ;;
         *)
-            say "usage: scripts/setup.sh [--check] [--bench | --image | --nitro | --machine | --build-only]"
+            say "usage: scripts/setup.sh [--check] [--bench | --image | --nitro | --machine | --server | --build-only]"
             exit 2
             ;;
     esac
