@@ -466,6 +466,7 @@ var fuzzTargets: [Target] = [
     .executableTarget(name: "FuzzManifest", dependencies: ["FuzzKit", "Quorum", "TextFormats"]),
     .executableTarget(name: "FuzzGenesisOutput", dependencies: ["FuzzKit", "Primitives", "Quorum", "TextFormats"]),
     .executableTarget(name: "FuzzAttestation", dependencies: ["Attestation", "FuzzKit"]),
+    .executableTarget(name: "FuzzIdentity", dependencies: ["FuzzKit", "MachineIdentity"]),
     .executableTarget(name: "FuzzNSM", dependencies: ["Attestation", "FuzzKit", "NitroAttestation"]),
     .executableTarget(name: "FuzzNetwork", dependencies: ["FuzzKit", "TAPNetwork"]),
     .executableTarget(

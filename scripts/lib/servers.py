@@ -5,16 +5,12 @@
 Each enclave has a uid of its own, which needs root but no entry in /etc/passwd. Its gateway runs as root.
 """
 
-import datetime
 import os
 import pathlib
 import shutil
 import stat
 import subprocess
 
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
 from instances import ENVIRONMENT, Failure, Instance, another_build
 
 EXECUTABLE = "renclave-enclave-server"
@@ -25,21 +21,11 @@ def can_run() -> bool:
     return os.geteuid() == 0
 
 
-def make_identity(name: str, folder: pathlib.Path, _bin_dir: pathlib.Path) -> tuple[pathlib.Path, pathlib.Path]:
+def make_identity(name: str, folder: pathlib.Path, bin_dir: pathlib.Path) -> tuple[pathlib.Path, pathlib.Path]:
     """Write NAME.identity and NAME.machine, and return their paths."""
-    key = ec.generate_private_key(ec.SECP384R1())
-    subject = x509.Name.from_rfc4514_string(f"O=renclave,CN={name}")
-    first, last = (datetime.datetime(year, 1, 1, tzinfo=datetime.UTC) for year in (1970, 9999))
-    certificate = (x509.CertificateBuilder(subject, subject, key.public_key(), x509.random_serial_number(), first, last)
-                   .add_extension(x509.BasicConstraints(True, None), True)
-                   .add_extension(x509.KeyUsage(*[False] * 5, True, True, False, False), True)
-                   .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), False)
-                   .sign(key, hashes.SHA384()).public_bytes(serialization.Encoding.PEM).decode())
-    identity, machine = folder / f"{name}.identity", folder / f"{name}.machine"
-    identity.touch(0o600)
-    identity.write_text(f"renclave-identity 1\n{key.private_numbers().private_value:096x}\n{certificate}")
-    machine.write_text(certificate)
-    return identity, machine
+    subprocess.run([bin_dir / "renclave", "server", "init", name, "--no-tpm", "--directory", folder], env=ENVIRONMENT,
+                   stdin=subprocess.DEVNULL, capture_output=True, check=True)
+    return folder / f"{name}.identity", folder / f"{name}.machine"
 
 
 class ServerInstance(Instance):
