@@ -57,6 +57,7 @@ GOALS = (
     ("signatures a second in batches of 100, over Node.js", "≥ 1.5", "batch_node_ratio"),
     ("CPU for each signature of a batch, over one by libsecp256k1", "≤ 2", "batch_cpu_ratio"),
     ("signatures a second over 5,000 wallets, over one wallet", "≥ 0.9", "wallets_ratio"),
+    ("signatures a second on a server, over the trial enclave", "≥ 0.9", "server_ratio"),
     ("p99 while 1000-input PSBTs are signed, over p99 alone", "≤ 3", "latency_ratio"),
     ("CPU of a signature with ten times the rules", "≤ 1.2", "tenfold_rules_ratio"),
     ("CPU of a signature with ten times the addresses in a list", "≤ 1.2", "tenfold_addresses_ratio"),

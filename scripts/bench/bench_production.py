@@ -11,8 +11,9 @@ import tempfile
 from collections.abc import Callable, Iterator
 
 from bench_load import Load
-from instances import ROOT, Failure, Instance, ask
+from instances import ROOT, Failure, Instance, ask, find_executables
 from rules_trial import Members
+from servers import ServerInstance
 from wallet_trial import PRODUCTION, Trial
 
 RULES, ADDRESSES, BATCH = 50, 100, 100
@@ -80,10 +81,32 @@ class Payouts:
                           f"{self.transfers} transfers")
 
 
+class OnServer(Trial):
+    """The same members, with a key on a server that unlocks itself."""
+
+    @contextlib.contextmanager
+    def unlocked(self, name: str, **settings: str) -> Iterator[Instance]:
+        # Its state must be on a disk, where its user can reach it.
+        with tempfile.TemporaryDirectory(dir="/var/tmp", prefix="renclave-bench-") as disk:
+            server = ServerInstance(name, pathlib.Path(disk), find_executables(), self._settings | settings, True)
+            with server.running():
+                self.unlock(server)
+                yield server
+
+    def unlock(self, instance: ServerInstance) -> None:
+        self.run("", "for name in alice bob carol; do renclave join trial --name $name --no-passphrase; done")
+        started = self.run(instance.url, f"renclave ceremony start trial --need 2 --machine {instance.machine_file} "
+                                         "--json alice.pub bob.pub carol.pub")
+        words = json.loads(started.stdout)["words"]
+        for command in f"approve --words '{words}'", "unlock":
+            self.run(instance.url, f"for name in alice bob; do renclave {command} trial.quorum --as $name; done")
+
+
 @contextlib.contextmanager
-def production(folder: pathlib.Path, rules: int = RULES, addresses: int = ADDRESSES) -> Iterator[Payouts]:
+def production(folder: pathlib.Path, rules: int = RULES, addresses: int = ADDRESSES,
+               level: type[Trial] = Trial) -> Iterator[Payouts]:
     """Each has a quorum key of its own, because members grant a budget to only one enclave."""
-    trial = Trial(folder, PRODUCTION | {"LOG_LEVEL": "info"})
+    trial = level(folder, PRODUCTION | {"LOG_LEVEL": "info"})
     # The folder for temporary files may be in memory.
     with tempfile.TemporaryDirectory(dir=ROOT / ".build", prefix="bench-") as disk, \
             trial.unlocked(folder.name, AUDIT_FILE=f"{disk}/audit.jsonl") as instance:

@@ -14,8 +14,9 @@ import shutil
 import subprocess
 from statistics import median
 
+import servers
 from bench_load import LEAST_CALLS, Load, compare, ratio
-from bench_production import ADDRESSES, BATCH, FIELDS, RULES, Payouts, production
+from bench_production import ADDRESSES, BATCH, FIELDS, RULES, OnServer, Payouts, production
 from bench_ratios import Ratio
 from bench_sweeps import Sweeps
 from instances import ROOT, Failure, Instance, Server
@@ -77,6 +78,16 @@ def wallets(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
     return {"wallets_runs": runs, "wallets_ratio": ratio(*runs.values())}
 
 
+def server(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+    """The server stores its counts; the trial enclave has the same rules and budget, and stores nothing."""
+    if not servers.can_run():
+        print("The server level is not measured: only root can start its enclave under a uid of its own.")
+        return {}
+    with production(folder / "server", level=OnServer) as storing, production(folder / "trial") as trial:
+        runs = compare({"server": storing.singles(), "trial": trial.singles()}, chosen.rounds, chosen.seconds)
+    return {"server_runs": runs, "server_ratio": ratio(*runs.values())}
+
+
 def latency(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
     """The turns are twice as long, so that each meets several PSBTs."""
     with production(folder / "ruled") as payouts:
@@ -136,7 +147,7 @@ def memory(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
         return {"memory_mb": full, "memory_after_batches_mb": resident_mb(payouts, "after batches")}
 
 
-FIGURES = {"single": single_cpu, "batch": batches, "wallets": wallets, "latency": latency,
+FIGURES = {"single": single_cpu, "batch": batches, "wallets": wallets, "server": server, "latency": latency,
            "rules": functools.partial(tenfold, "rules", RULES),
            "addresses": functools.partial(tenfold, "addresses", ADDRESSES), "log": tenfold_log, "memory": memory}
 
