@@ -29,6 +29,13 @@ package struct Machine: Equatable, Sendable {
     /// Reads a file `NAME.machine`.
     package static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> Machine {
         let bytes = try MemberFiles.read(path, "machine", in: session)
+        // An identity ends with its certificate, so it would pass.
+        guard !bytes.starts(with: "renclave-identity ".utf8) else {
+            throw .failed(
+                "\(path.quoted) is the secret identity of a machine. Anyone who has it can get the key.",
+                hint:
+                    "Use NAME.machine. If the identity has left its machine, create another with renclave server init.")
+        }
         guard let certificate = try? RootCertificateFile.parse(bytes), let machine = Machine(certificate: certificate)
         else {
             throw .failed(

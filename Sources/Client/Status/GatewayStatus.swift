@@ -65,14 +65,10 @@ package struct GatewayStatus: Sendable {
         if let key = enclave.key, key.fingerprint != Hex.encode(own.quorumKey.fingerprint) { return }
         placeDifference = enclave.place.difference(from: own, former: history.formerMachines)
         guard placeDifference == nil, own.level.isServer else { return }
-        do {
-            machine = try await client.machines(of: own, in: session).proven.first {
-                $0.machine.root == enclave.place.root
-            }
-            if machine == nil { placeDifference = .unlistedMachine(beside: own.machines) }
-        } catch {
-            placeDifference = error
-        }
+        // A token may lack the role for this call. The machine then stays unverified.
+        guard let roll = try? await client.machines(of: own, in: session) else { return }
+        machine = roll.proven.first { $0.machine.root == enclave.place.root }
+        if machine == nil { placeDifference = .unlistedMachine(beside: own.machines) }
     }
 
     private static func difference(

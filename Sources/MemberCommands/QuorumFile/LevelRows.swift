@@ -61,6 +61,12 @@ struct ManifestDifference {
         if before.registers.prefix(3) != after.registers.prefix(3) || old.manifest.pivot != new.manifest.pivot {
             lines.append("another build. Before: \(before.qosCommit.quoted), manifest \(old.nonce)")
         }
+        if old.manifestSet.set != new.manifestSet.set, new.manifestSet.set != new.shareSet.set {
+            lines.append("OTHER KEYS OR ANOTHER THRESHOLD APPROVE RELEASES")
+        }
+        if old.manifest.resolvers != new.manifest.resolvers || old.manifest.patchSet != new.manifest.patchSet {
+            lines.append("other resolvers or another patch set")
+        }
         return lines
     }
 }
