@@ -51,11 +51,12 @@ COPY --from=system / /
 # New volumes take their owners and contents from here; see start-gateway.sh.
 RUN install -d -o renclave-enclave -g renclave -m 0750 /run/renclave && touch /run/renclave/new-installation \
     && install -d -o renclave-host -g renclave -m 0700 /var/lib/renclave \
+    && install -d -o renclave-enclave -g renclave -m 0700 /var/lib/renclave-enclave \
     && mkdir /etc/renclave && ln -s /var/lib/renclave/token /etc/renclave/token
 
 COPY LICENSE THIRD-PARTY-NOTICES.md /app/
 COPY docker/scripts/ask.sh docker/scripts/check-network.sh docker/scripts/healthcheck.sh \
-    docker/scripts/start-gateway.sh docker/scripts/start-services.sh /app/scripts/
+    docker/scripts/start-gateway.sh docker/scripts/start-server.sh docker/scripts/start-services.sh /app/scripts/
 
 # A gateway on loopback cannot be reached from outside the container. The documentation maps either port.
 ENV PATH=/app/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
@@ -140,7 +141,7 @@ COPY Sources Sources
 COPY Tests Tests
 COPY Benchmarks Benchmarks
 RUN cp Package.resolved /resolved.json \
-    && scripts/build.sh renclave-enclave renclave-enclave-dev renclave-host renclave \
+    && scripts/build.sh renclave-enclave renclave-enclave-dev renclave-enclave-server renclave-host renclave \
     && if ! cmp Package.resolved /resolved.json; then \
         echo "The build used other versions than the resolved ones." >&2; exit 1; \
     fi
@@ -148,8 +149,8 @@ COPY docker/scripts/sbom.py /tools/
 COPY --from=image /var/lib/dpkg/status /runtime-status
 RUN folder=$(swift build -c release --show-bin-path) \
     && install -d /out/bin \
-    && install -m 0755 "$folder/renclave-enclave" "$folder/renclave-enclave-dev" "$folder/renclave-host" \
-        "$folder/renclave" /out/bin/ \
+    && install -m 0755 "$folder/renclave-enclave" "$folder/renclave-enclave-dev" "$folder/renclave-enclave-server" \
+        "$folder/renclave-host" "$folder/renclave" /out/bin/ \
     && install -m 0644 Package.resolved /out/ \
     && SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH python3 /tools/sbom.py /out/bin Package.resolved /runtime-status \
         >/out/sbom.spdx.json

@@ -62,7 +62,7 @@ lay_out_prebuilt() {
     context=$folder/context
     local to=$context/docker/prebuilt
     mkdir -p "$to/bin" "$context/packaging"
-    install -m 0755 "$prebuilt"/{renclave,renclave-enclave,renclave-enclave-dev,renclave-host} "$to/bin/" ||
+    install -m 0755 "$prebuilt"/renclave{,-enclave,-enclave-dev,-enclave-server,-host} "$to/bin/" ||
         stop "$prebuilt lacks an executable"
     install -m 0644 "$resolved" "$to/Package.resolved"
     cp LICENSE THIRD-PARTY-NOTICES.md "$context/"

@@ -22,12 +22,12 @@ def main():
     profiles = ["--profile", "host-only", "--profile", "network-test", "--profile", "fleet", "--profile", "signer"]
     command = ["docker-compose", "-f", path, *profiles, "config", "-q"]
     # Otherwise docker-compose reports each use to Docker Desktop.
-    silent = {**os.environ, "METRICS_SOCKET_FILE": "/dev/null"}
+    silent = {**os.environ, "METRICS_SOCKET_FILE": "/dev/null", "MACHINE_NAME": "vault1"}
     if subprocess.run(command, env=silent, check=False).returncode != 0:
         sys.exit(f"FAIL docker-compose refuses {path}")
     with open(path, encoding="utf-8") as file:
         made = yaml.safe_load(file)
-    promises = promises_of_names(made)
+    promises = promises_of_server(made) if "enclave" in made["services"] else promises_of_names(made)
     for name, service in made["services"].items():
         promises |= {f"{name} {promise}": kept for promise, kept in promises_of_service(service, made).items()}
     broken = [promise for promise, kept in promises.items() if not kept]
@@ -54,6 +54,19 @@ def promises_of_names(made):
     }
 
 
+def promises_of_server(made: dict) -> dict[str, bool]:
+    gateway, enclave = made["services"]["gateway"], made["services"]["enclave"]
+    return {
+        "gateway and enclave have different users": gateway["user"] != enclave["user"],
+        "the gateway mounts only the socket and its own files": gateway["volumes"] == [
+            "enclave-socket:/run/renclave:ro", "gateway-files:/var/lib/renclave"],
+        "the gateway demands a token": "API_TOKENS_FILE" in gateway["environment"],
+        "the enclave has no network": enclave.get("network_mode") == "none",
+        "the enclave may lock memory": "memlock" in enclave["ulimits"],
+        "each project has volumes of its own": not any(made["volumes"].values()),
+    }
+
+
 def promises_of_service(service, made):
     profiles, networks = set(service.get("profiles", [])), set(service.get("networks", []))
     needed = [made["services"][name] for name in service.get("depends_on", [])]
@@ -63,7 +76,7 @@ def promises_of_service(service, made):
         "starts together with the services that it needs": all(
             set(other.get("profiles", [])) <= profiles for other in needed
         ),
-        "uses declared networks": networks <= made["networks"].keys(),
+        "uses declared networks": networks <= made.get("networks", {}).keys(),
         "publishes its ports on PUBLISH_ADDRESS": all(
             str(port).startswith("${PUBLISH_ADDRESS:-127.0.0.1}:") for port in ports
         ),

@@ -25,7 +25,7 @@ test_contents() {
         "$(label io.renclave.resolved | jq -cS .)"
     once cat /app/sbom.spdx.json >"$folder/sbom.json"
     equal "the bill of materials has the digests of the executables" \
-        "$(once bash -c 'cd /app/bin && sha256sum renclave renclave-enclave renclave-enclave-dev renclave-host')" \
+        "$(once bash -c 'cd /app/bin && sha256sum renclave{,-enclave,-enclave-dev,-enclave-server,-host}')" \
         "$(jq -r '.files[] | .checksums[1].checksumValue + "  " + (.fileName | split("/")[-1])' "$folder/sbom.json")"
     equal "… and every Debian package" "$(once dpkg-query -W -f '${Package} ${Version}\n' | sort)" \
         "$(jq -r '.packages[] | select(.SPDXID | startswith("SPDXRef-Image-")) | .name + " " + .versionInfo' \

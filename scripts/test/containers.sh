@@ -152,14 +152,18 @@ test_early_stop() {
 
 # --- the compose file and the image ---------------------------------------------------------------------------------
 
-# A change to the compose file in each line, which the check must refuse.
-test_compose_file() {
+# check_compose_file <file>: each line of the input is a change to it, which the check must refuse.
+check_compose_file() {
     local name change
-    ends "docker-compose.yml keeps its promises" 0 ok docker/scripts/check-compose.py
+    ends "$1 keeps its promises" 0 ok docker/scripts/check-compose.py "$1"
     while IFS='|' read -r name change; do
-        sed "$change" docker/docker-compose.yml >"$folder/changed.yml"
+        sed "$change" "$1" >"$folder/changed.yml"
         ends "refused: $name" 1 FAIL docker/scripts/check-compose.py "$folder/changed.yml"
-    done <<'CHANGES'
+    done
+}
+
+test_compose_files() {
+    check_compose_file docker/docker-compose.yml <<'CHANGES'
 a key that only compose 2 knows|s/^services:/name: renclave\n&/
 an enclave with a network|s/network_mode: none/network_mode: bridge/
 a capability|s/^    - ALL/    - NET_RAW/
@@ -167,6 +171,10 @@ a published port in the network test|s/^      - network-test$/&\n    ports: ["5:
 an enclave's setting from the environment|s/^  EXPECTED_QUORUM_KEY:/&\n  RUST_LOG:/
 memory that can be swapped|/^    memswap_limit: 64m$/d
 another name of the network|s/docker_renclave-net/renclave-net/
+CHANGES
+    check_compose_file docker/server/docker-compose.yml <<'CHANGES'
+a gateway that mounts the identity|s/- gateway-files:/- enclave-files:/
+a volume that all instances share|s/^  enclave-files:/& {name: shared}/
 CHANGES
 }
 
@@ -182,7 +190,7 @@ test_dockerfile() {
 test_build() {
     local files=$folder/build name
     mkdir -p "$files"/{bin,layers}
-    touch "$files"/bin/renclave{,-host,-enclave,-enclave-dev}
+    touch "$files"/bin/renclave{,-host,-enclave,-enclave-dev,-enclave-server}
     head -c 1500000 /dev/urandom | tee "$files/layers/one" | gzip >"$files/layers/two"
     printf '%s\n' '#!/bin/sh' 'case $1 in' 'build) echo image >"$5" ;;' 'cp) cp /var/lib/dpkg/status "$3" ;;' \
         'save) tar -c -C "${0%/*}/layers" one two ;;' 'esac' >"$files/engine"
@@ -210,7 +218,7 @@ if ((EUID == 0)) && [[ -c /dev/net/tun ]] && unshare --net --pid --mount --fork 
 else
     printf 'skip start-services.sh as root: this needs root, namespaces and /dev/net/tun\n'
 fi
-test_compose_file
+test_compose_files
 test_dockerfile
 test_build
 finish

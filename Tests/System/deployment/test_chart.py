@@ -21,12 +21,15 @@ FINGERPRINT = "d2ece80ec318c99a1d5e6fa01e06239b64e1b121ac6f30eb8f35be2530de738f"
 DEFAULTS = yaml.load((CHART / "values.yaml").read_text(), chart_objects.Reader)
 VALUES = jsonschema.Draft7Validator(json.loads((CHART / "values.schema.json").read_text()))
 EGRESS = [{"to": [{"ipBlock": {"cidr": "192.0.2.7/32"}}], "ports": [{"protocol": "TCP", "port": 443}]}]
+SERVER = {"mode": "server", "audit": {"enabled": True}}
 
 SETS = {
     "default": {},
     "no tokens": {"tokens": "none"},
     "tokens of the operator": {"tokens": "existing"},
     "production": {"mode": "production", "expectedQuorumKey": FINGERPRINT, "image": {"digest": "sha256:" + 64 * "a"}},
+    "servers": SERVER,
+    "one server that unlocks itself": SERVER | {"replicas": 1, "server": {"autoUnlock": True, "storageClass": "local"}},
     "required anti-affinity": {"antiAffinity": "required", "replicas": 5},
     "anywhere": {"antiAffinity": "none", "topologySpread": {"enabled": False}},
     "no network policy": {"networkPolicy": {"enabled": False}, "podDisruptionBudget": {"enabled": False}},
@@ -45,7 +48,7 @@ SETS = {
         "networkPolicy": {"egress": EGRESS},
     },
     "a webhook without tokens": {"tokens": "none", "webhook": {"existingSecret": "chat"}},
-    "reused values, which lack these": {"audit": None, "webhook": None},
+    "reused values, which lack these": {"audit": None, "webhook": None, "server": None},
     "monitored": {"podMonitor": {"enabled": True}},
     "monitored under another name": {"podMonitor": {"enabled": True}, "nameOverride": "signer"},
     "private root": {"developmentRoot": {"existingSecret": "trial-root"}, "settings": {"MAX_IN_FLIGHT": "256"}},
@@ -182,12 +185,21 @@ def test_the_schema_refuses(name):
     assert any("specifications of the schema" in problem for problem in problems(REFUSED[name]))
 
 
+@pytest.mark.parametrize(("values", "cure"), [
+    ({"audit": {"enabled": False}}, "set audit.enabled=true"), ({"tokens": "none"}, "set tokens=create"),
+    (SETS["private root"], "remove developmentRoot"), ({"server": None}, "not --reuse-values")])
+def test_the_server_level_is_refused_with_values_that_do_not_fit_it(values, cure):
+    with pytest.raises(ChartError, match=cure):
+        render(SERVER | values)
+
+
 def test_values_give_every_setting_that_a_pod_can_use():
     release = Release(render(SETS["audit log and webhook"] | SETS["private root"] | SETS["production"]))
-    given = {*release.settings, *(one["name"] for one in release.gateway["env"]),
+    given = {*release.settings, *Release(render(SERVER)).settings, *(one["name"] for one in release.gateway["env"]),
              *VALUES.schema["properties"]["settings"]["propertyNames"]["enum"]}
     of_tls = {"TLS_CERT_FILE", "TLS_KEY_FILE", "TLS_CLIENT_CA_FILE", "PEER_CA_FILE", "PEER_CERT_FILE", "PEER_KEY_FILE"}
-    assert SETTINGS - given == of_tls | {"ENCLAVE_USER", "RUST_LOG"}
+    of_start_script = {"MACHINE_IDENTITY_FILE", "STATE_DIRECTORY"}
+    assert SETTINGS - given == of_tls | of_start_script | {"ENCLAVE_USER", "RUST_LOG"}
 
 
 def test_helm_lint_finds_nothing():

@@ -127,8 +127,10 @@ def rules_of_pods(release):
     yield "all settings exist", settings.keys() <= SETTINGS
     yield "enclave and gateway have different users", (
         enclave["securityContext"]["runAsUser"] != gateway["securityContext"]["runAsUser"])
-    yield "the gateway writes to no volume but its claim", release.claims == [
+    yield "the gateway writes to no volume but its claim", release.claims[:1] == [
         mount["name"] for mount in gateway["volumeMounts"] if not mount.get("readOnly")]
+    yield "the gateway does not mount the enclave's claim", all(
+        mount["name"] != "enclave" for mount in gateway["volumeMounts"])
     yield "the gateway has all probes", gateway.keys() >= PROBES
     yield "the enclave has no probe, which could end the only one that holds the key", not enclave.keys() & PROBES
     program, seconds = enclave["lifecycle"]["preStop"]["exec"]["command"]
@@ -151,7 +153,9 @@ def rules_of_networks(release, namespace, egress):
 
     peers = release.set["spec"]["serviceName"]
     port = release.settings["HOST_PORT"]
-    yield "PEERS is the peers' service", release.settings["PEERS"] == f"http://{peers}.{namespace}.svc:{port}"
+    is_single_server = "enclave" in release.claims and release.set["spec"]["replicas"] == 1
+    yield "PEERS is the peers' service, and a single server has none", release.settings.get("PEERS") == (
+        None if is_single_server else f"http://{peers}.{namespace}.svc:{port}")
     headless = services.pop(peers)
     yield "the peers' service includes instances without a key, which need it to get one", (
         headless.get("clusterIP") == "None" and headless.get("publishNotReadyAddresses") is True)

@@ -16,7 +16,7 @@ import tempfile
 
 import pytest
 from chart_objects import Release, render
-from instances import PATIENCE, find_executables
+from instances import PATIENCE, ROOT, find_executables
 
 # The image's environment. The settings must override it.
 IMAGE = {"PATH": "/app/bin:/usr/bin:/bin", "HOST_ADDRESS": "127.0.0.1", "HOST_PORT": "3000,8080"}
@@ -41,6 +41,17 @@ class Network:
             subprocess.run([*self.launcher, "ip", *command.split()], check=True)
 
 
+def sandbox_of(network: Network, mounts: list, user: int | str, group: int | str) -> list:
+    """The command that starts a container's command. The mounts are options of bubblewrap."""
+    sandbox = [*network.launcher, "bwrap", "--unshare-pid", "--as-pid-1", "--die-with-parent", "--proc", "/proc",
+               "--dev", "/dev", "--dir", "/app", "--dir", "/run", "--dir", "/var", "--dir", "/var/lib"]
+    for name in set(os.listdir("/")) - {"app", "dev", "proc", "run", "sys", "tmp", "var"}:  # one has Swift
+        sandbox += ["--ro-bind-try", f"/{name}", f"/{name}"]
+    return [*sandbox, "--ro-bind", find_executables(), "/app/bin", "--ro-bind", ROOT / "docker/scripts", "/app/scripts",
+            *mounts, "--remount-ro", "/", "--chdir", "/", "setpriv", f"--reuid={user}", f"--regid={group}",
+            "--clear-groups", "--inh-caps=-all", "--bounding-set=-all", "--pdeathsig=keep", "--"]
+
+
 class Cluster:
     """Three networks for pods, and the chart's secrets. A pod that replaces another one gets the same network."""
 
@@ -62,6 +73,13 @@ class Cluster:
         if subprocess.run(probe, capture_output=True, check=False).returncode != 0:
             pytest.skip("this machine cannot create namespaces and bridges")
         return cls(folder, stack)
+
+    def start(self, command: list, settings: dict[str, str], log: pathlib.Path) -> subprocess.Popen:
+        """Start a container, which ends with the cluster at the latest."""
+        with log.open("a") as output:
+            process = subprocess.Popen(command, stdout=output, stderr=output, env=settings)
+        self.stack.callback(end, process, signal.SIGKILL)
+        return process
 
 
 class Pod:
@@ -92,6 +110,9 @@ class Pod:
         for name in self.release.claims:  # they outlive the pod
             (self.folder / name).symlink_to(self.cluster.folder / f"{name}-{self.ordinal}")
             make((self.folder / name).readlink(), 0o755)
+            # The worst case: some drivers apply fsGroup to all files at each mount, whatever the pod's policy.
+            for path in (self.folder / name).rglob("*"):
+                path.chmod(path.stat().st_mode | (0o2770 if path.is_dir() else 0o660))
         for volume in self.release.pod["volumes"]:
             path = self.folder / volume["name"]
             make(path, 0o777)  # as an emptyDir
@@ -102,28 +123,21 @@ class Pod:
     def _value(self, variable):
         if "value" in variable:
             return variable["value"]
+        if "fieldRef" in variable["valueFrom"]:
+            return f"{self.release.set['metadata']['name']}-{self.ordinal}"
         return (self.cluster.folder / variable["valueFrom"]["secretKeyRef"]["key"]).read_text()
 
     def launch(self, container, command=None):
         """Start a container, or another command in its place."""
-        sandbox = [*self.cluster.networks[self.ordinal].launcher, "bwrap", "--unshare-pid", "--as-pid-1",
-                   "--die-with-parent", "--proc", "/proc", "--dev", "/dev", "--dir", "/app", "--dir", "/run",
-                   "--dir", "/var", "--dir", "/var/lib"]
-        for name in set(os.listdir("/")) - {"app", "dev", "proc", "run", "sys", "tmp", "var"}:  # one has Swift
-            sandbox += ["--ro-bind-try", f"/{name}", f"/{name}"]
-        sandbox += ["--ro-bind", find_executables(), "/app/bin", "--ro-bind", self.folder / "hosts", "/etc/hosts"]
+        mounts = ["--ro-bind", self.folder / "hosts", "/etc/hosts"]
         for mount in container["volumeMounts"]:
             source = self.folder / mount["name"] / mount.get("subPath", "")
-            sandbox += ["--ro-bind" if mount.get("readOnly") else "--bind", source, mount["mountPath"]]
+            mounts += ["--ro-bind" if mount.get("readOnly") else "--bind", source, mount["mountPath"]]
         user = container["securityContext"]
-        sandbox += ["--remount-ro", "/", "setpriv", f"--reuid={user['runAsUser']}", f"--regid={user['runAsGroup']}",
-                    "--clear-groups", "--inh-caps=-all", "--bounding-set=-all", "--pdeathsig=keep", "--"]
-        with open(self.folder / f"{container['name']}.log", "a") as log:
-            process = subprocess.Popen([*sandbox, *(command or container["command"])], stdout=log, stderr=log,
-                                       env=IMAGE | self.release.settings
-                                       | {one["name"]: self._value(one) for one in container.get("env", [])})
-        self.cluster.stack.callback(end, process, signal.SIGKILL)
-        return process
+        settings = self.release.settings | {one["name"]: self._value(one) for one in container.get("env", [])}
+        sandbox = sandbox_of(self.cluster.networks[self.ordinal], mounts, user["runAsUser"], user["runAsGroup"])
+        return self.cluster.start([*sandbox, *(command or container["command"])], IMAGE | settings,
+                                  self.folder / f"{container['name']}.log")
 
     def stop(self):
         """Stop the gateway and then the enclave, as preStop does. Return their exit codes."""

@@ -7,8 +7,18 @@
 # New instances join without a restart of the others.
 replicas: 3
 
-# The enclave's executable: dev or production. The production enclave does not start in a pod.
+# The enclave's executable: dev, server or production. The last one is Nitro's, and does not start in a pod.
 mode: dev
+
+# For the mode server, which also needs tokens and audit.enabled. Root on a node, and anyone who may create pods here,
+# run commands in them or read their volumes, can take the key alone. See "The server level" in docs/containers.md.
+server:
+  # Whether the volume holds the quorum key too. Choose it before the ceremony.
+  autoUnlock: false
+  # A volume for each enclave, with its identity and its state. Keep it out of backups.
+  size: 1Gi
+  # Empty: the cluster's default class.
+  storageClass: ""
 
 # The fingerprint of the quorum key, 64 hexadecimal digits. Leave it empty until the key exists.
 expectedQuorumKey: ""

@@ -63,6 +63,31 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
 {{- end -}}
 {{- end -}}
 
+{{- define "renclave.claim" -}}
+- metadata:
+    name: {{ .name }}
+  spec:
+    accessModes: [ReadWriteOnce]
+    {{- with .values.storageClass }}
+    storageClassName: {{ . | quote }}
+    {{- end }}
+    resources:
+      requests:
+        storage: {{ .values.size | quote }}
+{{- end -}}
+
+{{- define "renclave.requireServerValues" -}}
+{{- if not .Values.server -}}
+{{- fail "the mode server needs the values below server: use --values, not --reuse-values" -}}
+{{- else if not (.Values.audit).enabled -}}
+{{- fail "the mode server signs nothing without an audit log: set audit.enabled=true" -}}
+{{- else if not (include "renclave.locked" .) -}}
+{{- fail "the mode server needs tokens: set tokens=create or tokens=existing" -}}
+{{- else if .Values.developmentRoot.existingSecret -}}
+{{- fail "in the mode server, each instance has its own root: remove developmentRoot" -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* No container has any privileges. Each one sets its user next to this. */ -}}
 {{- define "renclave.confined" -}}
 runAsGroup: 10000
@@ -78,7 +103,8 @@ seccompProfile:
 
 {{- /*
 Settings of both processes, with the names from docs/deployment.md. Each process ignores those of the other. PEERS names
-the headless service, which has the addresses of all instances, ready or not.
+the headless service, which has the addresses of all instances, ready or not. A single server has no peers, because
+after a restart it would wait for one.
 */ -}}
 {{- define "renclave.settings" -}}
 ENCLAVE_SOCKET: /run/renclave/enclave.sock
@@ -89,7 +115,12 @@ HOST_PORT: {{ .Values.gateway.port | quote }}
 HOST_ADDRESS: {{ .Values.gateway.address | quote }}
 DRAIN_MS: {{ mul .Values.drainSeconds 1000 | quote }}
 READY_STATE: ApplicationReady
+{{- if or (ne .Values.mode "server") (gt (int .Values.replicas) 1) }}
 PEERS: "http://{{ include "renclave.headless" . }}.{{ .Release.Namespace }}.svc:{{ .Values.gateway.port }}"
+{{- end }}
+{{- if eq .Values.mode "server" }}
+AUTO_UNLOCK: {{ (.Values.server).autoUnlock | quote }}
+{{- end }}
 {{- with .Values.expectedQuorumKey }}
 EXPECTED_QUORUM_KEY: {{ . | quote }}
 {{- end }}

@@ -6,6 +6,8 @@ Copyright (c) the renclave authors
 {{- $audit := default dict .Values.audit -}}
 {{- $webhook := default dict .Values.webhook -}}
 {{- $signsEvents := and $webhook.existingSecret $webhook.signed -}}
+{{- $isServer := eq .Values.mode "server" -}}
+{{- if $isServer }}{{ include "renclave.requireServerValues" . }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -113,6 +115,21 @@ spec:
           volumeMounts:
             - name: run
               mountPath: /volume
+        {{- if $isServer }}
+        # The group may write to the top of a volume, so the enclave mounts a subdirectory of its own.
+        - name: enclave-directory
+          image: {{ include "renclave.image" . | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: ["/bin/mkdir", "-p", "-m", "0700", "/volume/private"]
+          securityContext:
+            runAsUser: 10001
+            {{- include "renclave.confined" . | nindent 12 }}
+          resources:
+            {{- toYaml .Values.enclave.resources | nindent 12 }}
+          volumeMounts:
+            - name: enclave
+              mountPath: /volume
+        {{- end }}
         {{- if .Values.developmentRoot.existingSecret }}
         # The enclave requires a file that no other user can read. A mounted secret cannot provide that, so it is
         # copied.
@@ -138,6 +155,13 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           {{- if eq .Values.mode "production" }}
           command: ["/app/bin/renclave-enclave"]
+          {{- else if $isServer }}
+          command: ["/app/scripts/start-server.sh", "/var/lib/renclave-enclave"]
+          env:
+            - name: MACHINE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
           {{- else }}
           command: ["/app/bin/renclave-enclave-dev"]
           {{- end }}
@@ -159,6 +183,11 @@ spec:
             - name: run
               mountPath: /run/renclave
               subPath: socket
+            {{- if $isServer }}
+            - name: enclave
+              mountPath: /var/lib/renclave-enclave
+              subPath: private
+            {{- end }}
             {{- if .Values.developmentRoot.existingSecret }}
             - name: run
               mountPath: /run/renclave-root
@@ -277,14 +306,8 @@ spec:
   {{- if $audit.enabled }}
   # No label with a version here: Kubernetes refuses every change of this list.
   volumeClaimTemplates:
-    - metadata:
-        name: audit
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with $audit.storageClass }}
-        storageClassName: {{ . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ $audit.size | quote }}
+    {{- include "renclave.claim" (dict "name" "audit" "values" $audit) | nindent 4 }}
+    {{- if $isServer }}
+    {{- include "renclave.claim" (dict "name" "enclave" "values" .Values.server) | nindent 4 }}
+    {{- end }}
   {{- end }}

@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+#
+# Runs the enclave of the server level, with its identity and its state in FOLDER, which no other container may mount.
+#
+#   start-server.sh FOLDER
+#
+# An empty volume becomes a new machine with the name in MACHINE_NAME. So an identity never leaves its volume. A new
+# machine gets no key until members approve FOLDER/machine/certificate.
+set -euo pipefail
+
+umask 077
+folder=${1:?usage: start-server.sh FOLDER}
+machine=$folder/machine
+export MACHINE_IDENTITY_FILE=$machine/identity STATE_DIRECTORY=$folder/state
+
+# The folder gets its name last, so that a crash leaves no half of a machine.
+create_machine() {
+    local name=${MACHINE_NAME:?set it to the name that members will see} new=$machine.new said
+    rm -rf "$new"
+    mkdir "$new"
+    if ! said=$(renclave server init "$name" --no-tpm --directory "$new" 2>&1); then
+        printf '%s\n' "$said" >&2
+        exit 2
+    fi
+    grep '^Words' <<<"$said" >"$new/words"
+    mv "$new/$name.identity" "$new/identity"
+    mv "$new/$name.machine" "$new/certificate"
+    sync "$new"/* "$new"
+    mv -T "$new" "$machine"
+    sync "$folder"
+    printf 'start-server: %s is a NEW machine, which members must approve. %s\n' "$name" "$(<"$machine/words")" >&2
+}
+
+mkdir -p "$STATE_DIRECTORY"
+# For a pod's fsGroup, Kubernetes may open all files of a volume to the group each time it mounts it.
+chmod -R go=,g-s "$folder"
+[[ -e $machine ]] || create_machine
+exec renclave-enclave-server

@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+#
+# One instance of the server level; see docs/containers.md. Root on this machine, and anyone who may use its container
+# engine or read the volume enclave-files, can take the key alone.
+#
+# Put the variables into the file .env in this folder, and run "docker-compose up -d" here:
+#
+#   MACHINE_NAME                    the name that members see; used only at the first start
+#   AUTO_UNLOCK                     true stores the quorum key too; choose it before the ceremony
+#   PUBLISH_ADDRESS, PUBLISH_PORT   by default 127.0.0.1 and 3000
+#
+# Put further settings into docker-compose.override.yml. Another project name (-p) gives another instance, with its own
+# volumes and identity. ../docker-compose.yml explains the limits.
+
+x-confined: &confined
+  image: docker-renclave-v2
+  build:
+    context: ../..
+    dockerfile: docker/Dockerfile
+    target: runtime
+  read_only: true
+  cap_drop:
+    - ALL
+  security_opt:
+    - no-new-privileges:true
+  restart: unless-stopped
+  stop_grace_period: 20s
+  cpus: 1.0
+
+services:
+  gateway:
+    <<: *confined
+    command: ["/app/scripts/start-gateway.sh", "/var/lib/renclave"]
+    user: "10002:10000"
+    environment:
+      HOST_PORT: "3000"
+      ENCLAVE_SOCKET: /run/renclave/enclave.sock
+      ENCLAVE_UID: "10001"
+      API_TOKENS_FILE: /var/lib/renclave/tokens
+      AUDIT_FILE: /var/lib/renclave/audit.jsonl
+      READY_STATE: ReadyToSign
+    ports:
+      - "${PUBLISH_ADDRESS:-127.0.0.1}:${PUBLISH_PORT:-3000}:3000"
+    volumes:
+      - enclave-socket:/run/renclave:ro
+      - gateway-files:/var/lib/renclave
+    depends_on:
+      - enclave
+    mem_limit: 256m
+    memswap_limit: 256m
+    pids_limit: 256
+    ulimits:
+      core: 0
+      nofile: 16384
+
+  enclave:
+    <<: *confined
+    command: ["/app/scripts/start-server.sh", "/var/lib/renclave-enclave"]
+    user: "10001:10000"
+    network_mode: none
+    environment:
+      ENCLAVE_SOCKET: /run/renclave/enclave.sock
+      ENCLAVE_SOCKET_GROUP: "10000"
+      ENCLAVE_ALLOWED_UIDS: "10002"
+      MACHINE_NAME: ${MACHINE_NAME:?set it in docker/server/.env}
+      AUTO_UNLOCK: ${AUTO_UNLOCK:-false}
+    volumes:
+      - enclave-socket:/run/renclave
+      - enclave-files:/var/lib/renclave-enclave
+    healthcheck:
+      test: ["CMD", "test", "-S", "/run/renclave/enclave.sock"]
+      interval: 10s
+      timeout: 3s
+      retries: 3
+    mem_limit: 128m
+    memswap_limit: 128m
+    pids_limit: 512
+    ulimits:
+      core: 0
+      memlock: 8388608
+      nofile: 1024
+
+# They take owner and mode from the image's directories.
+volumes:
+  enclave-socket:
+  # The identity and the state. Never copy it, and keep it out of backups.
+  enclave-files:
+  # Tokens and the audit log.
+  gateway-files:
