@@ -16,7 +16,7 @@ cd "$(dirname "$0")/../.." || exit 1
 failures=0
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
-enclaves=(renclave-enclave renclave-enclave-dev)
+enclaves=(renclave-enclave renclave-enclave-dev renclave-enclave-server)
 tools=(renclave genesis_key_generator)
 
 # Libraries that an executable may load at run time: those of the system, then the Swift runtime of a debug build. Its
@@ -40,8 +40,14 @@ gateway_symbols+='|^renclave_console_'
 # Symbols that must not be in an enclave: network code.
 enclave_symbols='^\$s[0-9]+_?(NIO|HTTPClient|HostGateway|TAPNetwork)'
 enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'
-# Symbols that must not be in the production enclave.
-development_symbols='^\$s19EmulatedAttestation'
+# Modules that belong to a level: the module, an executable that has it, and all that must not have it.
+confined_modules=(
+    'StoredState renclave-enclave-server renclave-host renclave-enclave renclave-enclave-dev'
+    'MachineIdentity renclave-enclave-server renclave-host renclave-enclave renclave-enclave-dev'
+    'MachineCreation renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
+    'DevelopmentAttestation renclave-enclave-dev renclave-host renclave-enclave renclave-enclave-server'
+    'EmulatedAttestation renclave-enclave-dev renclave-host renclave-enclave'
+)
 
 # refuse <sentence> <findings>: reports a failure if there are findings.
 refuse() {
@@ -113,11 +119,28 @@ check_libraries() {
     done
 }
 
+# module_traces <module>: prints the traces of a module in an executable. Even a stripped one has the name of each
+# module with a type, as a string of its own, for reflection.
+module_traces() { grep -zoaPm 1 "(?<![A-Za-z]{2})$1\$|\\\$s${#1}$1" | tr -d '\0'; }
+
+# check_module <module> <an executable that has it, which tests the check itself> <executables that must not…>
+check_module() {
+    local name
+    [[ -n $(module_traces "$1" <"$bin_dir/$2") ]] || refuse "the check of $1 finds nothing in" "$2"
+    for name in "${@:3}"; do
+        refuse "$name contains the module $1" "$(module_traces "$1" <"$bin_dir/$name")"
+    done
+}
+
 check_loading() {
+    local name row
+    for row in "${confined_modules[@]}"; do check_module $row; done
     check_libraries "$gateway_libraries" renclave-host
     check_libraries "$enclave_libraries" "${enclaves[@]}"
     check_libraries "$tool_libraries" "${tools[@]}"
-    refuse "the production enclave contains the development root" "$(root_traces <"$bin_dir/renclave-enclave")"
+    for name in renclave-enclave renclave-enclave-server; do
+        refuse "$name contains the development root" "$(root_traces <"$bin_dir/$name")"
+    done
     # This tests the check itself.
     [[ -n $(root_traces <"$bin_dir/renclave-enclave-dev") ]] ||
         refuse "the check of the root finds nothing in" renclave-enclave-dev
@@ -142,11 +165,6 @@ check_symbols() {
     done
     refuse "the gateway contains code of the enclave" "$(grep -P "$gateway_symbols" "$work/renclave-host")"
     refuse "an enclave contains network code" "$(cd "$work" && grep -P "$enclave_symbols" "${enclaves[@]}")"
-    refuse "the production enclave contains development attestation" \
-        "$(grep -P "$development_symbols" "$work/renclave-enclave")"
-    # This tests the check itself.
-    grep -qP "$development_symbols" "$work/renclave-enclave-dev" ||
-        refuse "the check of development attestation finds nothing in" renclave-enclave-dev
 }
 
 # linked_packages <executable>: the packages whose modules are linked into it, from the linker's list of files.
@@ -196,7 +214,9 @@ self_check() {
         'CNIOBoringSSL_EVP_DigestInit OPENSSL_memory_alloc $s8Protocol11AttestationV $s7NIOCore main'
     finds "$enclave_symbols" '$s7NIOCore10ByteBufferV $s8NIOPosixMXM CNIOLinux_mmsg
         $s10HTTPClientAAC $s11HostGateway5RouteV' '$s7Logging6LoggerV sodium_malloc $s11EnclaveCore8MnemonicV'
-    finds "$development_symbols" '$s19EmulatedAttestation4RootV' '$s11EnclaveCore8MnemonicV'
+    same "a stripped module" StoredState "$(printf '\xffStoredState\0' | module_traces StoredState)"
+    same "a module's symbol" '$s11StoredState' "$(printf '\0$s11StoredState4FileV\0' | module_traces StoredState)"
+    same "other names" '' "$(printf 'hasStoredState\0StoredStates\0' | module_traces StoredState)"
 
     mkdir -p "$work"/planted/{EnclaveCore,HostGateway,CLinux,CPrimitives/include}
     printf '%s\n' 'import Foundation' '  @_spi(Some) package import NIOCore // why' 'internal import Quorum' \
