@@ -5,12 +5,17 @@ import FuzzKit
 
 @testable import Client
 
-/// Reads a file as an invitation and as a profile. What is read can be written again, and keeps its tokens safe.
+/// Reads a file as an invitation, a peer's card and a profile. What is read can be written again, and keeps its tokens
+/// safe.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = unsafe FuzzInput(start, count)
     let bytes = Array(input.rest)
     if let invitation = try? Invitation(bytes) { check(invitation) }
+    if let card = PeerCard.decode(bytes) {
+        precondition(PeerCard.decode(card.text)?.text == card.text, "a peer is read as another")
+        precondition(!card.address.gateway.text.contains { $0 == "," || $0.isWhitespace }, "more than one peer")
+    }
     guard let profile = try? Profile(named: "treasury", bytes) else { return 0 }
     precondition((try? Profile(named: "treasury", profile.text)) == profile, "a profile is read as another")
     for invitation in profile.gateways {

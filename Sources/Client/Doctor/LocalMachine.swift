@@ -20,7 +20,7 @@ struct LocalMachine {
     /// - Parameter isLocal: whether the user says that it runs here.
     init?(running enclave: EnclaveReport?, at address: GatewayAddress, isLocal: Bool, in session: CommandSession) {
         if let root = enclave?.root {
-            isInstalled = (try? Machine.read("/etc/renclave/machine", in: session))?.root.bytes == root
+            isInstalled = (try? Machine.read(ServerFiles.machine, in: session))?.root.bytes == root
         } else {
             isInstalled = (try? Invitation.read(Invitation.installedFile, in: session))?.isFor(address) ?? false
         }
@@ -41,7 +41,7 @@ struct LocalMachine {
                 cure: "Keep MACHINE_IDENTITY_FILE on an encrypted disk, and out of backups.")
         }
         if let identityProblem { return identityProblem }
-        let path = "/etc/renclave/identity.cred"
+        let path = ServerFiles.identity
         guard let text = lines(of: path)?.joined() else {
             return .unchecked("\(path) cannot be read.", cure: "Run: sudo renclave doctor")
         }

@@ -7,7 +7,7 @@ import TextFormats
 /// What the tool shows to a gateway, and how it knows one. It comes from the environment, else from a profile.
 package struct GatewayCredentials: Sendable {
     /// Where a package puts the token of its first installation.
-    private static let installedFile = "/etc/renclave/token"
+    private static let installedFile = ServerFiles.operatorToken
 
     private var token: String?
     private var installedToken: String?

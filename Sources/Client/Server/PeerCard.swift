@@ -16,20 +16,24 @@ struct PeerCard {
     /// SHA-256 of the token that it sends to its peers.
     let tokenHash: [UInt8]
 
-    static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> PeerCard {
-        let bytes = try MemberFiles.read(path, "file", in: session)
+    static func decode(_ bytes: [UInt8]) -> PeerCard? {
         guard let json = try? JSONValue(parsing: bytes), json.member(mark) == JSONValue.number(1),
             case .string(let name)? = json.member("name"), name.isPlainName,
             case .string(let url)? = json.member("url"), let address = ServerAddress(url),
             case .string(let certificate)? = json.member("certificate"), !certificate.isEmpty,
             (try? NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8)))?.count == 1,
             case .string(let digits)? = json.member("token_sha256"), let hash = Hex.decode(digits), hash.count == 32
-        else {
+        else { return nil }
+        return PeerCard(name: name, address: address, certificate: certificate, tokenHash: hash)
+    }
+
+    static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> PeerCard {
+        guard let card = decode(try MemberFiles.read(path, "file", in: session)) else {
             throw .failed(
                 "\(path) is not a peer's file that this release can read.",
                 hint: "renclave server init writes NAME.peer, and keeps a copy in \(ServerFiles.peerCard).")
         }
-        return PeerCard(name: name, address: address, certificate: certificate, tokenHash: hash)
+        return card
     }
 
     var text: [UInt8] {
