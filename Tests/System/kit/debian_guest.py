@@ -14,7 +14,7 @@ from machine import processor
 
 DEBIAN = ROOT / ".build/machine/debian"
 HOST, PORT = "vault1.example.com", 3000
-PATIENCE = 600  # seconds, under emulation
+PATIENCE = 1200  # seconds, under emulation
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 
 

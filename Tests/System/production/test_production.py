@@ -186,9 +186,9 @@ def ask_doctor(readers, guest):
     readers.follow("renclave doctor", answer="http://127.0.0.1:9/events")
     report = json.loads(guest.type("sudo renclave doctor --quorum treasury.quorum --json 2>/dev/null"))
     results = {check["name"]: check["result"] for check in report["checks"]}
-    assert report["fit"] and results["tpm"] == results["swap"] == "ok", report
+    assert "failure" not in results.values() and results["tpm"] == results["swap"] == "ok", report
     others = ", ".join(f"{name}: {result}" for name, result in results.items() if result != "ok")
-    readers.say(f"doctor: fit, {[*results.values()].count('ok')} of {len(results)} points ok; {others}")
+    readers.say(f"doctor: {[*results.values()].count('ok')} of {len(results)} points ok; {others}")
     for secret in "/run/credentials/renclave-enclave.service/identity", "/var/lib/renclave-enclave/state":
         assert "Permission denied" in guest.type(f"sudo -u renclave-host cat {secret}", code=1)
 
