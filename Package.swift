@@ -163,6 +163,14 @@ let package = Package(
             ]
         ),
         .target(
+            name: "StoredState",
+            dependencies: [
+                "Attestation", "AuditLog", "Contract", "EnclaveCore", "Intent", "Primitives", "ProcessStart",
+                "Protocol", "Quorum", "Rules", "SecretMemory", "TextFormats", "Wallets",
+                .product(name: "Logging", package: "swift-log"),
+            ]
+        ),
+        .target(
             name: "EnclaveCommand",
             dependencies: [
                 "Attestation", "EnclaveCore", "CLinux", "CMachine", "Primitives", "ProcessStart", "Protocol", "Quorum",
@@ -188,7 +196,8 @@ let package = Package(
             name: "renclave-enclave-server",
             dependencies: [
                 "Attestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore", "MachineIdentity",
-                "ProcessStart", "Protocol", "Quorum",
+                "ProcessStart", "Protocol", "Quorum", "SecretMemory", "StoredState",
+                .product(name: "Logging", package: "swift-log"),
             ],
             linkerSettings: standalone
         ),
@@ -388,7 +397,7 @@ let package = Package(
                 "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCore", "Primitives", "Protocol",
                 "Quorum",
                 "SecretMemory", "SeedWords", "TextFormats", "VectorKit", "AuditLog", "Chains", "Contract", "Intent",
-                "Rules",
+                "Rules", "StoredState",
                 .product(name: "Logging", package: "swift-log"),
             ]
         ),

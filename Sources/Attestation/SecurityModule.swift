@@ -27,7 +27,7 @@ package protocol SecurityModule: AnyObject, Sendable {
         userData: [UInt8]?, nonce: [UInt8]?, publicKey: [UInt8]?
     ) throws(SecurityModuleError) -> [UInt8]
 
-    /// Milliseconds since 1970, UTC; never less than the value returned before.
+    /// Milliseconds since 1970, UTC. On hardware it never goes back.
     func milliseconds() throws(SecurityModuleError) -> Int64
 
     /// At least 32 random bytes from the module, to mix with the kernel's; `nil` if it has no source.

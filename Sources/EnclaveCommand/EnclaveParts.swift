@@ -56,7 +56,8 @@ extension EnclaveProcess {
 
         func enclave(
             _ policy: EnclavePolicy,
-            _ sandbox: EnclaveInfo.SandboxStatus
+            _ sandbox: EnclaveInfo.SandboxStatus,
+            _ store: (any StateStore)?
         ) throws(StartFailure) -> Enclave {
             let identity = EnclaveIdentity(
                 identifier: (0..<16).map { _ in UInt8.random(in: 0...255) },
@@ -72,6 +73,7 @@ extension EnclaveProcess {
                 shelf: shelf,
                 entropy: entropy,
                 library: library,
+                store: store,
                 now: try vouched.clock(policy)
             )
         }

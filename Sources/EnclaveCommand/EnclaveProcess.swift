@@ -42,7 +42,7 @@ package enum EnclaveProcess {
     package static func run(policy: EnclavePolicy, vouching: Vouching) -> Never {
         launch(policy) { launch throws(StartFailure) in
             try launch.settings.refuseSettingsOfServers()
-            try answerOrServe(launch, vouching)
+            try answerOrServe(launch, nil, vouching)
         }
     }
 
@@ -55,14 +55,16 @@ package enum EnclaveProcess {
             }
             if launch.question == nil { try launch.settings.requireSeparateUsers() }
             let machine = try Machine(ServerSettings(launch.settings))
-            try answerOrServe(launch) { executable, _, _ throws(StartFailure) in
+            try answerOrServe(launch, machine) { executable, _, _ throws(StartFailure) in
                 try machine.securityModule(for: executable)
             }
         }
     }
 
-    private static func answerOrServe(_ launch: Launch, _ vouching: Vouching) throws(StartFailure) {
-        guard let question = launch.question else { return try serve(launch, vouching) }
+    private static func answerOrServe(
+        _ launch: Launch, _ machine: (any ServerMachine)?, _ vouching: Vouching
+    ) throws(StartFailure) {
+        guard let question = launch.question else { return try serve(launch, machine, vouching) }
         let vouched = try VouchedEnclave(launch.policy, rootFile: launch.settings.attestationRootFile, vouching)
         print(try vouched.answer(question), terminator: "")
     }
@@ -165,7 +167,9 @@ package enum EnclaveProcess {
         }
     }
 
-    private static func serve(_ launch: Launch, _ vouching: Vouching) throws(StartFailure) {
+    private static func serve(
+        _ launch: Launch, _ machine: (any ServerMachine)?, _ vouching: Vouching
+    ) throws(StartFailure) {
         let settings = launch.settings
         let policy = launch.policy
         let logger = makeLogger(
@@ -175,15 +179,23 @@ package enum EnclaveProcess {
         )
         if let warning = settings.logLevelWarning { logger.warning("\(warning)") }
         let parts = try Parts(policy, settings, vouching)
+        let store = try machine?.openState(logger: logger)
         let entrance = try openEntrance(launch)
         do throws(StartFailure) {
             // Before the threads that serve start, because Landlock binds only those that start later.
             let sandbox = Sandbox.restrictFiles(removable: entrance.directory)
-            let server = try makeServer(parts.enclave(policy, sandbox), entrance, settings, logger)
+            let enclave = try parts.enclave(policy, sandbox, store)
+            do {
+                try store?.begin(with: enclave)
+            } catch {
+                throw StartFailure("the stored state could not be loaded: \(error)", .internalFailure)
+            }
+            let server = try makeServer(enclave, entrance, settings, logger)
             try confine(sandbox, policy, logger)
             try launch.host?.serveLog()
             announce(settings, policy, logger)
             server.run(stopSignals: launch.stopSignals)
+            store?.end(with: enclave)
         } catch {
             entrance.remove()
             throw error

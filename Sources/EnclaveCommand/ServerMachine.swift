@@ -3,6 +3,7 @@
 
 package import Attestation
 package import EnclaveCore
+package import Logging
 package import Quorum
 
 /// What only the executable of a server contains.
@@ -15,4 +16,7 @@ package protocol ServerMachine {
 
     /// The module that attests with the identity.
     func securityModule(for executable: RunningExecutable) throws(StartFailure) -> any SecurityModule
+
+    /// Opens, locks and reads the state, before the sandbox closes.
+    func openState(logger: Logger) throws(StartFailure) -> any StateStore
 }

@@ -83,6 +83,7 @@ extension Enclave {
         guard state.holdings.manifest == nil || !identity.policy.rules.fixesManifest else {
             throw EnclaveError(.manifestFixed, state: state.machine.phase)
         }
+        try store?.admit(brought.checked)
         try checkRules(brought, awaiting: phase)
         let (keys, setupKey) = try makeBootKeys()
         let holdings = Holdings(manifest: brought, bootKeys: keys)

@@ -24,7 +24,7 @@ extension Enclave {
             let setup = try QuorumKeyPair.generate(from: entropy, memory: .arena(arena))
             let live = try QuorumKeyPair.generate(from: entropy, memory: .arena(arena))
             try live.prepareToSign()
-            return (BootKeys(setup: setup, live: live), setup)
+            return (BootKeys(setup: setup, live: live, store: store), setup)
         } catch {
             throw EnclaveError(lower: error)
         }

@@ -3,8 +3,8 @@
 
 import AuditLog
 import Primitives
-import Protocol
-import Quorum
+package import Protocol
+package import Quorum
 import Rules
 import SecretMemory
 import TextFormats
@@ -89,19 +89,40 @@ extension Enclave {
                 throw EnclaveError(.keyMismatch, field: "encrypted_quorum_key")
             }
             let received = try receivedRules(request.rules, from: pair.publicKey, to: setupKey.publicKey)
-            let key: ProvisionedKey
-            do throws(QuorumError) {
-                key = try ProvisionedKey(pair, namespaceName: manifest.checked.manifest.namespace.name, shelf: shelf)
-            } catch {
-                throw EnclaveError(lower: error)
-            }
-            return Change(value: result) { state, now throws(EnclaveError) in
-                try state.machine.enter(.quorumKeyProvisioned, at: now)
-                try state.machine.enter(.applicationReady, at: now)
-                state.holdings = Holdings(
-                    manifest: manifest, bootKeys: keys.provisioned, key: key, forwarded: request, floor: received.floor,
-                    rules: received.rules, rulesProblem: received.problem)
-            }
+            var holdings = state.holdings
+            holdings.forwarded = request
+            holdings.floor = received.floor
+            holdings.rules = received.rules
+            holdings.rulesProblem = received.problem
+            return try providing(pair, to: holdings, result)
+        }
+    }
+
+    /// Boots a manifest with its quorum key, which is already in this process. No request leads here.
+    package func boot(_ manifest: HeldManifest, with pair: QuorumKeyPair) throws(EnclaveError) {
+        _ = try shareManifest(
+            ShareManifestRequest(
+                manifestEnvelope: manifest.manifestEnvelope, commitments: manifest.commitments,
+                expectedKey: pair.publicKey.fingerprint))
+        try change(for: .injectKey) { state throws(EnclaveError) in try providing(pair, to: state.holdings, ()) }
+    }
+
+    /// Adds the key to holdings that wait for it, and erases their setup key.
+    private func providing<Value>(
+        _ pair: QuorumKeyPair, to waiting: Holdings, _ value: Value
+    ) throws(EnclaveError) -> Change<Value> {
+        guard let name = waiting.manifest?.checked.manifest.namespace.name else { throw EnclaveError(.internalFailure) }
+        var holdings = waiting
+        holdings.bootKeys = waiting.bootKeys?.provisioned
+        do throws(QuorumError) {
+            holdings.key = try ProvisionedKey(pair, namespaceName: name, shelf: shelf)
+        } catch {
+            throw EnclaveError(lower: error)
+        }
+        return Change(value: value) { [holdings] state, now throws(EnclaveError) in
+            try state.machine.enter(.quorumKeyProvisioned, at: now)
+            try state.machine.enter(.applicationReady, at: now)
+            state.holdings = holdings
         }
     }
 

@@ -15,6 +15,7 @@ extension Enclave {
     func genesisBoot(_ request: GenesisBootRequest) throws(EnclaveError) -> GenesisAnswer {
         try change(for: .genesisBoot, again: { $0.holdings.genesis?.answer(to: request) }) {
             _ throws(EnclaveError) in
+            try store?.admit(nil)
             let plan = try GenesisPlan(request, identity: identity)
             let genesis: Genesis
             do throws(QuorumError) {

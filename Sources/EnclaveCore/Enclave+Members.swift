@@ -15,7 +15,7 @@ extension Enclave {
     func changeMembers(_ request: ChangeMembersRequest) throws(EnclaveError) -> ChangeMembersResult {
         let envelope = try ManifestAdmission.read(request.manifestEnvelope)
         let hash = envelope.manifest.hash()
-        return try change(
+        let result = try change(
             for: .changeMembers,
             again: { $0.holdings.memberChange?.manifestHash == hash ? $0.holdings.memberChange : nil }
         ) { state throws(EnclaveError) in
@@ -43,6 +43,8 @@ extension Enclave {
                 throw EnclaveError(lower: error)
             }
         }
+        try storeHoldings()
+        return result
     }
 
     /// The manifest of the members whose approvals count.
@@ -61,20 +63,23 @@ extension Enclave {
         let envelope = try ManifestAdmission.read(request.manifestEnvelope)
         let next = try ManifestAdmission.check(envelope.manifest)
         try Self.expect(request.expectedManifest, of: next)
-        return try change(
+        let members = try change(
             for: .learnMembers,
             again: { $0.holdings.successor?.checked.hash == next.hash ? $0.holdings.successor?.message : nil }
         ) { state throws(EnclaveError) in
             guard let held = state.holdings.members else { throw EnclaveError(.internalFailure) }
             try next.demandKey(of: held.checked)
             if next.hash != held.checked.hash { try next.demandHigherNonce(than: held.checked) }
-            guard let commitments = try request.commitments?.decoded(), commitments.proveChange(to: next),
-                commitments.successions.continues(held.commitments?.successions ?? [])
-            else { throw EnclaveError(.badCommitments, field: "share_commitments") }
             let successor = AdoptedManifest(
-                next, approvals: next.valid(envelope.manifestSetApprovals), commitments: commitments)
+                next, approvals: next.valid(envelope.manifestSetApprovals),
+                commitments: try request.commitments?.decoded())
+            guard successor.provesChangeOfMembers(after: held) else {
+                throw EnclaveError(.badCommitments, field: "share_commitments")
+            }
             return Change(value: successor.message) { state, _ in state.holdings.successor = successor }
         }
+        try storeHoldings()
+        return members
     }
 
     /// The commitments to the present shares, which say how often the members have changed before.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Rules
 import Quorum
 import TextFormats
@@ -12,7 +13,7 @@ package import SeedWords
 import Synchronization
 package import Wallets
 
-/// The enclave: its state, what it holds, and the operations on both. It does no input or output.
+/// The enclave: its state, what it holds, and the operations on both. Only its store does input or output.
 package final class Enclave: Sendable {
     /// The enclave's state and what it holds.
     struct State: Sendable {
@@ -49,7 +50,7 @@ package final class Enclave: Sendable {
     }
 
     let identity: EnclaveIdentity
-    let module: any SecurityModule
+    package let module: any SecurityModule
     let arena: SecretArena
     let shelf: WalletShelf?
     let entropy: EntropySource
@@ -61,6 +62,8 @@ package final class Enclave: Sendable {
     let calls = Atomic<UInt64>(0)
     /// How many sources of unfinished batches hold secrets in the arena.
     let batchSecrets = Atomic(0)
+    /// Only a server has one.
+    let store: (any StateStore)?
     let challenges: ExportChallenges
     private let now: @Sendable () -> Int64
     private let uptime: @Sendable () -> Int64
@@ -84,6 +87,7 @@ package final class Enclave: Sendable {
         shelf: WalletShelf? = nil,
         entropy: EntropySource,
         library: WordlistLibrary = WordlistLibrary(),
+        store: (any StateStore)? = nil,
         now: @escaping @Sendable () -> Int64 = { WallClock.milliseconds() },
         uptime: @escaping @Sendable () -> Int64 = { WallClock.uptimeMilliseconds() }
     ) {
@@ -93,6 +97,7 @@ package final class Enclave: Sendable {
         self.shelf = shelf
         self.entropy = entropy
         self.library = library
+        self.store = store
         self.now = now
         self.uptime = uptime
         challenges = ExportChallenges(uptime: uptime)
@@ -138,6 +143,9 @@ package final class Enclave: Sendable {
             let after = try state.withLock { state throws(EnclaveError) in
                 var next = state
                 try change.commit(&next, moment)
+                if before.holdings.key == nil, next.holdings.key != nil {
+                    try store?.restore(into: &next.holdings, clocks)
+                }
                 state = next
                 return next.summary
             }
@@ -146,38 +154,49 @@ package final class Enclave: Sendable {
         }
     }
 
+    /// What the enclave holds at this moment.
+    package var holdings: Holdings { state.withLock { $0.holdings } }
+
+    /// Changes the holdings within a state, one change at a time, and stores them. If only the write fails, the change
+    /// stays: a freeze must hold on a full disk too.
+    package func changeHoldings(_ work: (inout Holdings) throws -> Void) throws {
+        try change.withLock { _ in
+            var next = holdings
+            try work(&next)
+            state.withLock { $0.holdings = next }
+            try store?.store(next)
+        }
+    }
+
+    /// Stores what ``change(for:again:_:)`` has changed in an enclave with the key.
+    func storeHoldings() throws(EnclaveError) {
+        try change.withLock { _ throws(EnclaveError) in try store?.store(holdings) }
+    }
+
     /// Replaces the rules, one change at a time.
     ///
     /// - Parameter work: returns the new rules, or nil to keep the old ones.
     func changeRules(_ work: (Holdings) throws -> HeldRules?) throws {
-        try change.withLock { _ in
-            guard let held = try work(read { $0.holdings }) else { return }
-            state.withLock {
-                $0.holdings.rules = held
-                $0.holdings.rulesProblem = nil
-                $0.holdings.floor = RulesFloor(version: held.rules.version, hash: held.rules.hash)
-            }
+        try changeHoldings { holdings in
+            guard let held = try work(holdings) else { return }
+            holdings.rules = held
+            holdings.rulesProblem = nil
+            holdings.floor = RulesFloor(version: held.rules.version, hash: held.rules.hash)
         }
     }
 
-    /// Raises the floor of versions, and drops rules below it. An unknown floor stays unknown.
+    /// Raises the floor of versions.
     ///
-    /// - Returns: whether it rose.
-    @discardableResult
-    func raiseFloor(to floor: RulesFloor) -> Bool {
-        change.withLock { _ in
-            state.withLock { state in
-                guard let own = state.holdings.floor, own < floor else { return false }
-                state.holdings.floor = floor
-                if !floor.isFrozen, state.holdings.rules.map({ floor.admits($0.rules) }) == false {
-                    state.holdings.rules = nil
-                }
-                return true
-            }
+    /// - Parameter onRise: runs if the floor of an enclave with the key was lower.
+    func raiseFloor(to floor: RulesFloor, onRise: () -> Void = {}) throws {
+        try changeHoldings { holdings in
+            store?.raiseFloor(to: floor)
+            if holdings.key != nil, holdings.raiseFloor(to: floor) { onRise() }
         }
     }
 
-    func clocks() -> Clocks { Clocks(wall: now(), uptime: uptime()) }
+    /// Reads both clocks.
+    package func clocks() -> Clocks { Clocks(wall: now(), uptime: uptime()) }
 
     /// Milliseconds since 1970, UTC: by the host's clock, and in production by the security module's.
     var wallMilliseconds: Int64 { now() }
@@ -198,7 +217,8 @@ package final class Enclave: Sendable {
             quorum: holdings.status,
             sandbox: identity.sandbox,
             rules: holdings.key.map { _ in rulesStatus(of: holdings) },
-            memberChanges: holdings.members?.commitments.flatMap { $0.epoch > 0 ? $0.epoch : nil }
+            memberChanges: holdings.members?.commitments.flatMap { $0.epoch > 0 ? $0.epoch : nil },
+            machine: store?.status(of: holdings, clocks()).text
         )
     }
 }

@@ -5,10 +5,13 @@ import Attestation
 import EmulatedAttestation
 import EnclaveCommand
 import EnclaveCore
+import Logging
 import MachineIdentity
 import ProcessStart
 import Protocol
 import Quorum
+import SecretMemory
+import StoredState
 
 /// The production enclave of an ordinary server. It is attested by the identity of its machine, so the machine's root
 /// user is trusted.
@@ -36,6 +39,27 @@ struct RenclaveEnclaveServer: ServerMachine {
             executableDigest: digest, policy: EnclavePolicy.server.canonicalJSON, version: Version.product,
             level: level.pcr3
         ).values
+    }
+
+    func openState(logger: Logger) throws(StartFailure) -> any StateStore {
+        let file: StateFile
+        do {
+            file = try StateFile(in: settings.stateDirectory)
+        } catch {
+            throw StartFailure("STATE_DIRECTORY \(settings.stateDirectory) \(error.words)", .notPermitted)
+        }
+        guard let cipher = try? stateCipher() else {
+            throw StartFailure("memory could not be locked; check its limit (ulimit -l)", .protectionMissing)
+        }
+        return ServerStore(on: file, cipher: cipher, root: identity.certificate, level: settings.level, logger: logger)
+    }
+
+    private func stateCipher() throws -> StateCipher {
+        var key = try SecretBytes(guardedCount: identity.stateKey.count)
+        identity.stateKey.withBytes { source in
+            key.withMutableBytes { for index in source.indices { $0[index] = source[index] } }
+        }
+        return StateCipher(key: key)
     }
 
     func securityModule(for executable: RunningExecutable) throws(StartFailure) -> any SecurityModule {

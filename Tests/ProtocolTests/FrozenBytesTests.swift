@@ -90,17 +90,17 @@ struct FrozenBytesTests {
 
     @Test("tags and reasons keep their numbers")
     func numbers() {
-        #expect(Operations.all.map(\.tag) == Array(1...25))
+        #expect(Operations.all.map(\.tag) == Array(1...26))
         #expect(
-            Operations.all.map(\.resultTag) == [1, 2, 2, 4, 5, 5] + Array(7...17) + [17, 19, 20, 17, 9, 9, 17, 25])
+            Operations.all.map(\.resultTag) == [1, 2, 2, 4, 5, 5] + Array(7...17) + [17, 19, 20, 17, 9, 9, 17, 25, 17])
         #expect(
             Operations.all.map(\.name) == [
                 "info", "generateSeed", "deriveSeed", "validateSeed", "genesisBoot", "genesisAnswer", "injectShares",
                 "bootStandard", "manifest", "shareManifest", "generateAttestation", "exportChallenge", "exportKey",
                 "injectKey", "sealSeed", "changeMembers", "wallet", "loadRules", "rules", "entries", "head", "members",
-                "learnMembers", "run", "batch",
+                "learnMembers", "run", "batch", "machine",
             ])
-        #expect(EnclaveError.Code.allCases.map(\.rawValue) == Array(1...44))
+        #expect(EnclaveError.Code.allCases.map(\.rawValue) == Array(1...50))
         #expect(
             EnclaveError.Code.allCases.map { "\($0)" } == [
                 "unknownOperation", "malformedMessage", "wrongState", "outOfRange", "tooLarge", "busy",
@@ -111,7 +111,8 @@ struct FrozenBytesTests {
                 "otherNamespace", "otherManifestSet", "shareSetChanged", "badAttestation", "untrustedAttestation",
                 "expiredAttestation", "staleAttestation", "badNonce", "notASetupDocument", "debugEnclave",
                 "badSignature", "badCiphertext", "keyMismatch", "badBody", "unknownApprover", "badApproval",
-                "badApprovalTime",
+                "badApprovalTime", "unlistedMachine", "removedMachine", "otherLevel", "ownMachine", "stateOfOtherKey",
+                "stateUnwritable",
             ])
     }
 

@@ -46,6 +46,7 @@ struct MessageSamples {
             { .request($0.head(), Payload(.batch, request: BatchRequest(body: $0.secret(0...400)))) },
             { .request($0.head(), Payload(.learnMembers, request: $0.bootStandard())) },
             { .request($0.head(), Payload(.run, request: RunRequest(.freeze, json: [0x7B, 0x7D]))) },
+            { .request($0.head(), Payload(.machine, request: MachineRequest(.resume, json: [0x7B, 0x7D]))) },
             { .request($0.head(), Payload(.members, request: NoFields())) },
             { .request($0.head(), Payload(.manifest, request: NoFields())) },
             { .request($0.head(), Payload(.shareManifest, request: $0.shareManifest())) },

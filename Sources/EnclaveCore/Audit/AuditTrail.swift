@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import AuditLog
+package import AuditLog
 import Contract
 import Protocol
 import Quorum
@@ -179,7 +179,7 @@ extension Enclave {
     }
 
     /// Notes a change of the enclave for the audit log.
-    func note(_ text: String, kind: AuditEvent.Kind = .state) {
+    package func note(_ text: String, kind: AuditEvent.Kind = .state) {
         audit.note(AuditEvent(kind, at: wallMilliseconds, text))
     }
 

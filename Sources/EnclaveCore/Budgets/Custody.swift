@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
+package import Contract
 import Intent
 import Primitives
 import Protocol
@@ -9,27 +9,34 @@ import Rules
 import TextFormats
 
 /// Both clocks of the enclave, in milliseconds.
-struct Clocks: Sendable {
+package struct Clocks: Sendable {
     /// Since 1970, UTC.
-    let wall: Int64
+    package let wall: Int64
     /// Cannot be set.
-    let uptime: Int64
+    package let uptime: Int64
 }
 
 /// The right to spend the budgets, with their counts. At most one run has it (`docs/decisions/0013-one-grant.md`).
-struct Grant: Sendable {
-    var terms: RunStatus.Grant
+package struct Grant: Sendable {
+    package var terms: RunStatus.Grant
     /// The end by the clock that cannot be set, so that a slow wall clock does not prolong it.
-    var endsAt: Int64
+    package var endsAt: Int64
     /// No older rules may spend it.
     var lowestVersion: UInt64
-    var ledger = Ledger()
+    package var ledger: Ledger
+
+    package init(terms: RunStatus.Grant, endsAt: Int64, lowestVersion: UInt64, ledger: Ledger) {
+        self.terms = terms
+        self.endsAt = endsAt
+        self.lowestVersion = lowestVersion
+        self.ledger = ledger
+    }
 
     func hasEnded(_ now: Clocks) -> Bool { now.wall >= terms.validUntil || now.uptime >= endsAt }
 }
 
 /// One run's part in the grant. It begins empty at each start, and is never copied with the key.
-struct Custody: Sendable {
+package struct Custody: Sendable {
     /// What has used a ticket up.
     private enum Use: Sendable {
         case grant, handover
@@ -48,7 +55,7 @@ struct Custody: Sendable {
     /// The uptime at which the ticket became a challenge.
     private var challengedAt: Int64?
     private var latestWall: Int64 = 0
-    var grant: Grant?
+    package var grant: Grant?
 
     /// - Parameter ticket: the fingerprint of the setup key, which is random, and which members verify as they unlock.
     init(ticket: [UInt8]) {

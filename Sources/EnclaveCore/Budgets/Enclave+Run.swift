@@ -2,29 +2,32 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
-import Contract
+package import Contract
 import Intent
 import Protocol
-import Quorum
+package import Quorum
 import Rules
 import Synchronization
 import TextFormats
 
 /// The one lock around a run's grant and its counts.
-final class LockedCustody: Sendable {
+package final class LockedCustody: Sendable {
     private let custody: Mutex<Custody>
+    private let store: (any StateStore)?
 
-    init(setupKey: QuorumPublicKey) {
+    init(setupKey: QuorumPublicKey, store: (any StateStore)?) {
+        self.store = store
         custody = Mutex(Custody(ticket: setupKey.fingerprint))
     }
 
     /// The clocks are read under the lock, so that times never go back from one use to the next.
-    func with<Value: Sendable>(
+    package func with<Value: Sendable>(
         _ clocks: () -> Clocks, _ work: (inout Custody, Clocks) throws -> Value
     ) rethrows -> Value {
         try custody.withLock { custody in
             let now = clocks()
             custody.closeLateChallenge(now)
+            store?.review(&custody.grant, now)
             return try work(&custody, now)
         }
     }
@@ -54,7 +57,10 @@ extension Enclave {
         switch request.task {
         case .status: nonce = try JSONBody(request.json, Fields([BudgetCalls.nonce]))[BudgetCalls.nonce]
         case .grant: try takeGrant(JSONBody(request.json, BudgetCalls.grant.request), run)
-        case .challenge: try run.custody.with(clocks) { try $0.openChallenge($1) }
+        case .challenge:
+            // A run that cannot write would lose the grant at its next start.
+            try storeHoldings()
+            try run.custody.with(clocks) { try $0.openChallenge($1) }
         case .give:
             return WalletResult(
                 answer: try giveGrant(to: JSONBody(answer: request.json, BudgetCalls.challenge), run).json,
@@ -63,13 +69,21 @@ extension Enclave {
         case .freeze:
             let body = try JSONBody(request.json, BudgetCalls.freeze.request)
             nonce = try body[BudgetCalls.nonce]
-            try freeze(body, run)
+            try freeze(body, by: run.members, knowing: holdings.versionToFreeze)
         case .verify: return WalletResult(answer: try verifyForInbox(request.json), usesKey: false, nil)
         case .describe: return WalletResult(answer: try description(), usesKey: false, nil)
         }
         guard var status = status(of: try read { $0.holdings }) else { throw EnclaveError(.internalFailure) }
         status.nonce = nonce
         return WalletResult(answer: try TextPurpose.status.sign(status.text, with: run.key).json, usesKey: false, nil)
+    }
+
+    /// Does a task of a server.
+    func perform(_ request: MachineRequest) throws -> WalletResult {
+        guard let store else {
+            throw RequestError(.otherLevel, message: "Only the enclave of a server stores a state.")
+        }
+        return WalletResult(answer: try store.perform(request, in: self), usesKey: false, nil)
     }
 
     /// nil before a boot instruction.
@@ -105,15 +119,24 @@ extension Enclave {
                 message: "This grant is for version \(approved.rulesVersion) of the rules, which the enclave lacks.",
                 hint: "run renclave rules load FILE")
         }
-        try run.custody.with(clocks) { try $0.take(approved, budgets: rules.budgets, $1) }
+        try run.custody.with(clocks) { custody, now in
+            try custody.take(approved, budgets: rules.budgets, now)
+            store?.applyLostCounts(to: &custody.grant, now)
+        }
         let (end, members) = (Moment(milliseconds: approved.validUntil).text, approved.members.joined(separator: ", "))
         let (verb, name) = (approved.isRenewal ? "renewed" : "took", Hex.encode(approved.identifier).prefix(8))
         note(
             "\(verb) the grant \(name) until \(end), approved by \(members)",
             kind: .grant)
+        try storeGrant(of: run)
     }
 
-    /// The grant is dropped under the lock, before its message exists for anyone else.
+    /// If this fails, the run keeps the grant, and signs once a write succeeds.
+    private func storeGrant(of run: Run) throws {
+        try run.custody.with(clocks) { try store?.store($0.grant, $1) }
+    }
+
+    /// The grant is dropped under the lock, also on the disk, before its message exists for anyone else.
     private func giveGrant(to challenge: JSONBody, _ run: Run) throws -> SignedText {
         let mostBytes = try challenge[BudgetCalls.mostBytes] ?? Limits.defaultBodyBytes
         let receiver = try RunStatus(SignedText(challenge), by: run.key.publicKey)
@@ -132,6 +155,7 @@ extension Enclave {
                 }
                 signed = try TextPurpose.handover.sign(message.text, with: run.key)
             }
+            try store?.store(nil, now)
             custody.giveGrant()
             return signed
         }
@@ -143,22 +167,26 @@ extension Enclave {
     private func takeHandover(_ signed: SignedText, _ run: Run) throws {
         let handover = try Handover(text: TextPurpose.handover.text(of: signed, by: run.key.publicKey))
         try run.custody.with(clocks) { custody, _ in try custody.requireOpen(challenge: handover.challenge) }
-        raiseFloor(to: handover.floor)
+        // The giver has dropped the grant, so it is taken also if the floor is not written yet.
+        try? raiseFloor(to: handover.floor)
         try run.custody.with(clocks) { try $0.take(handover, $1) }
         note("took the grant over from another run", kind: .grant)
+        try storeGrant(of: run)
     }
 
     // MARK: The freeze
 
     /// A member can void a version that exists, as this run or another one shows, and a draft in the lower half of all
     /// versions. So one member cannot block all future rules.
-    private func freeze(_ body: JSONBody, _ run: Run) throws {
-        let others = try body.texts(BudgetCalls.runs).map { try RunStatus($0, by: run.key.publicKey) }
+    ///
+    /// - Parameter version: the highest that this enclave knows to exist.
+    package func freeze(_ body: JSONBody, by members: CheckedManifest, knowing version: UInt64) throws {
+        let others = try body.texts(BudgetCalls.runs).map { try RunStatus($0, by: members.quorumKey) }
         var void = others.filter(\.isFrozen).map { UInt64($0.rulesVersion) }.max()
         var cause = "as another run was"
         if let signed = try body[BudgetCalls.order].map(SignedText.init) {
-            let order = try FreezeOrder(text: TextPurpose.freeze.text(of: signed, byMemberOf: run.members))
-            let known = try others.map { UInt64($0.rulesVersion) } + [read { $0.holdings.versionToFreeze }]
+            let order = try FreezeOrder(text: TextPurpose.freeze.text(of: signed, byMemberOf: members))
+            let known = others.map { UInt64($0.rulesVersion) } + [version]
             guard known.contains(where: { $0 >= order.version }) else {
                 throw RequestError(.outOfRange, "order", "names a version of the rules that no run is known to have")
             }
@@ -168,7 +196,7 @@ extension Enclave {
         guard let void else {
             throw RequestError(.missingField, "order", "is required, unless a run in \"runs\" is frozen")
         }
-        if raiseFloor(to: RulesFloor(voiding: void)) {
+        try raiseFloor(to: RulesFloor(voiding: void)) {
             note("was frozen \(cause): version \(void) of the rules is void", kind: .freeze)
         }
     }
@@ -193,7 +221,7 @@ extension RulesFloor {
 
 extension Holdings {
     /// The version that is void, or in force, or that would be loaded next.
-    fileprivate var versionToFreeze: UInt64 {
+    package var versionToFreeze: UInt64 {
         let lowest = floor?.version ?? 0
         return isFrozen ? lowest : rules?.rules.version ?? min(lowest, RulesFloor.reachOfOneMember)
     }

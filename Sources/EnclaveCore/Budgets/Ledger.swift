@@ -4,8 +4,8 @@
 import Contract
 import Intent
 import Protocol
-import Rules
-import Wallets
+package import Rules
+package import Wallets
 
 /// A budget has too little left.
 struct OverBudget: Error {
@@ -15,7 +15,7 @@ struct OverBudget: Error {
 }
 
 /// What all budgets have spent. All times are milliseconds of a clock that cannot be set.
-struct Ledger: Sendable {
+package struct Ledger: Sendable {
     /// Whether the audit log tells an amount.
     enum Logging: Equatable, Sendable {
         /// This run has made its entry. No later entry reaches the log without that one.
@@ -39,11 +39,11 @@ struct Ledger: Sendable {
     }
 
     /// Amounts that are counted, for a signature that is being made.
-    struct Reservation: Sendable {
-        fileprivate let operation: CountedOperations.Name
+    package struct Reservation: Sendable {
+        package let operation: InlineDigest
         let serial: UInt64
         /// Each with the time at which it returns.
-        let charges: [Charge]
+        package let charges: [Charge]
         /// What its entry in the audit log must say. That is more than the charges if it relies on an amount whose own
         /// entry may never reach the log.
         let logged: [Charge]
@@ -158,7 +158,7 @@ struct Ledger: Sendable {
 
     // MARK: Operations that are counted
 
-    private func counted(_ operation: CountedOperations.Name, at now: Int64) -> [Counted] {
+    func counted(_ operation: CountedOperations.Name, at now: Int64) -> [Counted] {
         (young.counted(operation) ?? old.counted(operation) ?? []).filter { $0.returnsAt > now }
     }
 
@@ -171,11 +171,11 @@ struct Ledger: Sendable {
     /// How many entries it keeps for operations.
     var rememberedCount: Int { young.size + old.size }
 
-    /// The newest entries.
-    func newest(_ count: Int, at now: Int64) -> [(operation: [UInt8], counted: Counted)] {
-        let all = Set(young.names).union(old.names).flatMap { name in
-            counted(name, at: now).map { (name: name, counted: $0) }
+    /// The names of the newest operations, the oldest first.
+    func newest(_ count: Int, at now: Int64) -> [CountedOperations.Name] {
+        let all = Set(young.names).union(old.names).compactMap { name in
+            counted(name, at: now).first.map { (name: name, serial: $0.serial) }
         }
-        return all.sorted { $0.counted.serial < $1.counted.serial }.suffix(count).map { ($0.name.bytes, $0.counted) }
+        return all.sorted { $0.serial < $1.serial }.suffix(count).map(\.name)
     }
 }

@@ -1,23 +1,46 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Protocol
-import Quorum
+package import Protocol
+package import Quorum
 import SecretMemory
 import Wallets
 
 /// A manifest that the enclave has accepted, with its approvals and commitments.
-struct AdoptedManifest: Sendable {
-    let checked: CheckedManifest
+package struct AdoptedManifest: Sendable {
+    package let checked: CheckedManifest
     /// Valid approvals of the manifest set, one for each member.
     private(set) var approvals: [Approval]
     /// Checked against the manifest.
-    var commitments: ShareCommitments?
+    package var commitments: ShareCommitments?
 
     init(_ checked: CheckedManifest, approvals: [Approval], commitments: ShareCommitments?) {
         self.checked = checked
         self.approvals = approvals
         self.commitments = commitments
+    }
+
+    /// Reads a manifest for any enclave, with its valid approvals. Nothing says yet that its members count.
+    package init(envelope text: [UInt8], commitments: [UInt8]?) throws(EnclaveError) {
+        let envelope = try ManifestAdmission.read(text)
+        let checked = try ManifestAdmission.check(envelope.manifest)
+        let commitments = try commitments.map(CommitmentsText.init(json:))?.decoded()
+        if let commitments, (try? commitments.check(against: checked)) == nil {
+            throw EnclaveError(.badCommitments, field: "share_commitments")
+        }
+        self.init(checked, approvals: checked.valid(envelope.manifestSetApprovals), commitments: commitments)
+    }
+
+    /// Whether the quorum key has confirmed that this manifest's members follow those of another one.
+    package func provesChangeOfMembers(after held: AdoptedManifest) -> Bool {
+        guard let commitments else { return false }
+        return commitments.proveChange(to: checked)
+            && commitments.successions.continues(held.commitments?.successions ?? [])
+    }
+
+    /// Refuses this manifest unless it is an approved update by the members of another one.
+    package func requireUpdate(of held: AdoptedManifest) throws(EnclaveError) {
+        try SuccessorChecks(held: held, rules: .production).check(checked, approvals: approvals)
     }
 
     /// Whether the manifest set's threshold is reached.
@@ -29,7 +52,7 @@ struct AdoptedManifest: Sendable {
     }
 
     /// The manifest as it is answered.
-    var message: HeldManifest {
+    package var message: HeldManifest {
         HeldManifest(
             manifestEnvelope: checked.envelope(with: approvals),
             manifestHash: checked.hash,
@@ -64,8 +87,8 @@ final class HeldShare: Sendable {
 }
 
 /// The complete quorum key and what is derived from it.
-final class ProvisionedKey: Sendable {
-    let pair: QuorumKeyPair
+package final class ProvisionedKey: Sendable {
+    package let pair: QuorumKeyPair
     let seeds: SeedDerivation
     let seal: WalletSeal
     let wallets: WalletCache
@@ -82,20 +105,20 @@ final class ProvisionedKey: Sendable {
 }
 
 /// The two keys that an enclave creates at each boot instruction and binds to the manifest in its registers.
-struct BootKeys: Sendable {
+package struct BootKeys: Sendable {
     /// Members encrypt their shares, and other enclaves the quorum key, to this key. It is erased once the key is
     /// provisioned.
     private(set) var setup: QuorumKeyPair?
     /// The key in the attestation documents of a provisioned enclave.
-    let live: QuorumKeyPair
+    package let live: QuorumKeyPair
     /// The live key names the run, so its part in the grant begins and ends with that key.
-    let custody: LockedCustody
+    package let custody: LockedCustody
     let usedApprovals = UsedApprovals()
 
-    init(setup: QuorumKeyPair, live: QuorumKeyPair) {
+    init(setup: QuorumKeyPair, live: QuorumKeyPair, store: (any StateStore)?) {
         self.setup = setup
         self.live = live
-        custody = LockedCustody(setupKey: setup.publicKey)
+        custody = LockedCustody(setupKey: setup.publicKey, store: store)
     }
 
     /// The same without the setup key, to which nothing may be encrypted any more.
@@ -127,38 +150,49 @@ struct Completion: Sendable {
 }
 
 /// What the enclave holds besides its state. Every secret in it is erased when its last owner releases it.
-struct Holdings: Sendable {
-    var manifest: AdoptedManifest?
+package struct Holdings: Sendable {
+    package var manifest: AdoptedManifest?
     /// Created for the manifest.
-    var bootKeys: BootKeys?
+    package var bootKeys: BootKeys?
     /// By the member's position in the share set.
     var shares: [Int: HeldShare] = [:]
     /// The number of shares that the key was rebuilt from.
     var sharesUsed = 0
     var genesis: AnsweredGenesis?
-    var key: ProvisionedKey?
+    package var key: ProvisionedKey?
     /// Set if shares completed the key.
     var completion: Completion?
     /// The answer to the last change of members that this enclave made.
-    var memberChange: ChangeMembersResult?
+    package var memberChange: ChangeMembersResult?
     /// The manifest of the last change of members, if that came after the enclave's own manifest.
-    var successor: AdoptedManifest?
+    package var successor: AdoptedManifest?
     /// The request that delivered the key, if another enclave forwarded it.
     var forwarded: InjectKeyRequest?
     /// nil if the key came without one, in production. No rules are accepted then.
-    var floor: RulesFloor? = RulesFloor()
-    var rules: HeldRules?
+    package var floor: RulesFloor? = RulesFloor()
+    package var rules: HeldRules?
     /// Why this build cannot use the rules that came with the key.
-    var rulesProblem: String?
+    package var rulesProblem: String?
 
     /// The manifest of the present members. Only their approvals count, and only their manifests get the key.
-    var members: AdoptedManifest? { successor ?? manifest }
+    package var members: AdoptedManifest? { successor ?? manifest }
 
     /// Whether members may have approved rules for this key. An unknown floor could hide some.
     var hasHadRules: Bool { floor?.version != 0 || isFrozen }
 
     /// Whether a member has voided the rules. They stay only to tell the callers.
     var isFrozen: Bool { floor?.isFrozen == true }
+
+    /// Raises the floor, and drops rules below it. An unknown floor stays unknown.
+    ///
+    /// - Returns: whether it rose.
+    @discardableResult
+    package mutating func raiseFloor(to higher: RulesFloor) -> Bool {
+        guard let floor, floor < higher else { return false }
+        self.floor = higher
+        if !higher.isFrozen, let held = rules, !higher.admits(held.rules) { rules = nil }
+        return true
+    }
 
     /// The quorum's part of the enclave's information.
     var status: EnclaveInfo.QuorumStatus? {

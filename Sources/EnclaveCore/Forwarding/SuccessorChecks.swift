@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Protocol
-import Quorum
+package import Protocol
+package import Quorum
 
 /// Decides whether the enclave of another manifest may have this one's quorum key: its manifest must be the same, an
 /// update that the same members approved, or one whose other members the quorum key has confirmed.
@@ -56,7 +56,7 @@ struct SuccessorChecks {
 /// What every manifest that follows another one must have.
 extension CheckedManifest {
     /// - Throws: ``EnclaveError/Code/otherQuorumKey``, ``EnclaveError/Code/otherNamespace``.
-    func demandKey(of held: CheckedManifest) throws(EnclaveError) {
+    package func demandKey(of held: CheckedManifest) throws(EnclaveError) {
         guard quorumKey == held.quorumKey else {
             throw EnclaveError(.otherQuorumKey, field: "manifest_envelope.manifest.namespace.quorumKey")
         }

@@ -76,8 +76,8 @@ struct HandlerTable: Sendable {
         add(.run, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
             try WalletResult { try enclave.perform(request) }
         }
-        add(.machine, reading: { _, request, _ in request }) { _, _ throws(EnclaveError) in
-            try WalletResult { throw EnclaveError(.otherLevel) }
+        add(.machine, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
+            try WalletResult { try enclave.perform(request) }
         }
         add(.head, reading: { _, request, _ in request }) { enclave, request throws(EnclaveError) in
             try WalletResult { try enclave.head(request) }

@@ -5,9 +5,9 @@ import CLinux
 
 /// Starts plain threads. The enclave blocks in reads and long work, which must never happen on Swift's concurrency
 /// pool.
-enum PlainThread {
+package enum PlainThread {
     /// The thread could not be created (errno).
-    struct StartError: Error {
+    package struct StartError: Error {
         let errno: Int32
     }
 
@@ -17,7 +17,7 @@ enum PlainThread {
     /// Runs `body` on a new thread with all signals blocked.
     ///
     /// - Parameter name: at most 15 bytes; shown by `ps -L`.
-    static func start(_ name: String, _ body: @escaping @Sendable () -> Void) throws(StartError) {
+    package static func start(_ name: String, _ body: @escaping @Sendable () -> Void) throws(StartError) {
         final class Box {
             let body: @Sendable () -> Void
             init(_ body: @escaping @Sendable () -> Void) { self.body = body }

@@ -3,20 +3,20 @@
 
 import AuditLog
 import Chains
-import Contract
+package import Contract
 import Intent
 import Networks
 import Primitives
 import Protocol
 import Quorum
-import Rules
+package import Rules
 import Synchronization
 import TextFormats
 import Wallets
 
 /// Rules and their approvals.
-final class HeldRules: Sendable {
-    let rules: SigningRules
+package final class HeldRules: Sendable {
+    package let rules: SigningRules
     let approvals: [OperationApproval]
     /// By the caller's name.
     let stamps: [String: RulesStamp]
@@ -26,6 +26,19 @@ final class HeldRules: Sendable {
         rules = try SigningRules(Array(body[RulesCalls.document].utf8), addresses: ChainAddresses())
         approvals = try body[RulesCalls.approvals.optional]?.map(OperationApproval.init) ?? []
         stamps = rules.stamps
+    }
+
+    /// Reads the body of `POST /rules`. The approvals are not verified.
+    package convenience init(json: [UInt8]) throws {
+        try self.init(JSONBody(answer: json, RulesCalls.load.request))
+    }
+
+    /// The body of `POST /rules`.
+    package var json: [UInt8] { JSONValue.object(members).compact() }
+
+    /// Why rules that another build has loaded are not in force.
+    package static func problem(_ refusal: RequestError, withVersion version: UInt64) -> String {
+        "This build cannot read version \(version) of the rules. \(refusal.message)"
     }
 
     var members: [JSONMember] {
@@ -149,8 +162,7 @@ extension Enclave {
         do {
             return ReceivedRules(floor: floor, rules: try HeldRules(body))
         } catch let refusal as RequestError {
-            let problem = "This build cannot read version \(floor.version) of the rules. \(refusal.message)"
-            return ReceivedRules(floor: floor, problem: problem)
+            return ReceivedRules(floor: floor, problem: HeldRules.problem(refusal, withVersion: floor.version))
         } catch {
             throw EnclaveError(.badSignature, field: "rules")
         }

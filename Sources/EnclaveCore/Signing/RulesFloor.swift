@@ -4,19 +4,27 @@
 import Primitives
 import Protocol
 import Quorum
-import Rules
+package import Rules
 
 /// The oldest rules that an enclave accepts.
-struct RulesFloor: Comparable, Sendable {
+package struct RulesFloor: Comparable, Sendable {
     private static let anyHash = [UInt8](repeating: 0, count: SHA256.byteCount)
     /// No document has it, so every build that knows floors refuses that version.
     private static let voidHash = [UInt8](repeating: 0xFF, count: SHA256.byteCount)
 
-    var version: UInt64 = 0
+    package var version: UInt64
     /// Zeros if only the version is known, and ones if that version is void.
-    var hash = RulesFloor.anyHash
+    package var hash: [UInt8]
 
-    var isFrozen: Bool { hash == Self.voidHash }
+    package init(version: UInt64 = 0, hash: [UInt8]? = nil) {
+        self.version = version
+        self.hash = hash ?? Self.anyHash
+    }
+
+    /// Whether approved rules or a signed freeze have set it. A bare version is only the claim of a member's share.
+    package var isProven: Bool { hash != Self.anyHash }
+
+    package var isFrozen: Bool { hash == Self.voidHash }
 
     /// The lowest version that can be loaded.
     var lowestVersion: UInt64 { isFrozen && version < .max ? version + 1 : version }
@@ -26,12 +34,13 @@ struct RulesFloor: Comparable, Sendable {
         Array("renclave/rules-floor/v1\0".utf8) + setupKey.fingerprint + version.littleEndianBytes + hash
     }
 
-    func admits(_ rules: SigningRules) -> Bool {
+    /// Whether these rules can be loaded.
+    package func admits(_ rules: SigningRules) -> Bool {
         rules.version > version || rules.version == version && (hash == rules.hash || hash == Self.anyHash)
     }
 
     /// Of floors with the same lowest version, one that tells more is higher: a bare version, a freeze, a document.
-    static func < (one: RulesFloor, other: RulesFloor) -> Bool {
+    package static func < (one: RulesFloor, other: RulesFloor) -> Bool {
         (one.lowestVersion, one.detail) < (other.lowestVersion, other.detail)
     }
 

@@ -69,6 +69,7 @@ final class SigningBatch: Sendable {
         }
         let digest = SHA256.digest(text)
         try whole.authenticate(SignBatch.call, bodyDigest: digest, counts: batch.repeats == nil)
+        try whole.enclave.store?.requireFitToSign()
         let body = try JSONBody(locked: text, SignBatch.call.request, bodies: SignBatch.requests)
         let places = try body.places(of: SignBatch.requests, in: text)
         var shared: WalletSource?

@@ -81,6 +81,7 @@ extension SigningPipeline {
     ) throws -> Permission {
         let authority = try enclave.read { Authority($0.holdings) }
         guard !authority.isFrozen else { throw RequestError.frozen }
+        try enclave.store?.requireFitToSign()
         if withoutRules == .manifestSet, !authority.hasHadRules {
             let members = try members()
             let needed = enclave.identity.policy.rules.requiresExportApprovals ? members.manifestSet.threshold : 0
@@ -188,15 +189,22 @@ extension SigningPipeline {
         let costs = match.rule.budgets.map { (budget: $0, amount: $0.cost(of: intent)) }
         do {
             return try custody.with(enclave.clocks) { held, now in
-                let ticket = held.ticket
-                return try held.withLedger(underVersion: rules.version, now) { ledger in
-                    guard spends else {
-                        try ledger.requireRoom(for: costs, operation: key, at: now.uptime)
-                        return nil
+                guard spends else {
+                    try held.withLedger(underVersion: rules.version, now) {
+                        try $0.requireRoom(for: costs, operation: key, at: now.uptime)
                     }
-                    let amounts = try ledger.reserve(costs, for: key, in: callNumber, at: now.uptime)
-                    return HeldReservation(amounts: amounts, custody: custody, ticket: ticket)
+                    return nil
                 }
+                let amounts = try held.withLedger(underVersion: rules.version, now) {
+                    try $0.reserve(costs, for: key, in: callNumber, at: now.uptime)
+                }
+                do {
+                    try enclave.store?.cover(amounts, of: match.rule.budgets, in: held.grant, now)
+                } catch {
+                    held.grant?.ledger.release(amounts)
+                    throw error
+                }
+                return HeldReservation(amounts: amounts, custody: custody, ticket: held.ticket)
             }
         } catch let error as NoGrant {
             progress.withLock { $0.decision.lacksGrant = true }

@@ -60,14 +60,14 @@ final class BudgetWorld {
 
     func kill(_ enclave: Enclave) { runs.removeAll { $0.enclave === enclave } }
 
-    /// One rule for ether and its fees, with a budget of 1000 wei in any 10 seconds.
-    func rules(version: Int) throws -> RulesText {
+    /// One rule for ether and its fees, with a budget of 1000 wei in any window.
+    func rules(version: Int, window: String = "10s") throws -> RulesText {
         let document = """
             {"format":"renclave/rules/v1","quorum_key":"\(Hex.encode(quorum.key.publicKey.fingerprint))",
             "namespace":"namespace","version":\(version),"valid_until":"2100-01-01",
             "callers":[{"name":"app","public_key":"\(Hex.encode(caller.key.publicKey.signingPoint))"}],
             "assets":[{"symbol":"ETH","chain":"ethereum","chain_id":1}],
-            "budgets":[{"name":"small","limit":"0.000000000000001 ETH","window":"10s"}],
+            "budgets":[{"name":"small","limit":"0.000000000000001 ETH","window":"\(window)"}],
             "rules":[{"name":"only","callers":["app"],"seed_types":["hot"],"chain":"ethereum","chain_ids":[1],
             "budgets":["small"]}]}
             """

@@ -49,6 +49,7 @@ struct StateTableTests {
         "head": "-----+-",
         "members": "-----+-",
         "learnMembers": "-----b-",
+        "machine": "++++++-",
         "run": "-----+-",
     ]
 
@@ -80,6 +81,7 @@ struct StateTableTests {
         "head": [.applicationReady],
         "members": [.applicationReady],
         "learnMembers": [.applicationReady],
+        "machine": Phase.allCases.dropLast(),
         "run": [.applicationReady],
     ]
 
@@ -154,6 +156,7 @@ struct StateTableTests {
         case "loadRules": return (Payload(.loadRules, request: RulesText(json: Array(#"{"document":"{}"}"#.utf8))), [])
         case "members": return (Payload(.members, request: NoFields()), [])
         case "learnMembers": return (Payload(.learnMembers, request: try KnownQuorum().boot()), [])
+        case "machine": return (Payload(.machine, request: MachineRequest(.status, json: [])), [])
         case "run": return (Payload(.run, request: RunRequest(.status, json: [])), [])
         case "rules": return (Payload(.rules, request: NoFields()), [])
         case "entries": return (Payload(.entries, request: EntriesRequest(written: nil)), [])
@@ -257,6 +260,7 @@ struct StateTableTests {
         case "wallet": try payload.result(of: .wallet).refusal == nil
         case "loadRules": try payload.result(of: .loadRules).refusal?.reason == "bad_rules"
         case "rules": try payload.result(of: .rules).json == Array("{}".utf8)
+        case "machine": try payload.result(of: .machine).refusal?.reason == "other_level"
         case "run": try payload.result(of: .run).refusal == nil
         case "entries": try payload.result(of: .entries).remaining == 0
         case "head": try payload.result(of: .head).refusal?.reason == "audit_unavailable"

@@ -59,7 +59,8 @@ struct TestEnclave: Sendable {
         module: any SecurityModule = RecordingModule(),
         applicationHash: [UInt8] = Samples.applicationHash,
         entropy: EntropySource = EntropySource(),
-        wall: TestClock = TestClock(1234)
+        wall: TestClock = TestClock(1234),
+        store: (any StateStore)? = nil
     ) throws {
         arena = try SecretArena([
             .init(bytes: 64, slots: 600), .init(bytes: 1024, slots: 32), .init(bytes: 4096, slots: 8),
@@ -73,6 +74,7 @@ struct TestEnclave: Sendable {
             arena: arena,
             entropy: entropy,
             library: Samples.library,
+            store: store,
             now: { wall.milliseconds },
             uptime: { uptime.milliseconds }
         )

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import EnclaveCore
+import Intent
+import Protocol
+import Rules
+import TextFormats
+
+/// The small record, which changes often: the age of the state, and the grant with its counts.
+struct CountsRecord: Sendable {
+    /// A grant without its counts.
+    struct StoredGrant: Sendable {
+        let terms: RunStatus.Grant
+        /// In milliseconds.
+        let endsIn: Int64
+    }
+
+    /// When a run with the key last wrote it, in milliseconds since 1970.
+    var time: Int64 = 0
+    /// Once set, it stays until the key arrives, whatever the clock says by then.
+    private(set) var flaw: StateFlaw?
+    var grant: StoredGrant?
+    /// Without a grant, they are those of a lost one.
+    var counts = CarriedCounts(slots: [])
+    /// What the run may have signed beyond the counts.
+    var reserve: [Budget.Identity: WholeUnits] = [:]
+
+    var freshUntil: Int64 { time + Limits.storedStateMilliseconds }
+
+    /// Takes the grant out for good. The counts stay.
+    mutating func invalidate(for flaw: StateFlaw) {
+        self.flaw = flaw
+        grant = nil
+    }
+
+    /// All that may be spent. The reserve counts as if it were signed now.
+    func ledger(at now: Int64) -> Ledger {
+        var all = counts
+        all.slots += reserve.map { budget, amount in Charge(amount, to: budget, time: budget.window + budget.slot) }
+        return all.ledger(at: now)
+    }
+}
+
+// MARK: As JSON
+
+extension CountsRecord {
+    var text: [UInt8] {
+        let grant: JSONValue? = grant.map {
+            .fields([
+                "id": .hex($0.terms.identifier), "since_ms": .number($0.terms.since),
+                "valid_until_ms": .number($0.terms.validUntil), "ends_in_ms": .number($0.endsIn),
+            ])
+        }
+        return JSONValue.fields([
+            "time_ms": .number(time), "flaw": flaw.map { .string($0.rawValue) }, "grant": grant,
+            "slots": counts.slotsJSON, "operations": counts.operationsJSON,
+            "reserve": .array(reserve.map { Charge($1, to: $0).json }),
+        ]).compact()
+    }
+
+    /// A field that this build does not know could be a limit, so it is refused.
+    init(text: [UInt8]) throws {
+        let object = try JSONNode(parsing: text).object(["time_ms", "flaw", "grant", "slots", "operations", "reserve"])
+        time = try object.required("time_ms").milliseconds()
+        counts = try CarriedCounts(object)
+        for charge in try object.required("reserve").elements(atMost: 65_536).map(Charge.init) {
+            reserve[charge.budget] = charge.amount
+        }
+        if let stored = try object["grant"]?.object(["id", "since_ms", "valid_until_ms", "ends_in_ms"]) {
+            let terms = try RunStatus.Grant(
+                identifier: stored.required("id").hex(count: 32), since: stored.required("since_ms").milliseconds(),
+                validUntil: stored.required("valid_until_ms").milliseconds())
+            grant = StoredGrant(terms: terms, endsIn: try stored.required("ends_in_ms").milliseconds())
+        }
+        if let name = try object["flaw"]?.string() { invalidate(for: StateFlaw(rawValue: name) ?? .laterFormat) }
+    }
+}
+
+// MARK: A lower bound
+
+extension CarriedCounts {
+    /// Counts that have, at every moment, as much spent as the higher of two. Both tell of the same payments, so their
+    /// sum would count those twice.
+    static func higher(_ one: CarriedCounts, _ other: CarriedCounts) -> CarriedCounts {
+        var slots: [Charge] = []
+        for budget in Set((one.slots + other.slots).map(\.budget)) {
+            let (ofOne, ofOther) = (one.amountsByTime(of: budget), other.amountsByTime(of: budget))
+            // What is still spent just before a time, from the last one backwards.
+            var (sumOfOne, sumOfOther) = (WholeUnits.zero, WholeUnits.zero)
+            for time in Set(ofOne.keys).union(ofOther.keys).sorted(by: >) {
+                let spentAfter = max(sumOfOne, sumOfOther)
+                sumOfOne = sumOfOne + ofOne[time, default: .zero]
+                sumOfOther = sumOfOther + ofOther[time, default: .zero]
+                slots.append(Charge(max(sumOfOne, sumOfOther).reduced(by: spentAfter), to: budget, time: time))
+            }
+        }
+        return CarriedCounts(slots: slots)
+    }
+
+    private func amountsByTime(of budget: Budget.Identity) -> [Int64: WholeUnits] {
+        Dictionary(slots.filter { $0.budget == budget }.map { ($0.time ?? 0, $0.amount) }, uniquingKeysWith: +)
+    }
+}

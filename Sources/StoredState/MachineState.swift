@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Contract
+import EnclaveCore
+import Logging
+import Protocol
+import Quorum
+
+/// All that a server knows about its state, under the one lock of ``ServerStore``.
+struct MachineState: Sendable {
+    static let suspension =
+        "The machine stood still for more than an hour, or its clock jumped, so the enclave dropped the grant. Check "
+        + "the clock; unless another run has a grant, members run renclave budget grant."
+    private static let removal =
+        "The members have removed this machine. Stop it; then root erases its state with renclave server forget."
+
+    /// This machine's certificate.
+    let root: [UInt8]
+    let level: ServerLevel
+    let cipher: StateCipher
+    let logger: Logger
+    var writer: StateWriter
+    /// nil while the enclave is locked.
+    var keeper: GrantKeeper?
+    /// By the clock that cannot be set.
+    var startedAt: Int64 = 0
+    var droppedGrantAt: Int64?
+    var awaitsFloor = false
+    var hasUnlockedItself = false
+    var obstacle: UnlockObstacle?
+
+    // MARK: While the enclave is locked
+
+    /// Marks a state that is too old or from the future, for good. A run with the key has a fresh one.
+    mutating func judgeAge(_ now: Clocks) {
+        guard keeper == nil, writer.holdings != nil, writer.counts.flaw == nil else { return }
+        if now.wall > writer.counts.freshUntil || now.uptime - startedAt > Limits.storedStateMilliseconds {
+            writer.counts.invalidate(for: .tooOld)
+        } else if writer.counts.time > now.wall + Limits.clockSkewMilliseconds {
+            writer.counts.invalidate(for: .fromFuture)
+        }
+    }
+
+    func admit(_ manifest: CheckedManifest?) throws(EnclaveError) {
+        guard let record = writer.holdings else { return }
+        guard let manifest, (try? manifest.demandKey(of: record.present.checked)) != nil else {
+            throw EnclaveError(.stateOfOtherKey)
+        }
+        guard record.lists(root) else { throw EnclaveError(.removedMachine) }
+    }
+
+    /// The key is loaded also if nothing can be written: shares always work.
+    mutating func restore(into holdings: inout Holdings, _ grant: inout Grant?, _ now: Clocks) throws(EnclaveError) {
+        guard let manifest = holdings.manifest else { throw EnclaveError(.internalFailure) }
+        try admit(manifest.checked)
+        judgeAge(now)
+        if writer.holdings == nil { writer.holdings = HoldingsRecord(booted: manifest) }
+        writer.holdings?.restore(into: &holdings)
+        keeper = GrantKeeper(restoring: writer.counts, into: &grant, now)
+        follow(holdings)
+        try? store(grant, now)
+    }
+
+    // MARK: Storing
+
+    mutating func store(_ holdings: Holdings) throws(EnclaveError) {
+        follow(holdings)
+        try writer.flush()
+    }
+
+    mutating func store(_ grant: Grant?, _ now: Clocks) throws(EnclaveError) {
+        if grant != nil { droppedGrantAt = nil }
+        try keeper?.write(grant, now, with: &writer)
+    }
+
+    private mutating func follow(_ holdings: Holdings) {
+        guard var record = writer.holdings else { return }
+        if holdings.key != nil { record.follow(holdings) }
+        if !mayStoreKey(in: record, of: holdings) {
+            record.sealedKey = nil
+        } else if record.sealedKey == nil, let key = holdings.key {
+            record.sealedKey = try? cipher.seal(key.pair)
+        }
+        writer.holdings = record
+    }
+
+    private func mayStoreKey(in record: HoldingsRecord, of holdings: Holdings) -> Bool {
+        let isApproved = record.newest.checked.manifest.enclave.serverLevel == .unlocksItself && record.lists(root)
+        guard level == .unlocksItself, isApproved else { return false }
+        guard holdings.key != nil else { return writer.counts.flaw == nil }
+        // A run that unlocked itself would know only the proven floor.
+        return record.claimedVersion == nil && holdings.floor != nil
+    }
+
+    // MARK: The status
+
+    func status(of holdings: Holdings, _ now: Clocks) -> MachineStatus {
+        var status = MachineStatus(time: max(0, now.wall))
+        if holdings.key != nil { status.run = holdings.bootKeys?.live.publicKey.run }
+        if writer.mayHaveWrittenGrant || writer.counts.grant != nil { status.grant = keeper == nil ? .stored : .held }
+        if let record = writer.writtenHoldings {
+            var stored = MachineStatus.Stored(
+                quorumKey: record.present.checked.quorumKey.fingerprint, manifestHash: record.newest.checked.hash,
+                manifestNonce: record.newest.nonce)
+            stored.rulesVersion = Int64(clamping: record.floor.version)
+            stored.isFrozen = record.floor.isFrozen
+            stored.freshUntil = writer.counts.flaw == nil ? writer.counts.freshUntil : nil
+            status.stored = stored
+        }
+        status.autoUnlock = level == .unlocksItself
+        status.hasUnlockedItself = hasUnlockedItself
+        status.awaitsFloor = awaitsFloor
+        status.isWritable = writer.failure == nil
+        status.problem = problem(now)
+        return status
+    }
+
+    func problem(_ now: Clocks) -> String? {
+        if let failure = writer.failure { return failure.words }
+        if let record = writer.holdings, !record.lists(root) { return Self.removal }
+        if let flaw = writer.counts.flaw { return flaw.words }
+        guard keeper != nil else { return obstacle?.words }
+        // In a fleet, the next grant may go to a peer, so the notice ends by itself.
+        guard let droppedGrantAt, now.uptime - droppedGrantAt < Limits.storedStateMilliseconds else { return nil }
+        return Self.suspension
+    }
+}
