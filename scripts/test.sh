@@ -9,7 +9,8 @@
 #   scripts/test.sh [--long]
 #
 # With --long, for `make test-long`, it runs only the random tests, with more cases. The simulation of a fleet gets
-# most of the time: RENCLAVE_SIMULATION_SEEDS runs of RENCLAVE_SIMULATION_STEPS steps.
+# most of the time: RENCLAVE_SIMULATION_SEEDS runs of RENCLAVE_SIMULATION_STEPS steps, and
+# RENCLAVE_SIMULATION_SERVER_SEEDS more on servers.
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
@@ -37,7 +38,8 @@ target='make test' swift_options=() python_options=(-n "$(($(nproc) + 2))" --max
 if [[ ${1:-} == --long ]]; then
     target='make test-long'
     export RENCLAVE_LONG=1 RENCLAVE_SCREENS=${RENCLAVE_SCREENS:-70}
-    export RENCLAVE_SIMULATION_SEEDS=${RENCLAVE_SIMULATION_SEEDS:-36}
+    export RENCLAVE_SIMULATION_SEEDS=${RENCLAVE_SIMULATION_SEEDS:-24}
+    export RENCLAVE_SIMULATION_SERVER_SEEDS=${RENCLAVE_SIMULATION_SERVER_SEEDS:-12}
     export RENCLAVE_SIMULATION_STEPS=${RENCLAVE_SIMULATION_STEPS:-30}
     checks=('scripts/test/openapi.sh --phases fuzzing,stateful')
     # The identifier of a test ends with the name of its file.

@@ -88,6 +88,10 @@ class Machine(Instance):
         if running := [name for name in names or ("enclave", "gateway") if name in self.processes]:
             (self.stop if is_planned else self.kill)(*running)
 
+    def erase(self):
+        """End its enclave, and with it any grant."""
+        self.end("enclave")
+
     def fill_disk(self, is_full=True):
         if "gateway" in self.processes:
             self.is_full = is_full

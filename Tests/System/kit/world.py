@@ -31,7 +31,7 @@ class World(Company):
         self.folder, self.version, self.nonces = folder, 0, itertools.count()
         self.people = self.alice, self.bob, self.carol = [Person(name, folder) for name in ("alice", "bob", "carol")]
         self.caller = json.loads((self.alice.home / "caller.json").read_text())
-        self.machines = [Machine(f"i{number}", folder, stack) for number in range(size)]
+        self.machines = [self._machine(f"i{number}", stack) for number in range(size)]
         self.first = self.machines[0]
         self.signed = {symbol: [] for symbol in LIMITS}  # amount, and the times of request and response
         self.freeze_knowers = set()  # of a freeze that must hold
@@ -47,6 +47,9 @@ class World(Company):
         self.first.revive()
         Company.unlock(self, self.first, self.alice, self.bob)
         self.quorum_key = information(self.first)["quorum_key_fingerprint"]
+
+    def _machine(self, name, stack):
+        return Machine(name, self.folder, stack)
 
     def open(self, **fields):
         """Load the first rules, and start the other machines."""
@@ -200,13 +203,17 @@ class World(Company):
 
     def freeze(self, machine, person):
         shown = self.tool(person, machine, "freeze", "--yes")
-        confirmed = re.findall(r"^Frozen: the run (\w+)", shown, re.MULTILINE)
-        with_key = [each for each in self.machines if "enclave" in each.processes and not each.is_locked]
-        if confirmed and all(each.status.get("run", "")[:8] in confirmed for each in with_key):
-            self.freeze_knowers = {person, *(each for each in with_key if not each.is_full)}
+        if keepers := self._keepers_of_freeze(shown):
+            self.freeze_knowers = {person, *(each for each in keepers if not each.is_full)}
         if needed := re.search(r"version (\d+) or higher", shown):
             self.version = max(self.version, int(needed[1]) - 1)
         return shown
+
+    def _keepers_of_freeze(self, shown):
+        """The machines that have confirmed a freeze; none unless that is all which could sign."""
+        confirmed = re.findall(r"^Frozen: the run (\w+)", shown, re.MULTILINE)
+        with_key = [each for each in self.machines if "enclave" in each.processes and not each.is_locked]
+        return with_key if all(each.status.get("run", "")[:8] in confirmed for each in with_key) else []
 
     def lose_freeze_file(self, machine):
         machine.end()
@@ -249,7 +256,7 @@ class World(Company):
         hint, people, before = refusal.get("hint", ""), [person for _, person in places], len(self.said)
         print("  hint:", machine, refusal["reason"], hint)
         if refusal["reason"] == "over_budget" and "kill the enclave that holds it" in self.said:
-            self.holder.end("enclave")
+            self.holder.erase()
         elif "restart this one" in hint:
             machine.end("enclave")
         elif "renclave unlock" in hint and machine.is_locked:
@@ -268,7 +275,7 @@ class World(Company):
             others = re.findall(r"the run (\w+)", split[1])[1:]
             for each in self.machines:
                 if each.status.get("run", "")[:8] in others:
-                    each.end("enclave")
+                    each.end("enclave") if "are split" in split[0] else each.erase()
         elif re.search("restart the enclave", shown, re.IGNORECASE):
             machine.end("enclave")
         elif "Run renclave rules" in shown:

@@ -16,11 +16,14 @@ import random
 
 import pytest
 from people import has_key
+from server_world import ServerWorld
 from world import World
 
 FIRST_SEED = int(os.environ.get("RENCLAVE_SIMULATION_FIRST_SEED", "0"))
 SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("RENCLAVE_SIMULATION_SEEDS", "3")))
+SERVER_SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("RENCLAVE_SIMULATION_SERVER_SEEDS", "2")))
 STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "10"))
+SERVER_STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "6"))
 FAULTS = "kill_gateway", "kill_enclave", "stop", "hide", "fill_disk", "restart", "crash"
 OTHERS = ("blackout", "rolling_restart", "rotate_log", "lose_freeze_file", "revive", "grant", "unlock", "draft_rules",
           "change_rules", "change_member", "freeze", "alarm", "recover")
@@ -29,18 +32,34 @@ OTHERS = ("blackout", "rolling_restart", "rotate_log", "lose_freeze_file", "revi
 THEMES = [
     (3, ["rolling_restart", "alarm", "recover"]), (1, ["freeze", "change_rules", "freeze", "blackout", "recover"]),
     (3, ["crash", "recover"]), (3, []), (2, ["draft_rules", "freeze", "blackout", "recover"]), (2, [])]
+# Their number is odd, so each comes with and without AUTO_UNLOCK.
+SERVER_THEMES = [
+    (2, ["tear_state", "alarm", "recover"]), (1, ["blackout", "freeze", "long_blackout", "recover"]),
+    (3, ["age_state", "grant", "recover", "forget_state", "recover"]), (3, []),
+    (3, ["stop", "freeze", "blackout", "freeze", "recover"]), (2, ["break_disk", "rolling_restart", "recover"]),
+    (3, ["rolling_restart", "alarm", "recover"])]
 
 
 class Day:
     """Each step is a method."""
 
+    faults, others = FAULTS, OTHERS
+
     def __init__(self, world, seed):
         self.world, self.random = world, random.Random(f"day {seed}")
         self.desks = collections.defaultdict(lambda: self.random.choice(world.machines))
 
+    def live(self, plot, chance, steps):
+        planned = itertools.cycle(plot)
+        self.world.check()
+        assert all(self.world.signed.values())
+        for _ in range(steps):
+            self.take(next(planned) if plot and chance.random() < 0.7 else chance.choice(self.faults + self.others))
+        self.take("recover")
+
     def take(self, step):
         world, chance = self.world, self.random.random
-        world.at_question = lambda _: chance() < 0.15 and self._run(self.random.choice(FAULTS))
+        world.at_question = lambda _: chance() < 0.15 and self._run(self.random.choice(self.faults))
         world.stops_machines = lambda: self.random.choice(["no", "planned", "kill"])
         world.has_copies, world.accepts_pause = lambda: chance() < 0.7, lambda: chance() < 0.3
         self._run(step)
@@ -111,9 +130,9 @@ class Day:
         for person in self._members()[:self.random.choice([1, 2, 2, 2])]:
             self.world.grant(self._gateway(), person)
 
-    def alarm(self):
+    def alarm(self, faults=("kill_gateway", "hide", "crash")):
         """Members act on a fault at once, while it lasts."""
-        self._run(self.random.choice(["kill_gateway", "hide", "crash"]))
+        self._run(self.random.choice(faults))
         machine = self._gateway()
         for person in self._members():
             self.world.grant(machine, person)
@@ -139,13 +158,56 @@ class Day:
         self.world.recover(*((self.desks[person], person) for person in self._members()))
 
 
+class ServerDay(Day):
+    faults = *FAULTS, "forget_state", "age_state", "tear_state", "break_disk"
+    others = *OTHERS, "long_blackout", "power_cut"
+
+    def __init__(self, world, seed):
+        super().__init__(world, seed)
+        world.waits_an_hour = lambda: self.random.random() < 0.5
+
+    def forget_state(self):
+        self._victim().erase()
+
+    def age_state(self):
+        self._victim().stay_off_for_an_hour()
+
+    def tear_state(self):
+        self._victim().lose_power_while_writing(self.random.randrange(2))
+
+    def break_disk(self):
+        self._victim().break_disk()
+
+    def power_cut(self):
+        """A blackout after which no member comes."""
+        for machine in self.world.machines:
+            machine.end()
+        for machine in self.world.machines:
+            machine.revive()
+
+    def long_blackout(self):
+        for machine in self.world.machines:
+            machine.stay_off_for_an_hour()
+        self.blackout()
+
+    def alarm(self):
+        super().alarm(["kill_gateway", "hide", "kill_enclave"])
+
+    def change_member(self):
+        if not any(each.has_bad_disk for each in self.world.machines):
+            super().change_member()
+
+
 @pytest.mark.random
 @pytest.mark.parametrize("seed", SEEDS)
 def test_limits_and_freezes_hold_and_the_hints_bring_payments_back(homes, stack, seed):
     size, plot = THEMES[seed % len(THEMES)]
-    day, planned, chance = Day(World(homes, stack, size).open(), seed), itertools.cycle(plot), random.Random(seed)
-    day.world.check()
-    assert all(day.world.signed.values())
-    for _ in range(STEPS):
-        day.take(next(planned) if plot and chance.random() < 0.7 else chance.choice(FAULTS + OTHERS))
-    day.take("recover")
+    Day(World(homes, stack, size).open(), seed).live(plot, random.Random(seed), STEPS)
+
+
+@pytest.mark.random
+@pytest.mark.parametrize("seed", SERVER_SEEDS)
+def test_the_same_holds_on_servers(server_homes, folder, stack, seed):
+    (size, plot), auto_unlock = SERVER_THEMES[seed % len(SERVER_THEMES)], seed % 2 == 0
+    world = ServerWorld(server_homes(folder, auto_unlock), stack, size, auto_unlock)
+    ServerDay(world.open(), seed).live(plot, random.Random(seed), SERVER_STEPS)
