@@ -172,6 +172,12 @@ struct StateTableTests {
             let phrase = Array(Self.phrase.utf8)
             let request = ValidateSeedRequest(phrase: SecretField(count: phrase.count), language: nil)
             return (Payload(.validateSeed, request: request), phrase)
+        default: return try ceremonyRequest(name, scene)
+        }
+    }
+
+    private func ceremonyRequest(_ name: String, _ scene: Scene) throws -> (payload: Payload, secrets: [UInt8]) {
+        switch name {
         case "genesisBoot": return (Payload(.genesisBoot, request: try GenesisDraft().request), [])
         case "genesisAnswer": return (Payload(.genesisAnswer, request: NoFields()), [])
         case "injectShares":
