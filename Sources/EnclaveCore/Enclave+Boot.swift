@@ -93,9 +93,7 @@ extension Enclave {
 
     private func checkRules(_ manifest: AdoptedManifest, awaiting phase: Phase) throws(EnclaveError) {
         let rules = identity.policy.rules
-        guard !rules.requiresApprovals || manifest.isApproved else {
-            throw EnclaveError(.notEnoughApprovals, field: "manifest_envelope.manifestSetApprovals")
-        }
+        if rules.requiresApprovals { try manifest.requireApproved() }
         // A key that is forwarded whole needs no commitments to check shares.
         guard !rules.requiresCommitments || manifest.commitments != nil || phase != .waitingForQuorumShards else {
             throw EnclaveError(.badCommitments, field: "share_commitments")

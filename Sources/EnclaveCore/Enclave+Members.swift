@@ -76,6 +76,10 @@ extension Enclave {
             guard successor.provesChangeOfMembers(after: held) else {
                 throw EnclaveError(.badCommitments, field: "share_commitments")
             }
+            // A server boots from it after a restart.
+            if store != nil, !successor.isApproved {
+                throw EnclaveError(.badManifest, field: "manifest_envelope.manifestSetApprovals")
+            }
             return Change(value: successor.message) { state, _ in state.holdings.successor = successor }
         }
         try storeHoldings()

@@ -27,7 +27,7 @@ struct GrantKeeper: Sendable {
     /// Begins when the key arrives.
     ///
     /// - Parameter grant: gets the one of the record, if that has one.
-    init(restoring record: CountsRecord, into grant: inout Grant?, _ now: Clocks) {
+    init(restoring record: CountsRecord, above floor: RulesFloor, into grant: inout Grant?, _ now: Clocks) {
         lastSeen = now
         writtenAt = now.uptime
         recentOperations = record.counts.operationNames.suffix(Self.rememberedOperations)
@@ -36,8 +36,8 @@ struct GrantKeeper: Sendable {
             lostCounts = ledger
             return
         }
-        // The stored floor keeps older rules away from it.
-        grant = Grant(terms: stored.terms, endsAt: now.uptime + stored.endsIn, lowestVersion: 0, ledger: ledger)
+        grant = Grant(
+            terms: stored.terms, endsAt: now.uptime + stored.endsIn, lowestVersion: floor.lowestVersion, ledger: ledger)
     }
 
     /// Whether the record must be written again to stay fresh.

@@ -75,11 +75,14 @@ struct HoldingsRecord: Sendable {
     mutating func learn(_ offered: AdoptedManifest) throws(EnclaveError) {
         try offered.checked.demandKey(of: present.checked)
         guard offered.nonce > present.nonce else { return }
+        try offered.requireApproved()
         if offered.provesChangeOfMembers(after: present) { return makePresent(offered) }
         try offered.requireUpdate(of: present)
         var update = offered
         update.commitments = present.commitments ?? offered.commitments
-        if update.machines != present.machines {
+        // A manifest that this machine has missed may have listed a machine that this one removes.
+        let skipsOne = update.nonce - 1 > newest.nonce
+        if update.machines != present.machines || skipsOne {
             makePresent(update)
         } else if update.nonce > newest.nonce {
             next = update

@@ -56,9 +56,10 @@ struct MachineState: Sendable {
         guard let manifest = holdings.manifest else { throw EnclaveError(.internalFailure) }
         try admit(manifest.checked)
         judgeAge(now)
-        if writer.holdings == nil { writer.holdings = HoldingsRecord(booted: manifest) }
-        writer.holdings?.restore(into: &holdings)
-        keeper = GrantKeeper(restoring: writer.counts, into: &grant, now)
+        let record = writer.holdings ?? HoldingsRecord(booted: manifest)
+        writer.holdings = record
+        record.restore(into: &holdings)
+        keeper = GrantKeeper(restoring: writer.counts, above: record.floor, into: &grant, now)
         follow(holdings)
         try? store(grant, now)
     }

@@ -70,12 +70,8 @@ package final class ServerStore: StateStore {
         if let version = record.claimedVersion { return .claimedVersion(version) }
         guard let pair = try record.sealedKey.flatMap(cipher.openKey) else { return .noStoredKey }
         for manifest in [record.newest, record.present, record.booted] {
-            do {
-                try enclave.boot(manifest.message, with: pair)
-            } catch {
-                guard [.pivotMismatch, .measurementMismatch, .otherLevel].contains(error.code) else { throw error }
-                continue
-            }
+            // No refusal may end the start, because shares must still work.
+            guard (try? enclave.boot(manifest.message, with: pair)) != nil else { continue }
             enclave.note("unlocked itself with the stored key")
             return nil
         }

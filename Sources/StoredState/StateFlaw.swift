@@ -3,7 +3,7 @@
 
 /// Why a state gives neither the key nor the grant. The raw values are stored.
 enum StateFlaw: String, Sendable {
-    case cut, damaged, foreign
+    case cut, damaged, foreign, unreadable
     case laterFormat = "later_format"
     case tooOld = "too_old"
     case fromFuture = "from_future"
@@ -14,6 +14,7 @@ enum StateFlaw: String, Sendable {
         return switch self {
         case .cut: "The state file was cut short. Check the disk; then \(unlock)"
         case .damaged: "The state file is damaged or was changed. Check the disk; then \(unlock)"
+        case .unreadable: "The disk failed to read the state file. Repair it, and restart the enclave; or \(unlock)"
         case .foreign:
             "The state file belongs to another machine. Check STATE_DIRECTORY and MACHINE_IDENTITY_FILE; or, to "
                 + "replace it, \(unlock)"

@@ -54,26 +54,30 @@ struct StateRecords: Sendable {
     mutating func read(_ kind: Kind) -> Content {
         var copies: [Int: Content] = [:]
         for place in places(of: kind) { copies[place] = read(kind, at: place) }
+        // Damage is for good, so it counts only if the other copy tells nothing.
+        var fallback = Content.nothing
         for place in places(of: kind).reversed() {
             switch copies[place] {
             case .nothing, nil: continue
+            case .unusable(.damaged): fallback = .unusable(.damaged)
             case let content?: return content
             }
         }
-        return .nothing
+        return fallback
     }
 
     private mutating func read(_ kind: Kind, at place: Int) -> Content {
-        guard let head = disk.read(Self.headBytes, at: place * Self.copyBytes) else { return .unusable(.damaged) }
+        guard let head = disk.read(Self.headBytes, at: place * Self.copyBytes) else { return .unusable(.unreadable) }
         guard head.contains(where: { $0 != 0 }) else { return .nothing }
         guard head.starts(with: Self.name) else { return .unusable(.damaged) }
         guard head.starts(with: Self.name + [Self.format]) else { return .unusable(.laterFormat) }
         guard head.starts(with: Self.name + [Self.format] + machine) else { return .unusable(.foreign) }
         let length = Int(Self.number(head.suffix(4)))
-        guard length <= Self.copyBytes - Self.headBytes,
-            let sealed = disk.read(length, at: place * Self.copyBytes + Self.headBytes),
-            let text = cipher.open(sealed, authenticating: head + [kind.rawValue])
-        else { return .unusable(.damaged) }
+        guard length <= Self.copyBytes - Self.headBytes else { return .unusable(.damaged) }
+        guard let sealed = disk.read(length, at: place * Self.copyBytes + Self.headBytes) else {
+            return .unusable(.unreadable)
+        }
+        guard let text = cipher.open(sealed, authenticating: head + [kind.rawValue]) else { return .unusable(.damaged) }
         serials[place] = Self.number(head.dropLast(4).suffix(8))
         return .text(text)
     }

@@ -45,8 +45,8 @@ struct StateWriter: Sendable {
         if lacksOneRecord { flaws.append(.damaged) }
         writtenHoldings = holdings
         counts = stored ?? CountsRecord()
-        // A later release would read what this one cannot.
-        mayHaveWrittenGrant = flaws.contains(.laterFormat) || holdings != nil && counts.grant != nil
+        let mayBeReadLater = flaws.contains(.laterFormat) || flaws.contains(.unreadable)
+        mayHaveWrittenGrant = mayBeReadLater || holdings != nil && counts.grant != nil
         if let flaw = flaws.first { counts.invalidate(for: flaw) }
     }
 

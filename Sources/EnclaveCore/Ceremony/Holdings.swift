@@ -46,6 +46,13 @@ package struct AdoptedManifest: Sendable {
     /// Whether the manifest set's threshold is reached.
     var isApproved: Bool { approvals.count >= checked.manifestSet.threshold }
 
+    /// Refuses a manifest from which no enclave of production could boot.
+    package func requireApproved() throws(EnclaveError) {
+        guard isApproved else {
+            throw EnclaveError(.notEnoughApprovals, field: "manifest_envelope.manifestSetApprovals")
+        }
+    }
+
     /// Adds the approvals of members who have not approved yet.
     mutating func add(_ others: [Approval]) {
         approvals += others.filter { other in !approvals.contains { $0.member == other.member } }

@@ -27,7 +27,7 @@ package struct RulesFloor: Comparable, Sendable {
     package var isFrozen: Bool { hash == Self.voidHash }
 
     /// The lowest version that can be loaded.
-    var lowestVersion: UInt64 { isFrozen && version < .max ? version + 1 : version }
+    package var lowestVersion: UInt64 { isFrozen && version < .max ? version + 1 : version }
 
     /// What the quorum key signs for one receiver, so that no older floor can be replayed.
     func message(for setupKey: QuorumPublicKey) -> [UInt8] {

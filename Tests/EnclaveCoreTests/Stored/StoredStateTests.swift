@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import Primitives
 import Protocol
 import Quorum
 import Rules
@@ -204,6 +205,43 @@ struct StoredStateTests {
         try server.start()
         try server.unlock()
         #expect(try server.enclave.holdings.members?.nonce == 8)
+    }
+
+    @Test("a manifest after a missed one counts at once, so a machine that only the missed one lists stays out")
+    func missedManifest() throws {
+        try tell { $0.namespaceNonce += 1 }
+        try tell { $0.enclave.awsRootCertificate += [0x30, 0x82, 0, 1, 7] }
+        #expect(try server.enclave.holdings.members?.nonce == 9)
+    }
+
+    @Test("a change of members without its approvals is not stored")
+    func strippedApprovals() throws {
+        let (before, after) = try (server.quorum, server.quorum.changed { $0.namespaceNonce += 1 })
+        let next = try CheckedManifest(after.draft.manifest)
+        let step = try Succession(from: CheckedManifest(before.draft.manifest), to: next, epoch: 1, by: before.key)
+        let commitments = try ShareCommitments(
+            to: before.shares.map { SHA512.digest($0) }, of: next, key: before.key, after: [step])
+        let request = try after.boot(commitments: CommitmentsText(commitments))
+        #expect(refusal { try server.ask(.manifest, request.json) } == .notEnoughApprovals)
+        #expect(refusal { _ = try server.enclave.learnMembers(request) } == .badManifest)
+    }
+
+    @Test("a stored grant keeps its floor for a peer, also if the key came without one")
+    func floorOfGrant() throws {
+        let peer = try TestServer(in: world)
+        try server.ask(.freeze, world.freeze(version: 1).json)
+        try server.start()
+        try server.enclave.changeHoldings { $0.floor = nil }
+        _ = try peer.enclave.perform(world.handover(from: server.enclave, to: peer.enclave))
+        #expect(refusal { try peer.pay(1) } == .rulesRequired)
+    }
+
+    @Test("a machine that fails to read its disk does not sign that it has no grant")
+    func unreadable() throws {
+        server.disk.content.withLock { $0.failsToRead = true }
+        try server.start()
+        #expect(try server.status.grant == .stored)
+        #expect(try server.status.problem == StateFlaw.unreadable.words)
     }
 
     @Test("a removed machine erases its stored key, and takes no shares")

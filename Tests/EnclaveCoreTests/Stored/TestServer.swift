@@ -21,6 +21,7 @@ final class TornDisk: StateDisk {
         /// How many writes still succeed, and how many percent of the next one reach the disk.
         var cut: (after: Int, percent: Int)?
         var hasFailed = false
+        var failsToRead = false
         var writes = 0
         /// A planted fault: of the two writes of the counts, only one happens.
         var takesTurns = false
@@ -47,6 +48,7 @@ final class TornDisk: StateDisk {
     }
 
     func read(_ count: Int, at offset: Int) -> [UInt8]? {
+        guard !content.withLock({ $0.failsToRead }) else { return nil }
         let bytes = copies[offset / StateRecords.copyBytes].dropFirst(offset % StateRecords.copyBytes).prefix(count)
         return Array(bytes) + [UInt8](repeating: 0, count: count - bytes.count)
     }

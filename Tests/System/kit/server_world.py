@@ -112,7 +112,7 @@ class ServerWorld(World):
         return "yes"
 
     def unlock(self, machine, *people):
-        """A stored freeze holds whoever unlocks."""
+        """A stored freeze holds, no matter who unlocks."""
         knowers = self.freeze_knowers if machine.is_frozen else None
         shown = super().unlock(machine, *people)
         self.freeze_knowers = knowers or self.freeze_knowers
