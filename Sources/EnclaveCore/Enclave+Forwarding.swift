@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Attestation
 import AuditLog
 import Primitives
 package import Protocol
@@ -36,6 +37,10 @@ extension Enclave {
                 throw EnclaveError(.internalFailure)
             }
             return (manifest, key)
+        }
+        // No later removal waits for a machine that is removed, so its list may be out of date.
+        if identity.policy.isServer, !manifest.checked.manifest.enclave.roots.contains(module.rootCertificate) {
+            throw EnclaveError(.removedMachine)
         }
         let checks = ExportChecks(identity: identity, module: module, challenges: challenges, manifest: manifest)
         let receiver = try checks.receiver(of: request)

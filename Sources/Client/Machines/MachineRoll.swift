@@ -13,6 +13,8 @@ package struct ProvenMachine: Sendable {
     package let status: MachineStatus
     /// As the gateway reports it; nil for the instance that was asked.
     package let peer: String?
+    /// Whether its enclave has a manifest, and so may hold shares.
+    package let hasBooted: Bool
 
     /// What it stores for the key of a manifest; nil if it has no state, or that of another key.
     package func stored(for manifest: CheckedManifest) -> MachineStatus.Stored? {
@@ -51,7 +53,9 @@ package struct MachineRoll: Sendable {
                 session.output.remark("Warning: The status of \(machine.name.quoted) needs a later renclave.")
                 continue
             }
-            let found = ProvenMachine(machine: machine, status: status, peer: text.peer)
+            let commitment = verified.document.registers[ManifestCommitment.setup.register] ?? []
+            let found = ProvenMachine(
+                machine: machine, status: status, peer: text.peer, hasBooted: commitment.contains { $0 != 0 })
             if listed.contains(machine) { proven.append(found) } else { removed.append(found) }
             silent.removeAll { $0 == machine }
         }

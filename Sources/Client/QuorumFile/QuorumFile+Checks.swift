@@ -17,6 +17,7 @@ extension QuorumFile {
             return
         }
         try await verifyEarlierGenesis(trust, isKeyKnown: isKeyKnown)
+        if genesis.manifest.level.isServer, !isKeyKnown { try requireApprovedFirstMachine(beside: manifest.checked) }
         let before = self.manifest(before: manifest.checked) ?? genesis.manifest
         // A stolen machine must be removable with whatever tool the members have.
         if before.level.isServer, isKeyKnown, manifest.checked.hasBuild(of: before),
@@ -30,6 +31,17 @@ extension QuorumFile {
             throw .failed(
                 "The new manifest is for another release than your tool, \(enclave.qosCommit.quoted).",
                 hint: "Install the same release of renclave, or name its measurements with --policy.")
+        }
+    }
+
+    /// The machine that created the key has had it. So this member must see it now, or enough members have approved it.
+    private func requireApprovedFirstMachine(beside manifest: CheckedManifest) throws(CommandFailure) {
+        let approved = confirmed.filter { $0.missing == 0 }.flatMap(\.checked.machines)
+        let unseen = genesis.manifest.machines.except(approved + manifest.machines)
+        guard unseen.isEmpty else {
+            throw .failed(
+                "The quorum key was created on the machine \(unseen.names), which the members never approved.",
+                hint: "If they did, add their copies of the file with --add. Otherwise create a new key.")
         }
     }
 

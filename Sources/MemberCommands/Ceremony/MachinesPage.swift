@@ -57,7 +57,11 @@ struct MachinesPage {
         let name = machine.name.quoted
         guard let proven = status(of: machine) else { return ["\(name): NO RESPONSE"] }
         let problem = [proven.status.problem].compactMap(\.self)
-        guard let stored = proven.stored(for: present) else { return ["\(name): stores nothing of this key"] + problem }
+        guard let stored = proven.stored(for: present) else {
+            let waits = proven.hasBooted && proven.status.run == nil && proven.status.stored == nil
+            let advice = waits ? ", and waits for it; to sign, its enclave must restart" : ""
+            return ["\(name): stores nothing of this key\(advice)"] + problem
+        }
         let state = proven.status.run == nil ? "locked" : "has the key"
         let mark = stored.manifestHash == present.hash ? "" : ", NOT THAT OF THIS FILE"
         return ["\(name): \(state), stores manifest \(stored.manifestNonce)\(mark)"] + problem

@@ -211,3 +211,25 @@ def test_status_and_unlock_say_what_is_wrong_with_the_stored_state(servers):
     problem = json.loads(alice.run(first, "status", "--json").stdout)["enclave"]["machine"]["problem"]
     assert problem in alice.run(first, "status", "--quorum", FILE).stdout
     assert problem in alice.run(first, "unlock", FILE).stderr
+
+
+def test_no_one_approves_a_key_whose_first_machine_was_swapped_before_any_approval(servers):
+    company = servers()
+    alice, own, file = company.alice, company.start("i1"), "second.quorum"
+    alice.run(own, "ceremony", "start", "second", "--need", 2, "--machine", own.machine_file, "alice.pub", "bob.pub")
+    swap = alice.run(None, "ceremony", "machines", file, "--remove", "i1", "--add", company.first.machine_file,
+                     "--json")
+    alice.send(file, company.bob)
+    said = company.bob.run(None, "approve", file, "--words", json.loads(swap.stdout)["words"], code=1).stderr
+    assert '"i1", which the members never approved' in said
+
+
+def test_a_share_under_the_old_list_holds_up_a_removal_and_a_removed_machine_passes_no_key_on(servers):
+    company = servers()
+    alice, second = company.alice, company.start("i1")
+    alice.run(second, "unlock", FILE)
+    company.agree("machines", "--remove", "i0")
+    assert '"i1"' in json.dumps(removal(alice, second, code=1))
+    restart(second)
+    assert '"i1"' not in json.dumps(removal(alice, second, code=1))
+    assert "have removed this machine" in alice.run(second, "unlock", FILE, "--from", company.first.url, code=1).stderr
