@@ -5,6 +5,7 @@ import Contract
 import Protocol
 import Quorum
 import Rules
+import Synchronization
 import Testing
 import VectorKit
 

@@ -6,6 +6,7 @@ import Primitives
 import Protocol
 import Quorum
 import Rules
+import Synchronization
 import Testing
 
 @testable import EnclaveCore
