@@ -112,7 +112,7 @@ struct FrozenForwardingBytesTests {
         #expect(try Message(plain: bytes, secretCount: 0, version: 1).read() == message)
     }
 
-    @Test("unknown reasons are refused", arguments: [0, 45, 255] as [UInt8])
+    @Test("unknown reasons are refused", arguments: [0, 51, 255] as [UInt8])
     func unknownReason(byte: UInt8) {
         let bytes = Self.reply + [0, byte, 0, 0, 0, 0, 0, 0]
         #expect(throws: FrameError.malformed) { try Message(plain: bytes, secretCount: 0, version: 1).read() }

@@ -48,6 +48,7 @@ struct PhaseTableTests {
                 .....A. learnMembers
                 .....A. run
                 BGSFPA. batch
+                BGSFPA. machine
                 """
         )
     }

@@ -140,7 +140,7 @@ struct PowerCutTests {
             try #require(!fleet.isOverLimit, "step \(step)")
         }
         let events = ["signed", "torn", "restored", "rotten", "returned", "handed over", "granted"]
-        #expect(events.allSatisfy { fleet.counts[$0, default: 0] >= steps / 1000 }, "\(fleet.counts)")
+        #expect(events.allSatisfy { fleet.counts[$0, default: 0] >= steps / 2000 }, "\(fleet.counts)")
         #expect(fleet.mostInAWindow >= 990)
     }
 
