@@ -15,7 +15,7 @@ struct RefusalTests {
         let reason = Reason(rawValue: refusal.reason)
         #expect(reason?.meanings.contains { $0.status == refusal.status.code } == true, "\(refusal.reason)")
         // Errors that ask the client to try again say when.
-        let passing = ["busy", "out_of_secure_memory", "rate_limited", "state_unwritable", "floor_unknown"]
+        let passing = ["busy", "out_of_secure_memory", "rate_limited", "floor_unknown"]
         #expect((refusal.retryAfter != nil) == passing.contains(refusal.reason))
     }
 
