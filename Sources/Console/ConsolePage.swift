@@ -35,7 +35,7 @@ package struct ConsolePage: Sendable {
         ]
         let page = html.replacing("{{policy}}", with: policy.joined(separator: "; "))
             .replacing("{{gateway}}", with: url.replacing("&", with: "&amp;"))
-            .replacing("{{trial-root}}", with: KnownRoot.development.rawValue)
+            .replacing("{{nitro-root}}", with: KnownRoot.nitro.rawValue)
             .replacing("{{style}}", with: style)
             .replacing("{{script}}", with: script)
         bytes = Array(page.utf8)

@@ -3,7 +3,7 @@
 
 // What a person must know in every view.
 
-const TRIAL_ROOT = document.querySelector("meta[name=renclave-trial-root]").content;
+const NITRO_ROOT = document.querySelector("meta[name=renclave-nitro-root]").content;
 const RULES_WARNING_MS = 14 * DAY_MS;
 const LOCKED_PHASES = ["WaitingForBootInstruction", "WaitingForQuorumShards"];
 
@@ -22,11 +22,15 @@ function rulesBanner(end) {
     : ["bad", `The rules ended on ${moment(end)}, so nothing is signed. ${renew}`];
 }
 
+// Every root but a server's and AWS's is that of a trial, also a private one.
+const isTrial = ({ attestation, attestation_root: root }) =>
+  Boolean(root) && root !== NITRO_ROOT && attestation !== "server";
+
 // Each banner is a tone and a sentence.
 function bannersOf(overview) {
   return [
     lockBanner(asObjects(overview.instances, 256)), rulesBanner(asNumber(overview.rules_valid_until_ms)),
-    overview.attestation_root === TRIAL_ROOT && ["wait", "This is a trial. Do not use it for real money."],
+    isTrial(overview) && ["wait", "This is a trial. Do not use it for real money."],
   ].filter(Boolean);
 }
 

@@ -50,11 +50,14 @@ package enum ConsoleCalls {
     /// For the warning that the key is of a trial.
     package static let root = Field(
         "attestation_root", Digits(32).optional, "The SHA-256 of the root certificate that attests this enclave.")
+    /// For the same warning.
+    package static let attestation = Field(
+        "attestation", Choice<EnclaveInfo.AttestationKind>().optional, "Who signs this enclave's documents.")
 
     /// `GET /overview`.
     package static let overview = Call(
         .get, "/overview", "Tells the state of each instance, the rules in words, and who can approve.",
-        answer: .object(Fields([instances, rules, rulesEnd, root])), access: .gateway,
+        answer: .object(Fields([instances, rules, rulesEnd, root, attestation])), access: .gateway,
         roles: [.approver, .monitor, .member],
         needsEntry: false)
 

@@ -46,6 +46,7 @@ struct ConsoleRoutes: Sendable {
             object.write(ConsoleCalls.rules.reading(Sealed().optional), description)
             object.write(ConsoleCalls.rulesEnd, own?.rules?.validUntil)
             if let own { object.write(ConsoleCalls.root, own.attestationRoot) }
+            object.write(ConsoleCalls.attestation, own?.attestation)
         }
     }
 

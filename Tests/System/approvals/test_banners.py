@@ -8,6 +8,8 @@ from approvers import Office, PasskeyHolder
 from browser import hosting, running_console
 from json_servers import HostileGateway
 
+NITRO_ROOT = "641a0321a3e244efe456463195d606317ed7cdcc3c1756e09893f3c68f79bb5b"
+
 
 def test_every_view_tells_of_a_trial_and_of_rules_that_end_within_two_weeks(browser, own_office, stack):
     office = own_office
@@ -28,9 +30,12 @@ def test_every_view_tells_of_a_trial_and_of_rules_that_end_within_two_weeks(brow
         browser.open(f"{console.origin}/#{view}")
         assert "renclave rules approve" in browser.text("#banners", "The rules end on")
         assert browser.text("#banners", "This is a trial")
-    gateway.changes["/overview"] = lambda answer: answer | {"attestation_root": "00" * 32, "rules_valid_until_ms": 1}
-    ended, = banners()
-    assert ended.startswith("The rules ended on")
+    for level, is_trial in ({"attestation_root": "00" * 32}, True), ({"attestation": "server"}, False), (
+            {"attestation": "nitro", "attestation_root": NITRO_ROOT}, False):
+        gateway.changes["/overview"] = lambda answer, level=level: answer | level | {"rules_valid_until_ms": 1}
+        ended, *others = banners()
+        assert ended.startswith("The rules ended on")
+        assert others == ["This is a trial. Do not use it for real money."] * is_trial
 
 
 def test_after_a_restart_of_the_machine_the_hosted_page_says_locked_and_names_the_command(browser, own_office, stack):
