@@ -7,7 +7,7 @@ import TextFormats
 @testable import Quorum
 
 /// Reads what a member is sent to approve: a manifest, an envelope around one, and the measurements of a release; and
-/// commitments to shares.
+/// commitments to shares, and a manifest's list of machines.
 ///
 /// Input: the file.
 @c(LLVMFuzzerTestOneInput)
@@ -26,6 +26,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         precondition(again == commitments, "commitments are read as others")
     }
     checkMeasurements(bytes)
+    checkMachines(bytes)
     return 0
 }
 
@@ -114,6 +115,20 @@ private func checkApprovals(_ envelope: ManifestEnvelope) {
     precondition(Set(valid.map(\.member)).count == valid.count, "a member is counted twice")
     precondition(valid.allSatisfy { approvals.contains($0) }, "an approval that was not given")
     precondition(!isAccepted || valid == approvals && valid.count >= checked.manifestSet.threshold, "too few approve")
+}
+
+// MARK: Machines
+
+/// A list is read whole or not at all, and each of its entries is a list of one.
+private func checkMachines(_ bytes: [UInt8]) {
+    func roots(in list: [UInt8]) -> [[UInt8]] {
+        NitroConfig(
+            pcr0: [], pcr1: [], pcr2: [], pcr3: ServerLevel.membersUnlock.pcr3, awsRootCertificate: list, qosCommit: ""
+        ).roots
+    }
+    let found = roots(in: bytes)
+    precondition(found.isEmpty || Array(found.joined()) == bytes, "a list of machines is read in part")
+    precondition(found.allSatisfy { roots(in: $0) == [$0] }, "a machine is read as others")
 }
 
 // MARK: Measurements and addresses
