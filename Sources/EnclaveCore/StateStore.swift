@@ -24,6 +24,8 @@ package protocol StateStore: AnyObject, Sendable {
     func restore(into holdings: inout Holdings, _ clocks: () -> Clocks) throws(EnclaveError)
     /// Raises the floor that the next ``store(_:)`` writes, also if the holdings lack the key or claim a higher one.
     func raiseFloor(to floor: RulesFloor)
+    /// The highest floor that rules or a freeze have proven on this machine.
+    var provenFloor: RulesFloor { get }
     /// Stores manifests, rules and floor, if they have changed.
     func store(_ holdings: Holdings) throws(EnclaveError)
 

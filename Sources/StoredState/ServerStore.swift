@@ -114,6 +114,8 @@ package final class ServerStore: StateStore {
         state.withLock { $0.writer.holdings?.raiseFloor(to: floor) }
     }
 
+    package var provenFloor: RulesFloor { state.withLock { $0.writer.holdings?.floor } ?? RulesFloor() }
+
     package func store(_ holdings: Holdings) throws(EnclaveError) {
         try state.withLock { state throws(EnclaveError) in try state.store(holdings) }
     }

@@ -146,7 +146,8 @@ extension Enclave {
         let floor = try read { $0.holdings.floor } ?? RulesFloor()
         let handover = try run.custody.with(clocks) { custody, now in
             guard let grant = custody.grant else { throw NoGrant(endedAt: nil) }
-            let floor = max(floor, RulesFloor(version: grant.lowestVersion))
+            // If the key came without a floor, only the store knows of a freeze.
+            let floor = max(floor, RulesFloor(version: grant.lowestVersion), store?.provenFloor ?? floor)
             var message = Handover(grant, floor: floor, to: receiver.ticket, at: now.uptime)
             var signed = try TextPurpose.handover.sign(message.text, with: run.key)
             while signed.json.count > mostBytes {

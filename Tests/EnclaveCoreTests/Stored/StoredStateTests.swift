@@ -227,14 +227,19 @@ struct StoredStateTests {
         #expect(refusal { _ = try server.enclave.learnMembers(request) } == .badManifest)
     }
 
-    @Test("a stored grant keeps its floor for a peer, also if the key came without one")
-    func floorOfGrant() throws {
+    @Test(
+        "a grant takes a stored freeze to a peer for good, also if the key came without a floor",
+        arguments: [true, false])
+    func floorOfGrant(isFrozenBeforeStart: Bool) throws {
         let peer = try TestServer(in: world)
-        try server.ask(.freeze, world.freeze(version: 1).json)
+        if isFrozenBeforeStart { try server.ask(.freeze, world.freeze(version: 1).json) }
         try server.start()
         try server.enclave.changeHoldings { $0.floor = nil }
+        if !isFrozenBeforeStart { try server.ask(.freeze, world.freeze(version: 1).json) }
         _ = try peer.enclave.perform(world.handover(from: server.enclave, to: peer.enclave))
-        #expect(refusal { try peer.pay(1) } == .rulesRequired)
+        #expect(refusal { try peer.pay(1) } == .frozen)
+        try peer.start()
+        #expect(refusal { try peer.pay(1) } == .frozen)
     }
 
     @Test("a machine that fails to read its disk does not sign that it has no grant")
