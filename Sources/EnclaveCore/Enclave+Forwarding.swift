@@ -103,6 +103,11 @@ extension Enclave {
         }
     }
 
+    /// Whether a manifest is for this build, level and machine.
+    package func matches(_ manifest: HeldManifest) -> Bool {
+        (try? ManifestAdmission(identity: identity).admit(manifest.manifestEnvelope, commitments: nil)) != nil
+    }
+
     /// Boots a manifest with its quorum key, which is already in this process. No request leads here.
     package func boot(_ manifest: HeldManifest, with pair: QuorumKeyPair) throws(EnclaveError) {
         _ = try shareManifest(

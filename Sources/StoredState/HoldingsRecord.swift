@@ -33,6 +33,9 @@ struct HoldingsRecord: Sendable {
     }
 
     var newest: AdoptedManifest { next ?? present }
+    /// Those under which a start may load the stored key, the newest first.
+    var bootable: [AdoptedManifest] { [newest, present, booted] }
+    var approvesAutoUnlock: Bool { newest.checked.manifest.enclave.serverLevel == .unlocksItself }
 
     func lists(_ root: [UInt8]) -> Bool { present.checked.manifest.enclave.roots.contains(root) }
 

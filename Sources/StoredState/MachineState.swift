@@ -88,8 +88,7 @@ struct MachineState: Sendable {
     }
 
     private func mayStoreKey(in record: HoldingsRecord, of holdings: Holdings) -> Bool {
-        let isApproved = record.newest.checked.manifest.enclave.serverLevel == .unlocksItself && record.lists(root)
-        guard level == .unlocksItself, isApproved else { return false }
+        guard level == .unlocksItself, record.approvesAutoUnlock, record.lists(root) else { return false }
         guard holdings.key != nil else { return writer.counts.flaw == nil }
         // A run that unlocked itself would know only the proven floor.
         return record.claimedVersion == nil && holdings.floor != nil

@@ -67,9 +67,9 @@ package final class ServerStore: StateStore {
     private static func unlock(
         _ enclave: Enclave, from record: HoldingsRecord, _ cipher: StateCipher
     ) throws -> UnlockObstacle? {
-        if let version = record.claimedVersion { return .claimedVersion(version) }
+        if let obstacle = UnlockObstacle(in: record, for: enclave) { return obstacle }
         guard let pair = try record.sealedKey.flatMap(cipher.openKey) else { return .noStoredKey }
-        for manifest in [record.newest, record.present, record.booted] {
+        for manifest in record.bootable {
             // No refusal may end the start, because shares must still work.
             guard (try? enclave.boot(manifest.message, with: pair)) != nil else { continue }
             enclave.note("unlocked itself with the stored key")
@@ -168,21 +168,30 @@ package final class ServerStore: StateStore {
     }
 
     package func perform(_ request: MachineRequest, in enclave: Enclave) throws -> [UInt8] {
-        if request.task == .manifest, request.json.isEmpty { return try newestManifest() }
-        let fields =
-            switch request.task {
-            case .status, .resume: Fields([BudgetCalls.nonce])
-            case .manifest: MachineCalls.manifest.request
-            case .freeze: MachineCalls.freeze.request
-            }
-        let body = try JSONBody(request.json, fields)
-        let nonce = try body[BudgetCalls.nonce]
+        let onlyNonce = Fields([BudgetCalls.nonce])
         switch request.task {
-        case .status: break
-        case .resume: state.withLock { $0.awaitsFloor = false }
-        case .manifest: try learnManifest(body, in: enclave)
-        case .freeze: try freeze(body, in: enclave)
+        case .storedManifest:
+            return try newestManifest()
+        case .status:
+            return try signStatus(for: JSONBody(request.json, onlyNonce), in: enclave) { _, _ in }
+        case .resume:
+            return try signStatus(for: JSONBody(request.json, onlyNonce), in: enclave) { _, _ in
+                state.withLock { $0.awaitsFloor = false }
+            }
+        case .manifest:
+            let body = try JSONBody(request.json, MachineCalls.manifest.request)
+            return try signStatus(for: body, in: enclave, after: learnManifest)
+        case .freeze:
+            return try signStatus(for: JSONBody(request.json, MachineCalls.freeze.request), in: enclave, after: freeze)
         }
+    }
+
+    /// The nonce is read first, so that a request with a bad one changes nothing.
+    private func signStatus(
+        for body: JSONBody, in enclave: Enclave, after task: (JSONBody, Enclave) throws -> Void
+    ) throws -> [UInt8] {
+        let nonce = try body[BudgetCalls.nonce]
+        try task(body, enclave)
         let text = status(of: enclave.holdings, enclave.clocks()).text
         let document = try enclave.module.attest(
             userData: AttestedText.userData(ofDigest: SHA256.digest(text)), nonce: nonce, publicKey: nil)
@@ -207,7 +216,12 @@ package final class ServerStore: StateStore {
             var record = before
             try record.learn(offered)
             guard !record.isSame(as: before) else { return }
-            state.withLock { $0.writer.holdings = record }
+            // Only a start loads the stored key, because only then does the gateway ask its peers for freezes.
+            let obstacle = UnlockObstacle(in: record, for: enclave) ?? .approvedAfterStart
+            state.withLock { state in
+                state.writer.holdings = record
+                if state.obstacle != nil { state.obstacle = obstacle }
+            }
             if holdings.key != nil, record.present.nonce > before.present.nonce { holdings.successor = record.present }
             enclave.note("took the approved manifest with the nonce \(offered.nonce)")
         }

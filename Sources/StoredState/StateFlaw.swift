@@ -28,23 +28,3 @@ enum StateFlaw: String, Sendable {
         }
     }
 }
-
-/// Why a server with `AUTO_UNLOCK` and a sound state needs its members.
-enum UnlockObstacle: Sendable {
-    case unapprovedBuild
-    case claimedVersion(UInt64)
-    case noStoredKey
-
-    /// The cause and the way out.
-    var words: String {
-        switch self {
-        case .unapprovedBuild:
-            "No stored manifest approves this build, so it does not unlock itself. Install the approved build; or "
-                + "members run renclave ceremony update, renclave approve and renclave unlock."
-        case .claimedVersion(let version):
-            "A member's share named version \(version) of the rules, which this machine has never had, so the key was "
-                + "not stored. Members run renclave unlock; their shares replace that claim."
-        case .noStoredKey: "The key is not stored for AUTO_UNLOCK. Members run renclave unlock."
-        }
-    }
-}

@@ -24,11 +24,11 @@ package struct MachineDelivery: Sendable {
     /// Why no machine was heard.
     package let failure: CommandFailure?
 
-    /// Sends the manifest. That of the genesis, and one for another level, come only with shares.
+    /// Sends the manifest. That of the genesis, and one for Nitro, come only with shares.
     package init(_ file: QuorumFile, to address: GatewayAddress, in session: CommandSession) async throws {
         self.file = file
         let present = file.present.manifest.checked
-        let isSent = file.manifest(before: present)?.level == present.level
+        let isSent = present.level.isServer && file.manifest(before: present) != nil
         let result = try await GatewayClient.withClients(of: [address], in: session) {
             clients -> (MachineRoll, CommandFailure?) in
             do throws(CommandFailure) {

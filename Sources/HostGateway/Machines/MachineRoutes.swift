@@ -27,7 +27,8 @@ struct MachineRoutes: Sendable {
                 try await answer(await ask(.manifest, received.body, received), MachineCalls.manifest, received)
             },
             Route(checking: MachineCalls.storedManifest) { received in
-                Answer(body: try await enclave.askMachine(.manifest, [], requestIdentifier: received.requestIdentifier))
+                let identifier = received.requestIdentifier
+                return Answer(body: try await enclave.askMachine(.storedManifest, [], requestIdentifier: identifier))
             },
             Route(checking: MachineCalls.freeze, freezeFleet), Route(checking: MachineCalls.resume, resume),
         ]

@@ -97,7 +97,7 @@ struct ApproveCommand: MemberCommand {
     ) async throws {
         guard let before = quorum.serverManifestBeforeFinishedChange else { return }
         let present = quorum.newest.checked
-        if present.level == before.level {
+        if present.level.isServer {
             let page = MachinesPage(try await MachineDelivery(quorum, to: address, in: session))
             var rows = LabelledLines()
             page.add(to: &rows)

@@ -40,6 +40,9 @@ struct AuditFiles {
         "Name the earlier files of this instance first. If a line is damaged, use a copy that has it."
     private static let awaitBatch =
         "If the gateway runs, try again. After a crash, its next start removes these lines. Otherwise the file was cut."
+    private static let useNewestFile =
+        "After an upgrade or a change of machines, use the members' newest quorum file. If you have it, keep this log "
+        + "as it is, and compare it with your copies."
     private static let compare = "Keep the file as it is, and compare it with your copies."
 
     /// Checks each line, and passes it on. The files can be larger than the memory.
@@ -75,8 +78,14 @@ struct AuditFiles {
     private static func line(_ finding: AuditCheck.Finding, of path: String) -> AuditLine {
         guard let flaw = finding.flaw else { return AuditLine(entry: finding.entry, flaw: nil) }
         let (first, last) = (finding.lines.lowerBound, finding.lines.upperBound)
-        let lacksEarlier = flaw == .noStart || flaw == .gap && first == 1
-        let wayOut = lacksEarlier ? nameEarlier : flaw == .unfinishedBatch ? awaitBatch : nil
+        let wayOut: String? =
+            switch flaw {
+            case .noStart: nameEarlier
+            case .gap where first == 1: nameEarlier
+            case .unfinishedBatch: awaitBatch
+            case .foreign: useNewestFile
+            default: nil
+            }
         let others = last > first ? " The same holds up to line \(last)." : ""
         let failure = CommandFailure.failed(
             "Line \(first) of \(path) \(flaw.rawValue).\(others)", hint: wayOut ?? compare)

@@ -188,6 +188,18 @@ def test_a_stored_update_reaches_a_machine_that_was_off_and_both_releases_join(t
     assert_one_budget(world)
 
 
+def test_a_removal_reaches_the_machines_also_with_a_change_of_level(three):
+    world, first, second, third = three(auto_unlock=True)
+    second.end()
+    agree(world, first, "machines", "--remove", "i2")
+    third.end()
+    first.end("enclave")
+    agree(world, first, "update", "--no-auto-unlock")
+    second.revive()
+    removal = json.loads(world.bob.run(second, "ceremony", "machines", FILE, "--json", code=1).stdout)["removal"]
+    assert removal["outstanding_machines"] == ["i0"]
+
+
 def test_the_orders_that_a_gateway_and_a_member_have_kept_open(folder, stack):
     member = Person("carol", folder)
     shutil.copytree(ROOT / "Tests/Vectors/files/10/freeze", member.home / ".local", dirs_exist_ok=True)

@@ -63,6 +63,39 @@ def test_a_clean_stop_costs_nothing_and_the_key_is_stored_only_with_auto_unlock(
     assert machine.is_locked and all("sealed_key" not in state.read(HOLDINGS, copy) for copy in (0, 1))
 
 
+def test_the_stored_key_is_erased_when_members_switch_auto_unlock_off(world):
+    machine, state = world.first, StateFile(world.first)
+    proposed = world.alice.run(machine, "ceremony", "update", FILE, "--no-auto-unlock", "--json")
+    world.approve(json.loads(proposed.stdout)["words"], world.alice, world.bob, at=machine)
+    assert all("sealed_key" not in state.read(HOLDINGS, copy) for copy in (0, 1))
+    assert "reason" not in world.pay(machine, ETHER)
+    machine.end(is_planned=True)
+    machine.revive()
+    assert machine.is_locked and "Set AUTO_UNLOCK=false" in machine.report["problem"]
+    machine.end(is_planned=True)
+    machine.auto_unlock = False
+    machine.revive()
+    world.bob.send(FILE, world.alice)
+    for person in world.alice, world.bob:
+        person.run(machine, "unlock", FILE)
+    assert left(machine)[0] == "5 ETH"
+
+
+def test_an_old_quorum_file_verifies_no_run_of_a_new_build_and_says_to_use_the_newest(world):
+    machine = world.first
+    machine.end(is_planned=True)
+    machine.use_another_build()
+    machine.revive()
+    proposed = world.alice.run(machine, "ceremony", "update", FILE, "--json")
+    world.approve(json.loads(proposed.stdout)["words"], world.alice, world.bob, at=machine)
+    machine.end(is_planned=True)
+    machine.revive()
+    assert "reason" not in world.pay(machine, ETHER)
+    verify = "audit", "verify", machine.log, "--quorum", FILE
+    assert "newest quorum file" in world.carol.run(None, *verify, code=1).stderr
+    world.bob.run(None, *verify)
+
+
 def test_a_disk_that_takes_no_write_stops_signing_until_it_does(world):
     world.first.break_disk()
     for amount in ETHER, 1:
@@ -102,6 +135,7 @@ def test_the_first_format_gives_key_rules_and_counts_once_members_approve_this_b
     for person in alice, bob:
         person.run(machine, "approve", FILE, "--words", words)
         person.send(FILE, bob)
+    assert machine.is_locked and "Restart the enclave, and it unlocks itself" in machine.report["problem"]
     machine.end()
     machine.revive()
     assert left(machine)[0] == "5.9 ETH"
