@@ -43,13 +43,26 @@ package struct LevelMemory: Sendable {
     }
 
     /// What a manifest follows. One that is older than all entries is compared with the first.
-    private func place(before manifest: CheckedManifest) -> KeyPlace? {
-        (entries.last { $0.nonce <= manifest.nonce } ?? entries.first)?.place
+    private func entry(before manifest: CheckedManifest) -> Entry? {
+        entries.last { $0.nonce <= manifest.nonce } ?? entries.first
     }
 
+    private func place(before manifest: CheckedManifest) -> KeyPlace? { entry(before: manifest)?.place }
+
     /// Refuses a level that the key cannot get.
-    func check(_ manifest: CheckedManifest) throws(CommandFailure) {
-        try place(before: manifest)?.requireMove(to: manifest.place)
+    ///
+    /// - Parameter proposal: the nonce of a manifest that this member has approved, and has not seen finished.
+    func check(_ manifest: CheckedManifest, proposal: UInt32?) throws(CommandFailure) {
+        guard let last = entry(before: manifest), !last.place.mayMove(to: manifest.place) else { return }
+        let fitsEarlier = entries.last { $0.nonce < last.nonce }?.place.mayMove(to: manifest.place) == true
+        if last.nonce == proposal, fitsEarlier {
+            throw .failed(
+                "You approved manifest \(last.nonce), which moves the key to \(last.place.level.words). This manifest "
+                    + "cannot follow that one.",
+                hint: "If the members finished that move, give this one no approval and no share. If they dropped it: "
+                    + "renclave ceremony forget FILE.quorum")
+        }
+        try last.place.requireMove(to: manifest.place)
     }
 
     /// The machines of a manifest that this member has not accepted.

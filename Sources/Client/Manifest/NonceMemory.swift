@@ -86,7 +86,7 @@ extension NonceMemory {
     ///   key, and a level that the key cannot get.
     package func check(_ manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
         let offered = Entry(manifest)
-        try levels(of: manifest, in: session).check(manifest)
+        try levels(of: manifest, in: session).check(manifest, proposal: proposal(for: manifest))
         try check(objections(to: offered), name: offered.name, in: session)
     }
 

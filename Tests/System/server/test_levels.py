@@ -160,6 +160,20 @@ def test_a_key_moves_to_nitro_by_an_explicit_step_and_screens_say_where_it_has_b
     assert_refused(alice, add_manifest(alice, on_servers), "AWS Nitro Enclaves to a server")
 
 
+def test_a_dropped_move_to_nitro_names_the_way_back(servers):
+    company = servers()
+    alice, bob, first, policy = company.alice, company.bob, company.first, company.folder / "nitro.json"
+    policy.write_text(json.dumps(NITRO))
+    alice.run(first, "approve", FILE, "--words", company.propose("update", "--to-nitro", "--policy", policy),
+              "--policy", policy)
+    bob.send(FILE, alice)
+    words = company.propose("machines", "--remove", "i2")
+    said = alice.run(first, "approve", FILE, "--words", words, code=1).stderr
+    assert "renclave ceremony forget" in said and "create a new key" not in said
+    alice.run(None, "ceremony", "forget", FILE, "--yes")
+    alice.run(first, "approve", FILE, "--words", words)
+
+
 def test_the_sample_of_a_record_of_levels_still_counts_and_a_damaged_one_is_never_taken_for_empty(folder, public_root):
     alice = Person("alice", folder)
     shutil.copy(SAMPLES / FILE, alice.file)
