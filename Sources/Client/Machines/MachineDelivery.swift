@@ -66,9 +66,9 @@ package struct MachineDelivery: Sendable {
         let statuses = roll.proven.filter { $0.machine == machine }
         guard !statuses.isEmpty else { return false }
         return statuses.allSatisfy { proven in
-            // Without a state, it can still hold the key or shares under an old list, or read its disk later.
-            guard proven.status.stored != nil else { return !proven.hasBooted && proven.status.grant == .none }
-            guard let stored = proven.stored(for: file.genesis.manifest) else { return true }
+            guard let stored = proven.stored(for: file.genesis.manifest) else {
+                return proven.holdsNothing || proven.servesOtherKey(than: file.genesis.manifest)
+            }
             return manifests.contains { $0.hash == stored.manifestHash }
         }
     }

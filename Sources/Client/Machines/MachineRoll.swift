@@ -16,6 +16,15 @@ package struct ProvenMachine: Sendable {
     /// Whether its enclave has a manifest, and so may hold shares.
     package let hasBooted: Bool
 
+    /// Whether it has no state and can come to none unseen. A booted enclave may hold shares, or have the key and its
+    /// rules on the way, and a disk that fails can be read later.
+    package var holdsNothing: Bool { status.stored == nil && !hasBooted && status.grant == .none }
+
+    /// Whether its state is that of another key than the manifest's.
+    package func servesOtherKey(than manifest: CheckedManifest) -> Bool {
+        status.stored != nil && stored(for: manifest) == nil
+    }
+
     /// What it stores for the key of a manifest; nil if it has no state, or that of another key.
     package func stored(for manifest: CheckedManifest) -> MachineStatus.Stored? {
         status.stored.flatMap { $0.quorumKey == manifest.quorumKey.fingerprint ? $0 : nil }

@@ -8,6 +8,20 @@ extension QuorumFile {
     /// The machines that the members have removed, or left for Nitro.
     package var formerMachines: [Machine] { confirmed.map(\.checked).formerMachines }
 
+    /// The machines of the genesis that a manifest leaves out, and for which neither the reader nor a threshold of its
+    /// members has signed. Earlier members prove nothing: with the key, root on such a machine can invent them.
+    ///
+    /// - Parameter reader: a member's name in that manifest.
+    package func doubtfulFirstMachines(beside manifest: CheckedManifest, reader: String?) -> [Machine] {
+        genesis.manifest.machines.except(manifest.machines).filter { machine in
+            let signers = manifests.filter { $0.checked.machines.contains(machine) }.flatMap(\.approvals)
+            let vouching = manifest.manifestSet.set.members.filter { member in
+                signers.contains { $0.member.publicKey == member.publicKey }
+            }
+            return vouching.count < manifest.manifestSet.threshold && !vouching.contains { $0.alias == reader }
+        }
+    }
+
     /// The confirmed manifests that lead to one, the oldest first, and then that one.
     package func history(through manifest: CheckedManifest) -> [CheckedManifest] {
         let earlier = confirmed.map(\.checked).prefix { $0.hash != manifest.hash && $0.nonce <= manifest.nonce }

@@ -17,6 +17,8 @@ package struct OfferedManifest: Sendable {
 
     /// For a proposal from a quorum file: the nonce of the present manifest.
     package private(set) var proposedAfter: UInt32?
+    /// The quorum file that it came in, if it is there to be approved.
+    package private(set) var file: QuorumFile?
     /// From a quorum file: all manifests that the members have stood behind.
     package private(set) var confirmed: [CheckedManifest] = []
 
@@ -39,6 +41,7 @@ package struct OfferedManifest: Sendable {
         let file = try QuorumFile(bytes, in: session)
         var offered = OfferedManifest((toApprove ? file.newest : file.presentManifest(in: session)).envelope)
         if toApprove {
+            offered.file = file
             offered.proposedAfter = file.nonceBeforeProposal
             try file.requireLevel(of: file.newest.checked)
         }

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Attestation
-import Quorum
+package import Quorum
 
 extension QuorumFile {
     /// Checks that an enclave made the quorum key, and that a manifest is for a trusted release.
@@ -17,7 +17,7 @@ extension QuorumFile {
             return
         }
         try await verifyEarlierGenesis(trust, isKeyKnown: isKeyKnown)
-        if genesis.manifest.level.isServer, !isKeyKnown { try requireApprovedFirstMachine(beside: manifest.checked) }
+        if !isKeyKnown { try requireApprovedFirstMachine(beside: manifest.checked) }
         let before = self.manifest(before: manifest.checked) ?? genesis.manifest
         // A stolen machine must be removable with whatever tool the members have.
         if before.level.isServer, isKeyKnown, manifest.checked.hasBuild(of: before),
@@ -35,7 +35,7 @@ extension QuorumFile {
     }
 
     /// The machine that created the key has had it. So this member must see it now, or enough members have approved it.
-    private func requireApprovedFirstMachine(beside manifest: CheckedManifest) throws(CommandFailure) {
+    package func requireApprovedFirstMachine(beside manifest: CheckedManifest) throws(CommandFailure) {
         let approved = confirmed.filter { $0.missing == 0 }.flatMap(\.checked.machines)
         let unseen = genesis.manifest.machines.except(approved + manifest.machines)
         guard unseen.isEmpty else {

@@ -69,11 +69,14 @@ package struct FleetFreeze: Sendable {
         }
     }
 
+    /// The machines that cannot store a freeze, because they wait for the key and have no state yet.
+    package var waitingMachines: [Machine] {
+        machines.filter { $0.status.stored == nil && $0.status.run == nil && $0.hasBooted }.map(\.machine)
+    }
+
     private func isFrozen(_ machine: ProvenMachine) -> Bool {
         if let stored = machine.stored(for: manifest) { return stored.isFrozen && stored.rulesVersion >= version }
-        let servesOtherKey = machine.status.stored != nil
-        let holdsNothing = machine.status.run == nil && machine.status.grant == .none
-        return servesOtherKey || holdsNothing
+        return machine.holdsNothing || machine.servesOtherKey(than: manifest)
     }
 
     private var highestKnownVersion: UInt64 {

@@ -50,11 +50,7 @@ struct FreezeCommand: MemberCommand {
         lines += missing.map { "NOT FROZEN: the machine \($0.name.quoted)" }
         try output.lines(lines)
         if let failure = freeze.failure { output.remark("Warning: \(failure.sentence)") }
-        if !missing.isEmpty {
-            output.remark(
-                "Warning: The freeze is not stored on \(missing.names). A machine that is off can come back with "
-                    + "its old rules. Run the command again when it responds, or erase it with renclave server forget.")
-        }
+        warn(of: missing, waiting: freeze.waitingMachines, on: output)
         let behind = frozen.filter { $0.status.rulesVersion < version }
         for run in behind {
             output.remark(
@@ -68,5 +64,18 @@ struct FreezeCommand: MemberCommand {
             "If other members have already approved such rules, anyone with that file can end the freeze. "
                 + "Then one of them must run renclave freeze too.")
         return others.isEmpty && behind.isEmpty && missing.isEmpty ? .done : .failed
+    }
+
+    private func warn(of missing: [Machine], waiting: [Machine], on output: CommandOutput) {
+        if !waiting.isEmpty {
+            output.remark(
+                "Warning: The enclave on \(waiting.names) waits for the key, which can still come with the old rules. "
+                    + "Restart it, and run the command again.")
+        }
+        let others = missing.except(waiting)
+        guard !others.isEmpty else { return }
+        output.remark(
+            "Warning: The freeze is not stored on \(others.names). A machine that is off can come back with its old "
+                + "rules. Run the command again when it responds, or erase it with renclave server forget.")
     }
 }

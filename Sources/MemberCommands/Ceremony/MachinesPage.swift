@@ -38,7 +38,7 @@ struct MachinesPage {
             let names = removal.members.map(\.quoted).joined(separator: ", ")
             rows.addBelow("members not known to have the new file: \(names). They run renclave approve")
         }
-        for proven in delivery.roll.removed where proven.stored(for: present) != nil {
+        for proven in delivery.roll.removed where !proven.holdsNothing && !proven.servesOtherKey(than: present) {
             rows.addBelow("\(proven.machine.name.quoted) still runs. There: sudo renclave server forget")
         }
     }

@@ -63,6 +63,7 @@ struct ManifestApproveCommand: MemberCommand {
         try ownCopy.check(offered, asked: asked, evidence, in: session)
         ownCopy.warnIfNothing(in: session)
         var memory = try nonces.check(checked, in: session)
+        if !memory.knowsKey(of: checked) { try offered.file?.requireApprovedFirstMachine(beside: checked) }
         try target.checkFree(name: fileName(for: checked))
         let pair = try member.read(for: checked.manifestSet, "manifest set", in: session)
         try Confirmation.ask("Approve this manifest?", isGiven: yes, in: session)

@@ -53,6 +53,11 @@ struct QuorumPage {
             rows.addBelow("TRIAL: \(forger) can forge this enclave's attestation. Do not protect money with it.")
         }
         try rows.addPlace(file.history(through: checked), against: memory)
+        for machine in file.doubtfulFirstMachines(beside: checked, reader: reader) {
+            rows.add("Created on", "\(machine.name.quoted), APPROVED BY TOO FEW OF THESE MEMBERS")
+            rows.addBelow("It can have kept the key. Go on only if earlier members confirm its words:")
+            rows.addBelow(try machine.words().text)
+        }
         addMembers(to: &rows)
         addChange(to: &rows)
         rows.add("Recovery key", recoveryKey)

@@ -7,7 +7,7 @@ import shutil
 
 from instances import ENVIRONMENT, find_executables, wait_until
 from json_servers import HostileGateway
-from people import FILE, has_key, restart
+from people import FILE, Person, has_key, restart
 from terminal import run_at_terminal
 
 PRICE = "Root on any approved machine can take the key alone."
@@ -222,6 +222,32 @@ def test_no_one_approves_a_key_whose_first_machine_was_swapped_before_any_approv
     alice.send(file, company.bob)
     said = company.bob.run(None, "approve", file, "--words", json.loads(swap.stdout)["words"], code=1).stderr
     assert '"i1", which the members never approved' in said
+    assert '"i1", which the members never approved' in company.bob.run(
+        None, "manifest", "approve", file, "--key", company.bob.key, "--alias", "bob", "--yes", "--manifest-hash",
+        json.loads(swap.stdout)["manifest_hash"], code=1).stderr
+
+
+def test_a_first_machine_that_too_few_of_todays_members_approved_is_shown_with_its_words(servers):
+    company = servers()
+    alice, bob, second = company.alice, company.bob, company.start("i1")
+    company.unlock(second, alice, bob)
+    company.agree("machines", "--remove", "i0", at=second)
+    dave, erin = Person("dave", company.folder), Person("erin", company.folder)
+    words = company.propose("members", "--remove", "bob", "carol", "--add", dave.home / "dave.pub",
+                            erin.home / "erin.pub", at=second)
+    assert "Created on" not in company.approve(words, alice, at=second).stdout
+    alice.send(FILE, dave)
+    assert '"i0", APPROVED BY TOO FEW OF THESE MEMBERS' in dave.run(second, "approve", FILE, "--words", words).stdout
+
+
+def test_a_machine_that_waits_for_the_key_holds_up_a_freeze_and_is_named_after_its_removal(servers):
+    company = servers()
+    alice, waiting, freeze = company.alice, company.start("i1"), ("freeze", "--quorum", FILE, "--yes")
+    assert 'Frozen: the machine "i1"' in alice.run(waiting, *freeze, code=1).stdout
+    company.bob.run(waiting, "unlock", FILE)
+    ran = alice.run(waiting, *freeze, code=1)
+    assert 'NOT FROZEN: the machine "i1"' in ran.stdout and '"i1" waits for the key' in ran.stderr
+    assert '"i1" still runs' in company.agree("machines", "--remove", "i1", at=waiting).stderr
 
 
 def test_a_share_under_the_old_list_holds_up_a_removal_and_a_removed_machine_passes_no_key_on(servers):
