@@ -93,7 +93,9 @@ extension [ProvenRun] {
     }
 
     /// What the budgets have left, and who holds their grant.
-    package var budgetRows: [Statement] {
+    ///
+    /// - Parameter keeper: the server that has the grant, if no run shows it.
+    package func budgetRows(keeper: GrantKeeper?) -> [Statement] {
         guard let status = (holder ?? first)?.status else { return [] }
         var rows: [Statement] = status.budgets.flatMap { budget -> [Statement] in
             let limit = "\(budget.limit) in any \(budget.window)"
@@ -111,6 +113,8 @@ extension [ProvenRun] {
         if let holder, let grant = status.grant {
             let end = Moment(milliseconds: grant.validUntil).text
             rows.append(("Grant", "held by \(holder.words), \(status.custody == .held ? "until" : "ENDED") \(end)"))
+        } else if let keeper {
+            rows.append(("Grant", "NOT IN USE: \(keeper.words)"))
         } else if !rows.isEmpty {
             rows.append(("Grant", "NONE, so rules with budgets sign nothing; members run renclave budget grant"))
         }

@@ -71,15 +71,11 @@ package struct GrantExchange: Sendable {
         return runs
     }
 
-    /// The present and former servers that respond, except those that serve another key.
     private func machines() async -> [ProvenMachine] {
-        let all = manifests.allMachines
-        guard !all.isEmpty else { return [] }
-        let roll = try? await GatewayClient.withClient(of: address, in: session) {
-            try await $0.machines(of: manifest, former: all.except(manifest.machines), in: session)
+        let servers = try? await GatewayClient.withClient(of: address, in: session) {
+            await $0.servers(of: manifest, among: manifests, in: session)
         }
-        guard let roll else { return [] }
-        return (roll.proven + roll.removed).filter { $0.status.stored == nil || $0.stored(for: manifest) != nil }
+        return servers ?? []
     }
 
     /// What a member can know: from the gateway, or else from the offers of those who reach it.

@@ -2,20 +2,13 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Quorum
+package import Quorum
 import TextFormats
 
 /// A server's grant outlives its run, so runs alone cannot show that a grant is lost. Machines must show it too.
 extension GrantSituation {
     /// A present or former machine that has a grant, which none of the runs shows; nil while a run holds one in force.
-    package var keeper: GrantKeeper? {
-        guard runs.holder?.status.custody != .held else { return nil }
-        let found = machines.first { machine in
-            let isShown = runs.contains { $0.status.run == machine.status.run && $0.status.grant != nil }
-            return machine.status.grant != .none && !isShown
-        }
-        return found.map { GrantKeeper(proven: $0) }
-    }
+    package var keeper: GrantKeeper? { GrantKeeper(among: machines, beside: runs) }
 
     /// The machines that have the key, and whose runs have given no fresh status.
     var machinesWithUnseenRuns: [Machine] {
@@ -42,6 +35,16 @@ package struct GrantKeeper: Sendable {
 
     let proven: ProvenMachine
 
+    /// nil while a run holds a grant in force, or if no machine has one beyond what the runs show.
+    init?(among machines: [ProvenMachine], beside runs: [ProvenRun]) {
+        let found = machines.first { machine in
+            let isShown = runs.contains { $0.status.run == machine.status.run && $0.status.grant != nil }
+            return machine.status.grant != .none && !isShown
+        }
+        guard let found, runs.holder?.status.custody != .held else { return nil }
+        proven = found
+    }
+
     /// Where the grant is, and what brings it back; without a full stop.
     package var words: String {
         let machine = "the machine \(proven.machine.name.quoted)"
@@ -50,6 +53,32 @@ package struct GrantKeeper: Sendable {
         }
         return "\(machine) has stored the grant. It returns with its counts if that machine gets the key before "
             + "\(Moment(milliseconds: end).text), from a peer or by renclave unlock"
+    }
+}
+
+extension GatewayClient {
+    /// The present and former servers that respond, except those that serve another key.
+    ///
+    /// - Parameter manifests: all that the members have stood behind.
+    func servers(
+        of present: CheckedManifest, among manifests: [CheckedManifest], in session: CommandSession
+    ) async -> [ProvenMachine] {
+        let all = manifests.allMachines
+        guard !all.isEmpty,
+            let roll = try? await machines(of: present, former: all.except(present.machines), in: session)
+        else { return [] }
+        return (roll.proven + roll.removed).filter { !$0.servesOtherKey(than: present) }
+    }
+
+    /// Asks the servers for the grant, if the runs have budgets and show none.
+    ///
+    /// - Parameter manifests: the user's own, the present one last.
+    package func grantKeeper(
+        beside runs: [ProvenRun], under manifests: [CheckedManifest], in session: CommandSession
+    ) async -> GrantKeeper? {
+        let lacksGrant = runs.holder == nil && runs.contains { !$0.status.budgets.isEmpty }
+        guard lacksGrant, let present = manifests.last else { return nil }
+        return GrantKeeper(among: await servers(of: present, among: manifests, in: session), beside: runs)
     }
 }
 

@@ -97,6 +97,10 @@ extension Examination {
             return .failure(of: error, cure: cure).reported(manifest == nil)
         }
         guard runs.contains(where: { !$0.status.budgets.isEmpty }) else { return needless }
+        let history = quorum?.confirmed.map(\.checked) ?? []
+        if let keeper = await client.grantKeeper(beside: runs, under: history, in: session) {
+            return .failure("Rules with budgets sign nothing: \(keeper.words).", cure: "Unlock that machine.")
+        }
         guard let holder = runs.holder, holder.status.custody == .held, let end = holder.status.grant?.validUntil else {
             return .failure("No enclave holds a grant, so rules with budgets sign nothing.", cure: cure).reported()
         }

@@ -59,6 +59,7 @@ package struct FleetStatus: Sendable {
                 try await GatewayClient.withClient(of: address, in: session) { client in
                     var status = try await GatewayStatus.ask(client, under: history.last)
                     await status.comparePlace(with: history, client, in: session)
+                    status.grantKeeper = await client.grantKeeper(beside: status.runs, under: history, in: session)
                     return status
                 })
         } catch let failure as CommandFailure {

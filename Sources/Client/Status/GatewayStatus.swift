@@ -3,6 +3,7 @@
 
 import Attestation
 import Contract
+package import Intent
 package import Quorum
 import TextFormats
 
@@ -21,11 +22,16 @@ package struct GatewayStatus: Sendable {
     package private(set) var machine: ProvenMachine?
     /// The runs of its fleet; empty without budgets or a freeze. They are verified if the user names their manifest.
     package let runs: [ProvenRun]
+    /// The server that has the grant, if no run shows it.
+    var grantKeeper: GrantKeeper?
     /// The unchanged answers to `/health` and `/enclave/info`, each on one line.
     private let healthJSON: String
     private let enclaveJSON: String?
 
     package var isReady: Bool { readiness.isReady }
+
+    /// What the budgets have left, and where their grant is.
+    package var budgetRows: [Statement] { runs.budgetRows(keeper: grantKeeper) }
 
     /// Why the enclave does not fit the user's quorum file.
     package var difference: CommandFailure? { placeDifference ?? memberDifference }

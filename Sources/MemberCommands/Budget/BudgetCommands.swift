@@ -22,9 +22,11 @@ struct BudgetShowCommand: MemberCommand {
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let key = try own.manifest(in: session)?.quorumKey
-        let runs = try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
-            try await $0.runs(of: key)
+        let manifests = try own.manifests(in: session)
+        let key = manifests.last?.quorumKey
+        let (runs, keeper) = try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
+            let runs = try await $0.runs(of: key)
+            return (runs, await $0.grantKeeper(beside: runs, under: manifests, in: session))
         }
         if let key {
             try RulesMemory(quorumKey: key.fingerprint, in: session).rememberFreeze(among: runs, in: session)
@@ -36,7 +38,7 @@ struct BudgetShowCommand: MemberCommand {
             (runs.holder ?? runs.first)?.status.writeSummary(to: &object)
             try session.output.json(JSONValue.oneLine(object.finished()))
         } else {
-            let rows = runs.budgetRows
+            let rows = runs.budgetRows(keeper: keeper)
             try session.output.lines(rows.isEmpty ? ["The rules in force have no budgets."] : LabelledLines(rows).lines)
         }
         try runs.requireOneGrant()
@@ -92,7 +94,7 @@ struct BudgetGrantCommand: MemberCommand {
             throw situation.failure ?? .failed("No enclave with the key was reached.")
         }
         let end = try end(of: run.status, manifest, in: session)
-        for line in LabelledLines(situation.runs.budgetRows).lines { session.output.remark(line) }
+        for line in LabelledLines(situation.runs.budgetRows(keeper: nil)).lines { session.output.remark(line) }
 
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let key = try member.approver(under: manifest, in: session)

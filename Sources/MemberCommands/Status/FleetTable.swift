@@ -85,7 +85,7 @@ struct FleetTable {
     /// Gateways of one fleet all tell the same, so this shows the first that knows the holder.
     private var budgets: [String] {
         let all = fleet.members.compactMap(\.status)
-        let rows = (all.first { $0.runs.holder != nil } ?? all.first { !$0.runs.isEmpty })?.runs.budgetRows ?? []
+        let rows = (all.first { $0.runs.holder != nil } ?? all.first { !$0.runs.isEmpty })?.budgetRows ?? []
         let holders = all.filter { $0.enclave?.holdsGrant == true }.map { ("Holder", $0.address.text) }
         let frozen = all.filter { $0.enclave?.isFrozen == true }.map { ("Frozen", $0.address.text) }
         return LabelledLines(rows.filter { $0.label != "Frozen" } + holders + frozen).lines

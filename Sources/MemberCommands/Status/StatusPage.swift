@@ -62,7 +62,7 @@ struct StatusPage {
         }
         if let next = Self.next(enclave) { rows.add("Next", next) }
         if let rules = enclave.rules { rows.add("Rules", rules) }
-        for row in status.runs.budgetRows where row.label != "Frozen" { rows.add(row.label, row.text) }
+        for row in status.budgetRows where row.label != "Frozen" { rows.add(row.label, row.text) }
         addPlace(of: enclave, to: &rows)
         rows.add("Mode", enclave.mode)
         rows.add("Attestation", enclave.attestation + Self.meaning(of: enclave.attestation))

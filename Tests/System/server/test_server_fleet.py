@@ -87,6 +87,9 @@ def test_a_locked_peer_with_the_grant_prevents_a_second_one_also_after_its_remov
     assert 'NO PROOF from: "i0"' in world.grant(second, world.alice)
     first.revive()
     assert "has stored the grant" in world.pay(second, 1)["error"]
+    for command, code in ("budget show", 0), ("status", 0), ("doctor", 1):
+        shown = world.alice.run(second, *command.split(), "--quorum", FILE, code=code).stdout
+        assert 'the machine "i0" has stored the grant' in shown and "budget grant" not in shown
     assert 'the machine "i0" has stored the grant' in world.alice.run(second, *GRANT, code=1).stderr
     first.erase()
     first.revive()
