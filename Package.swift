@@ -29,9 +29,8 @@ let standalone: [LinkerSetting] = [
 
 /// The modules from a request to a signature, for their tests and fuzz targets.
 let signing: [Target.Dependency] = [
-    "ABI", "AuditLog", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum",
-    "Rules",
-    "SecretMemory", "TextFormats", "Wallets",
+    "ABI", "AuditLog", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
+    "Rules", "SecretMemory", "TextFormats", "Wallets",
 ]
 
 let package = Package(
@@ -110,6 +109,11 @@ let package = Package(
             name: "Rules",
             dependencies: ["ABI", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats"]),
         .target(name: "AuditLog", dependencies: ["Primitives", "Protocol", "Quorum", "TextFormats"]),
+        .target(
+            name: "RuleAnalysis",
+            dependencies: [
+                "ABI", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Rules", "TextFormats",
+            ]),
 
         // MARK: Attestation, for enclaves, members and other people's clients
 
@@ -261,7 +265,7 @@ let package = Package(
             dependencies: [
                 "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
                 "HTTPClient", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
-                "CClock", "MachineCreation", "MachineIdentity", "Wallets",
+                "CClock", "MachineCreation", "MachineIdentity", "RuleAnalysis", "Wallets",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -308,7 +312,7 @@ let package = Package(
             dependencies: [
                 "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
                 "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
-                "Console", "Settings", "Signer", "StructuredLog",
+                "Console", "RuleAnalysis", "Settings", "Signer", "StructuredLog",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
@@ -426,7 +430,7 @@ let package = Package(
             name: "MemberCommandsTests",
             dependencies: [
                 "Attestation", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "MemberCommands",
-                "Primitives", "Protocol", "Quorum",
+                "AuditLog", "Primitives", "Protocol", "Quorum", "Rules",
                 "Chains", "Client", "Intent", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -542,9 +546,9 @@ for target in package.targets where target.type != .system {
     target.swiftSettings = settings
 }
 
-// The tool waits for people and gateways, and its cryptography is in other modules. Optimising these two would keep a
+// The tool waits for people and gateways, and its cryptography is in other modules. Optimising these would keep a
 // first build on one core for another minute.
-for target in package.targets where ["Client", "MemberCommands"].contains(target.name) {
+for target in package.targets where ["Client", "MemberCommands", "RuleAnalysis"].contains(target.name) {
     target.swiftSettings = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 }
 

@@ -3,9 +3,9 @@
 
 import ABI
 @testable import Chains
-import Client
 import FuzzKit
 import Intent
+import RuleAnalysis
 
 /// The input is a signature, a line feed, and the data after the selector. What is decoded encodes to the same bytes.
 @c(LLVMFuzzerTestOneInput)

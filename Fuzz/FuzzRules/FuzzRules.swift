@@ -3,10 +3,10 @@
 
 import AuditLog
 import Chains
-import Client
 import Contract
 import FuzzKit
 import Intent
+import RuleAnalysis
 
 @testable import Rules
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
 import Foundation
 import Intent
 import Networks
 import Primitives
 import Quorum
+import RuleAnalysis
 import Rules
 import Testing
 import TextFormats

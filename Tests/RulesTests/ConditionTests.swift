@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
 import Intent
 import Networks
+import RuleAnalysis
 import Rules
 import Synchronization
 import Testing

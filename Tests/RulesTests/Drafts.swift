@@ -2,9 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Contract
 import Quorum
+import RuleAnalysis
 import Rules
 import TextFormats
 import VectorKit

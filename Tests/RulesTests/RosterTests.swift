@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
 import Primitives
 import Quorum
+import RuleAnalysis
 import Rules
 import Testing
 import TextFormats

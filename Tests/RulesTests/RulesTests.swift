@@ -2,9 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Contract
 import Protocol
+import RuleAnalysis
 import Rules
 import Testing
 import VectorKit

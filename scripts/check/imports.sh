@@ -42,6 +42,7 @@ enclave_symbols='^\$s[0-9]+_?(NIO|HTTPClient|HostGateway|TAPNetwork)'
 enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'
 # Modules that belong to a level: the module, an executable that has it, and all that must not have it.
 confined_modules=(
+    'RuleAnalysis renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
     'StoredState renclave-enclave-server renclave-host renclave-enclave renclave-enclave-dev'
     'MachineIdentity renclave-enclave-server renclave-host renclave-enclave renclave-enclave-dev'
     'MachineCreation renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
@@ -85,8 +86,8 @@ foreign_headers() {
 # Prints the dependencies that would break the layers of docs/architecture.md.
 crossed_layers() {
     allowed_imports |
-        grep -xE -e '(ABI|Rules|Intent) (Chains|Wallets)|Chains Rules|Contract NIO.*' \
-            -e 'Enclave(Core|Command) Client|Client ArgumentParser'
+        grep -xE -e '(ABI|Rules|Intent) (Chains|Wallets)|Chains Rules|(Contract|RuleAnalysis) NIO.*' \
+            -e '(Enclave(Core|Command)|RuleAnalysis) Client|Client ArgumentParser'
 }
 
 check_sources() {

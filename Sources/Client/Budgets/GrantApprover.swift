@@ -4,6 +4,7 @@
 package import Contract
 import Protocol
 import Quorum
+import RuleAnalysis
 package import Rules
 import TextFormats
 

@@ -3,6 +3,7 @@
 
 import Contract
 import Quorum
+import RuleAnalysis
 import Rules
 import TextFormats
 

@@ -3,6 +3,7 @@
 
 package import Contract
 package import Quorum
+import RuleAnalysis
 package import Rules
 
 /// Rules with approvals, which may be too few, or invalid.

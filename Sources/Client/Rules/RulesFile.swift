@@ -4,6 +4,7 @@
 package import Contract
 import Primitives
 package import Quorum
+import RuleAnalysis
 package import Rules
 import TextFormats
 import Wallets
@@ -50,26 +51,9 @@ package struct RulesFile: Sendable {
     ///
     /// - Returns: whether all can.
     package func remarkOnOrder(to output: CommandOutput) -> Bool {
-        var isSound = true
-        let all = rules.rules
-        for rule in all {
-            for warning in rule.warnings { output.remark("Warning: The rule \(rule.name.quoted) \(warning).") }
-        }
-        for warning in rules.budgetWarnings + rules.approverWarnings { output.remark("Warning: \(warning).") }
-        let shapes = all.map(RuleShape.init)
-        for (index, rule) in all.enumerated() {
-            let cover = (0..<index).first { shapes[$0].hides(shapes[index]) }.map {
-                "\(all[$0].name.quoted) comes first and matches all that it does"
-            }
-            if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
-                output.remark("Warning: The rule \(rule.name.quoted) is unreachable: \(cause).")
-                isSound = false
-            } else if let other = (0..<index).first(where: { shapes[index].overlaps(shapes[$0]) }).map({ all[$0] }) {
-                output.remark(
-                    "Note: The rule \(rule.name.quoted) overlaps \(other.name.quoted), which decides where both match.")
-            }
-        }
-        return isSound
+        let review = rules.review(quote: \.quoted)
+        for remark in review.remarks { output.remark(remark) }
+        return review.areAllReachable
     }
 
     /// Says so if the grant for the budgets needs more members than the rules do.

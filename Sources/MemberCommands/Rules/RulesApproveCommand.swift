@@ -5,6 +5,7 @@ import ArgumentParser
 import Client
 import Contract
 import Quorum
+import RuleAnalysis
 import Rules
 
 /// `renclave rules approve`
@@ -45,7 +46,7 @@ struct RulesApproveCommand: MemberCommand {
         let address = try? gateway.address(in: session)
         let comparisons = await memory.predecessors(of: rules, under: manifest, at: address, in: session).map {
             before in
-            (before: before, changes: rules.changes(from: before.rules))
+            (before: before, changes: rules.changes(from: before.rules, quote: \.quoted))
         }
         let head = comparisons.flatMap { Self.page($0.changes, since: $0.before) }
         let first = head.isEmpty ? ["You have seen no earlier version, so all of this is new."] : head

@@ -8,6 +8,7 @@ import Contract
 import Intent
 import Protocol
 import Quorum
+import RuleAnalysis
 import Rules
 import TextFormats
 import Wallets

@@ -6,6 +6,7 @@ import Client
 import Contract
 import Intent
 import Networks
+import RuleAnalysis
 import Rules
 import TextFormats
 

@@ -7,6 +7,7 @@ import Client
 import Intent
 import Primitives
 import Quorum
+import RuleAnalysis
 import Rules
 import TextFormats
 

@@ -31,21 +31,21 @@ extension Deed {
 
     // MARK: Ethereum
 
-    private var person: String { Cast.text(Cast.person(receivers[0]), on: chain) }
-    private var contract: String { Cast.text(Cast.token(token), on: chain) }
+    var person: String { Cast.text(Cast.person(receivers[0]), on: chain) }
+    var contract: String { Cast.text(Cast.token(token), on: chain) }
 
-    private func call(_ selector: [UInt8], more: [UInt8] = []) -> String {
+    func call(_ selector: [UInt8], more: [UInt8] = []) -> String {
         let receiver = Amount(bytes: Cast.bytes(Cast.person(receivers[0]), on: chain)).word
         return Hex.encode(selector + receiver + Amount(UInt64(tokens)).word + more + Array((memo ?? "").utf8))
     }
 
-    private var transferData: String { call([0xA9, 0x05, 0x9C, 0xBB]) }
+    var transferData: String { call([0xA9, 0x05, 0x9C, 0xBB]) }
 
-    private var supplyData: String {
+    var supplyData: String {
         call(Array(ChainHash.keccak256(Array("supply(address,(uint256,bool))".utf8)).prefix(4)), more: Amount(1).word)
     }
 
-    private func transaction(to: String?, data: String) -> String {
+    func transaction(to: String?, data: String) -> String {
         let blob = #","maxFeePerBlobGas":1,"blobVersionedHashes":["0x01\#(String(repeating: "00", count: 31))"]"#
         return """
             "transaction":{"chainId":\(chainID),"nonce":0,"to":\(to.map { "\"\($0)\"" } ?? "null"),"value":\(coins),
@@ -77,7 +77,7 @@ extension Deed {
             "Order", for: contract, [("address", "taker", "\"\(person)\""), ("uint256[]", "amounts", "[1,\(tokens)]")])
     }
 
-    private func safe(to: String, data: String, operation: Int = 0) -> String {
+    func safe(to: String, data: String, operation: Int = 0) -> String {
         let nobody = "\"\(Cast.text(0, on: chain))\""
         return typed(
             "SafeTx", for: Cast.safe,

@@ -2,10 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Contract
 import Intent
 import Networks
+import RuleAnalysis
 import Rules
 import Testing
 import TextFormats
@@ -159,7 +159,7 @@ struct ModelTests {
         var (wider, unmarked) = (0, 0)
         let count = RunLength.of(short: 50, long: 300)
         for (sketches, old) in try Self.documents(count, seed: 4) {
-            #expect(old.changes(from: old).isEmpty, "\(sketches)")
+            #expect(old.changes(from: old, quote: ForeignText.quoted).isEmpty, "\(sketches)")
             var changed = sketches
             let place = Int(random.next() % 8)
             switch random.next() % 4 {
@@ -171,7 +171,8 @@ struct ModelTests {
                 rules.first { $0.permits(deed) }.map { $0.approvals ? 2 : 0 } ?? 3
             }
             let isWider = deeds.contains { needed(changed, $0.deed) < needed(sketches, $0.deed) }
-            let isMarked = try SigningRules(Cast.document(changed)).changes(from: old).contains(where: \.permitsMore)
+            let isMarked = try SigningRules(Cast.document(changed)).changes(from: old, quote: ForeignText.quoted)
+                .contains(where: \.permitsMore)
             try #require(isMarked || !isWider, "\(sketches) to \(changed)")
             wider += isWider ? 1 : 0
             unmarked += isMarked ? 0 : 1

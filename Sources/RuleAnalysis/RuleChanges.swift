@@ -23,14 +23,14 @@ package struct RuleChange: Sendable {
 
 extension SigningRules {
     /// What these rules change.
-    package func changes(from old: SigningRules) -> [RuleChange] {
+    package func changes(from old: SigningRules, quote: Quoting) -> [RuleChange] {
         var time: [RuleChange] = []
         if validUntil != old.validUntil {
             let (before, after) = (Moment(milliseconds: old.validUntil).text, Moment(milliseconds: validUntil).text)
             time = [RuleChange("The rules end at \(after), not at \(before)", permitsMore: validUntil > old.validUntil)]
         }
-        return time + callerChanges(from: old) + approverChanges(from: old) + nameChanges(from: old)
-            + budgetChanges(from: old) + ruleChanges(from: old)
+        return time + callerChanges(from: old) + approverChanges(from: old, quote: quote) + nameChanges(from: old)
+            + budgetChanges(from: old, quote: quote) + ruleChanges(from: old, quote: quote)
     }
 
     private func callerChanges(from old: SigningRules) -> [RuleChange] {
@@ -49,11 +49,11 @@ extension SigningRules {
             }
     }
 
-    private func approverChanges(from old: SigningRules) -> [RuleChange] {
+    private func approverChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {
         let gone = old.approvers.filter { person in !approvers.contains { $0.name == person.name } }
-        return gone.map { RuleChange("The approver \($0.name.quoted) is removed", permitsMore: false) }
+        return gone.map { RuleChange("The approver \(quote($0.name)) is removed", permitsMore: false) }
             + approvers.compactMap { person in
-                let name = "The approver \(person.name.quoted)"
+                let name = "The approver \(quote(person.name))"
                 guard let before = old.approvers.first(where: { $0.name == person.name }) else {
                     return RuleChange("\(name) is new", [("+", person.words.text)], permitsMore: true)
                 }
@@ -85,11 +85,11 @@ extension SigningRules {
         ]
     }
 
-    private func budgetChanges(from old: SigningRules) -> [RuleChange] {
+    private func budgetChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {
         let gone = old.budgets.filter { budget in !budgets.contains { $0.name == budget.name } }
-        return gone.map { RuleChange("The budget \($0.name.quoted) is removed", permitsMore: false) }
+        return gone.map { RuleChange("The budget \(quote($0.name)) is removed", permitsMore: false) }
             + budgets.compactMap { budget in
-                let name = "The budget \(budget.name.quoted)"
+                let name = "The budget \(quote(budget.name))"
                 guard let same = old.budgets.first(where: { $0.identity == budget.identity }) else {
                     // A first budget for a rule only limits it, and the rule's own change says so.
                     return RuleChange(
@@ -101,13 +101,13 @@ extension SigningRules {
             }
     }
 
-    private func ruleChanges(from old: SigningRules) -> [RuleChange] {
+    private func ruleChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {
         let gone = old.rules.filter { rule in !rules.contains { $0.name == rule.name } }
-        var changes = gone.map { RuleChange("The rule \($0.name.quoted) is removed", permitsMore: false) }
+        var changes = gone.map { RuleChange("The rule \(quote($0.name)) is removed", permitsMore: false) }
         let (before, after) = (old.rules.map(RuleShape.init), rules.map(RuleShape.init))
         for (index, rule) in rules.enumerated() {
             let permitsMore = !wasPermitted(after[index], behind: after[..<index], by: before)
-            let name = "The rule \(rule.name.quoted)"
+            let name = "The rule \(quote(rule.name))"
             guard let same = old.rules.first(where: { $0.name == rule.name }) else {
                 changes.append(
                     RuleChange("\(name) is new", Self.difference([], rule.statements), permitsMore: permitsMore))

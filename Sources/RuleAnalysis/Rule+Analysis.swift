@@ -116,9 +116,44 @@ extension ArgumentBound.Choice {
     }
 }
 
+/// Puts a name from a document into quotation marks, so that it imitates nothing.
+package typealias Quoting = (String) -> String
+
+/// What `rules check` says about a document.
+package struct RulesReview {
+    /// Whole sentences, each beginning with `Warning:` or `Note:`.
+    package fileprivate(set) var remarks: [String] = []
+    /// Whether every rule can decide something.
+    package fileprivate(set) var areAllReachable = true
+}
+
 extension SigningRules {
+    /// Which rules permit more or less than they seem to, which share operations, and which can never decide.
+    package func review(quote: Quoting) -> RulesReview {
+        var review = RulesReview()
+        let ofRules = rules.flatMap { rule in rule.warnings.map { "The rule \(quote(rule.name)) \($0)" } }
+        review.remarks = (ofRules + budgetWarnings(quote: quote) + approverWarnings(quote: quote)).map {
+            "Warning: \($0)."
+        }
+        let shapes = rules.map(RuleShape.init)
+        for (index, rule) in rules.enumerated() {
+            let cover = (0..<index).first { shapes[$0].hides(shapes[index]) }.map {
+                "\(quote(rules[$0].name)) comes first and matches all that it does"
+            }
+            if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
+                review.remarks.append("Warning: The rule \(quote(rule.name)) is unreachable: \(cause).")
+                review.areAllReachable = false
+            } else if let other = (0..<index).first(where: { shapes[index].overlaps(shapes[$0]) }) {
+                review.remarks.append(
+                    "Note: The rule \(quote(rule.name)) overlaps \(quote(rules[other].name)), "
+                        + "which decides where both match.")
+            }
+        }
+        return review
+    }
+
     /// Where budgets limit less than they seem to; each is a sentence without a full stop.
-    var budgetWarnings: [String] {
+    func budgetWarnings(quote: Quoting) -> [String] {
         let counted = rules.filter { !$0.budgets.isEmpty }.map(RuleShape.init)
         let unused = budgets.filter { budget in !counted.contains { $0.budgets.contains(budget.identity) } }
         let outside = rules.filter { rule in
@@ -128,9 +163,9 @@ extension SigningRules {
                     !$0.seedTypes.isDisjoint(with: shape.seedTypes) || !$0.wallets.isDisjoint(with: shape.wallets)
                 }
         }
-        return unused.map { "No rule names the budget \($0.name.quoted), so it limits nothing" }
+        return unused.map { "No rule names the budget \(quote($0.name)), so it limits nothing" }
             + outside.map {
-                "The rule \($0.name.quoted) reaches a wallet with budgets, without approvals, and no budget counts it"
+                "The rule \(quote($0.name)) reaches a wallet with budgets, without approvals, and no budget counts it"
             }
     }
 

@@ -11,11 +11,17 @@ import Testing
 
 @Suite("The audit log shows every change")
 struct AuditCheckTests {
+    private static let keys = (1...2).map { byte in
+        let seed = [UInt8](repeating: UInt8(byte), count: 32)
+        // swift-format-ignore: NeverUseForceTry
+        return try! QuorumKeyPair(seed: seed.span)
+    }
+
     /// Two runs of five entries: a start, a batch of three, and a single one.
     private var entries: [AuditEntry] = []
 
     init() throws {
-        for key in World.keys.prefix(2) {
+        for key in Self.keys.prefix(2) {
             entries += try Self.group([AuditEvent(.start, at: 1000, "text")], after: entries.last, key: key)
             entries += try Self.group(Self.signatures(3), after: entries.last, key: key)
             entries += try Self.group(Self.signatures(1), after: entries.last, key: key)
@@ -55,7 +61,7 @@ struct AuditCheckTests {
                     findings += check.skip(line: number, isWhole: true)
                     continue
                 }
-                let key = World.keys.map(\.publicKey).first { $0.run == entry.receipt.run }
+                let key = Self.keys.map(\.publicKey).first { $0.run == entry.receipt.run }
                 findings += check.take(entry, line: number, attested: entry.event.kind == .start ? key : nil)
             }
             findings += check.endFile()
@@ -106,7 +112,7 @@ struct AuditCheckTests {
     @Test("forged entries with fitting hashes are not shown, and the genuine ones after them are")
     func forged() throws {
         let forged = try Self.group(
-            Self.signatures(2, "forged"), after: entries[0], key: World.keys[0], isSigned: false)
+            Self.signatures(2, "forged"), after: entries[0], key: Self.keys[0], isSigned: false)
         let replaced = read(entries[...0] + forged + entries[3...4])
         #expect(replaced.shown == [0, 3, 4] && replaced.flaws == [.brokenBatch])
         let inserted = read(entries[...0] + forged + entries[1...4])
@@ -115,7 +121,7 @@ struct AuditCheckTests {
 
     @Test("the signature of another run covers nothing, even if its hashes lead to the entries")
     func otherRun() throws {
-        let start = try Self.group([AuditEvent(.start, at: 1000, "text")], after: entries[2], key: World.keys[1])
+        let start = try Self.group([AuditEvent(.start, at: 1000, "text")], after: entries[2], key: Self.keys[1])
         let reading = read(entries[...2] + start)
         #expect(reading.shown == [0, 3] && reading.flaws == [.brokenBatch, .gap])
     }
@@ -123,14 +129,14 @@ struct AuditCheckTests {
     @Test("a start without its own signature proves nothing")
     func unsignedStart() throws {
         let events = [AuditEvent(.start, at: 1000, "text")] + Self.signatures(2)
-        let reading = read(try Self.group(events, after: nil, key: World.keys[0]))
+        let reading = read(try Self.group(events, after: nil, key: Self.keys[0]))
         #expect(reading.shown.isEmpty && reading.flaws == [.unsignedStart, .noStart])
     }
 
     @Test("more lines without a signature than a batch has are a flaw")
     func overlong() throws {
         let events = Self.signatures(18, String(repeating: "x", count: Limits.unsignedEntryBytes / 16))
-        let reading = read(try entries[...0] + Self.group(events, after: entries[0], key: World.keys[0]))
+        let reading = read(try entries[...0] + Self.group(events, after: entries[0], key: Self.keys[0]))
         #expect(reading.shown == [0, 17, 18] && reading.flaws == [.overlongBatch])
     }
 
