@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ABI
 import Chains
 import Contract
 package import Intent
@@ -19,6 +18,24 @@ package struct Exposure: Sendable {
         case token(Address?)
         /// All that the wallet owns, or that a contract lets it move; says through what.
         case everything(String)
+        /// Only what ``Exposure/uncounted`` tells.
+        case uncounted
+    }
+
+    /// What a rule permits, and no limit or budget counts.
+    package enum Uncounted: Hashable, Sendable {
+        /// A method whose own effects the enclave does not know.
+        case method(String)
+        /// Locking any amount, which stays the wallet's own.
+        case staking
+
+        /// The signature of the method, or the word of `also`.
+        package var word: String {
+            switch self {
+            case .method(let signature): signature
+            case .staking: Feature.staking.rawValue
+            }
+        }
     }
 
     /// nil for an export.
@@ -31,8 +48,7 @@ package struct Exposure: Sendable {
     package let rule: String
     /// A body for `rules check` that costs this much. nil if none was found; the amount is then only an upper bound.
     package let request: JSONValue?
-    /// A method whose own effects the enclave does not know, and so does not count.
-    package let method: String?
+    package let uncounted: Uncounted?
     /// The budgets that count it; empty if requests can be repeated without limit.
     package let budgets: [Budget]
     /// Whether the coin can be lost only as fees.
@@ -46,20 +62,20 @@ extension SigningRules {
         var all: [Exposure] = []
         for (index, rule) in rules.enumerated() where rule.approvals == 0 && shapes[index].callers.contains(caller) {
             let guards = shapes[..<index].filter {
-                $0.scope.approvals > 0 || !$0.budgets.isEmpty && rule.budgets.isEmpty
+                $0.kind.approvals > 0 || !$0.budgets.isEmpty && rule.budgets.isEmpty
             }
             let parts = shapes[index].parts(for: caller).flatMap(\.withinBudgets).map { whole in
                 (whole, whole.singleCases.lazy.filter { part in !guards.contains { $0.covers(part) } })
             }
             for (whole, open) in parts where !open.isEmpty {
-                let request = open.prefix(Self.mostTries).lazy.flatMap(SampleRequest.variants)
+                let request = open.prefix(Self.mostTries).lazy.flatMap(\.sharesOfCoins).flatMap(SampleRequest.variants)
                     .first { isSigned($0, for: caller, like: rule) }
-                for (stake, most) in whole.stakes where most != .zero {
+                for (stake, most) in whole.openStakes {
                     all.add(
                         Exposure(
-                            network: whole.subject == .export ? nil : rule.scope.network, chainID: whole.chainID,
+                            network: whole.subject == .export ? nil : rule.kind.network, chainID: whole.chainID,
                             stake: stake, most: most,
-                            rule: rule.name, request: request, method: whole.unknownMethod,
+                            rule: rule.name, request: request, uncounted: whole.uncounted,
                             budgets: whole.budgets(counting: stake), isOnlyFee: stake == .coin && whole.coins == .zero))
                 }
             }
@@ -82,7 +98,7 @@ extension [Exposure] {
     /// Keeps the higher of two amounts for the same asset.
     fileprivate mutating func add(_ new: Exposure) {
         let same = firstIndex {
-            ($0.network, $0.chainID, $0.stake, $0.method) == (new.network, new.chainID, new.stake, new.method)
+            ($0.network, $0.chainID, $0.stake, $0.uncounted) == (new.network, new.chainID, new.stake, new.uncounted)
                 && $0.budgets.map(\.name) == new.budgets.map(\.name)
         }
         guard let same else { return append(new) }
@@ -103,7 +119,7 @@ extension RuleShape {
     /// The rule for one caller, with one subject and one chain in each part.
     fileprivate func parts(for caller: String) -> [RuleShape] {
         subjects.sorted { $0.word < $1.word }.flatMap { subject in
-            let chains = subject.hasChain ? chainsOfLimits(for: subject) : [nil]
+            let chains = subject == .export || subject.namesNoChain ? [nil] : chainsOfLimits(for: subject)
             return chains.map { chain in
                 var part = self
                 part.callers = [caller]
@@ -117,8 +133,8 @@ extension RuleShape {
     /// A limit with a symbol holds only on the chains of that symbol.
     private func chainsOfLimits(for subject: OperationKind) -> [ChainID?] {
         var limits = subject == .sign(.typedData) ? [] : [coinLimit, feeLimit]
-        if subject == .sign(.transaction), scope.method?.isOfToken == true { limits.append(tokenLimit) }
-        var assets = limits.compactMap { $0?.entries.map(\.asset) }
+        if subject == .sign(.transaction), case .tokenMethod = kind.transactions { limits.append(tokenLimit) }
+        var assets = limits.map { $0.entries.map(\.asset) }
         for bound in arguments where subject == .sign(.transaction) {
             assets.append(bound.spends)
             if case .amount(let highest) = bound.highest, !bound.path.contains(.each) {
@@ -134,9 +150,9 @@ extension RuleShape {
 
     /// On Ethereum, only a call has room for one.
     private var canCarryMemo: Bool {
-        guard scope.network?.family.memos == .inCallData else { return true }
-        guard subject == .sign(.typedData) else { return scope.method != nil }
-        return scope.isForSafe && (scope.method != nil || tokens != .zero)
+        guard kind.network?.family.memos == .inCallData else { return true }
+        guard subject == .sign(.typedData) else { return kind.transactions.isCall }
+        return kind.isForSafe && (kind.transactions.isCall || tokens != .zero)
     }
 
     /// A part with one wallet, and with one receiver unless a transaction can pay several. Earlier rules with approvals
@@ -146,125 +162,12 @@ extension RuleShape {
             seedTypes.sorted { $0.lexicographicallyPrecedes($1) }.map { (types: Set([$0]), ids: Set<[UInt8]>()) }
             + wallets.sorted { $0.lexicographicallyPrecedes($1) }.map { (types: [], ids: [$0]) }
         let single = samplePayees?.filter { $0.memo == nil || canCarryMemo }.map { Optional(Set([$0])) } ?? [nil]
-        let receivers = scope.network?.family.hasManyCoins == true || single.count == 1 ? single : single + [payees]
+        let receivers = kind.network?.family.hasManyCoins == true || single.count == 1 ? single : single + [payees]
         return (0..<names.count * receivers.count).lazy.map { number in
             var part = self
             (part.seedTypes, part.wallets) = names[number / receivers.count]
             part.payees = receivers[number % receivers.count]
             return part
         }
-    }
-}
-
-// MARK: What a part can cost
-
-extension RuleShape {
-    var stakes: [(Exposure.Stake, Amount?)] {
-        switch subject {
-        case .export: return [(.everything("the export of the phrase"), nil)]
-        case .sign(.message): return [(.everything("a message, which can move a smart account's money"), nil)]
-        case .sign(.digest): return [(.everything("a digest, which can stand for any payment"), nil)]
-        case .sign(.authorization), .delegate: return [(.everything("a delegation"), nil)]
-        case .unread: return [(.everything("what the enclave does not read"), nil)]
-        case .deploy: return [(.coin, coinsWithFee)]
-        case .sign(.typedData):
-            guard scope.judgesEffectsOfTypedData else {
-                return [(.everything("typed data, which no limit of the rule counts"), nil)]
-            }
-            return (scope.isForSafe ? [(.coin, coins)] : []) + tokenStakes
-        case .sign(.transaction):
-            guard canPayFee else { return [] }
-            let unread: [(Exposure.Stake, Amount?)] =
-                programs?.isEmpty == true ? [] : [(.everything("a program that the enclave does not read"), nil)]
-            return [(.coin, coinsWithFee)] + (scope.movesTokens ? tokenStakes : []) + unread
-        }
-    }
-
-    private var canPayFee: Bool { fee.map { $0 >= scope.network?.lowestFee ?? .zero } ?? true }
-
-    /// nil for any amount.
-    var coins: Amount? { coinLimit.map { $0.amount(on: chainID) ?? .zero } }
-    var fee: Amount? { feeLimit.map { $0.amount(on: chainID) ?? .zero } }
-    var tokens: Amount? { tokenLimit.map { $0.amount(on: chainID) ?? .zero } }
-
-    private var coinsWithFee: Amount? { coins.flatMap { coins in fee.map { coins + $0 } } }
-
-    /// The token of `max_amount` or of `contract`; nil for any.
-    var token: Address? {
-        let type = subject == .sign(.typedData) ? scope.primaryType : nil
-        if let type, TypedMessage.typesOfTokens.contains(type) {
-            return contract ?? domain?["verifyingContract"]?.asAddress
-        }
-        let named = Set(
-            (tokenLimit?.entries ?? []).filter { $0.asset.isOn(chainID) }.map(\.asset.contract))
-        guard named.isEmpty else { return named.count == 1 ? named.first ?? nil : nil }
-        return type == nil ? contract : nil
-    }
-
-    fileprivate var unknownMethod: String? {
-        subject == .deploy || scope.method?.isOfToken != false ? nil : scope.method?.signature?.canonical
-    }
-
-    private var tokenStakes: [(Exposure.Stake, Amount?)] {
-        guard scope.method != .any else { return [(.everything("any call of a contract"), nil)] }
-        guard let signature = scope.method?.signature else { return [(.token(token), tokens)] }
-        guard scope.method?.isOfToken != true else {
-            let amount = signature.parameters.last.flatMap { highest(at: [.field($0.name)]) }
-            return [(.token(token), [tokens, amount].compactMap(\.self).min())]
-        }
-        var sums: [Address: Amount] = [:]
-        var unbounded: Set<Address> = []
-        for bound in arguments {
-            guard let token = bound.spentAsset(on: chainID)?.contract else { continue }
-            let most = Self.count(of: bound.path[...], in: .tuple(signature.parameters)).flatMap { count in
-                highest(at: bound.path).map { $0 * count }
-            }
-            sums[token] = sums[token, default: .zero] + (most ?? .zero)
-            if most == nil { unbounded.insert(token) }
-        }
-        return sums.sorted { $0.key.description < $1.key.description }.map { token, sum in
-            (.token(token), unbounded.contains(token) ? tokens : min(sum, tokens ?? sum))
-        }
-    }
-
-    /// The highest amount that the entries permit for an argument; nil for any.
-    func highest(at path: ArgumentPath) -> Amount? {
-        let limits = arguments.filter { $0.path == path }.flatMap { bound in
-            let listed = bound.choices.map { $0.compactMap { $0.amount(on: chainID) }.max() ?? .zero }
-            return [listed, bound.highest.map { $0.value(on: chainID)?.magnitude ?? .zero }].compactMap(\.self)
-        }
-        return limits.min()
-    }
-
-    /// How many values a path stands for; nil if an array on it can have any length.
-    private static func count(of path: ArraySlice<ArgumentStep>, in type: ABIType) -> Amount? {
-        switch (path.first, type) {
-        case (.field(let name), .tuple(let fields)):
-            fields.first { $0.name == name }.flatMap { count(of: path.dropFirst(), in: $0.type) }
-        case (.each, .array(let element, let length)):
-            length.flatMap { length in count(of: path.dropFirst(), in: element)?.times(UInt64(length)) }
-        default: Amount(1)
-        }
-    }
-}
-
-extension ArgumentBound.Choice {
-    fileprivate func amount(on chainID: ChainID?) -> Amount? {
-        switch self {
-        case .value(let value): value.asAmount
-        case .amount(let quantity): quantity.amount(on: chainID)
-        case .payer: nil
-        }
-    }
-}
-
-extension OperationKind {
-    fileprivate var hasChain: Bool { ![.export, .sign(.message), .sign(.digest)].contains(self) }
-}
-
-extension Network {
-    /// On Solana, one signature.
-    var lowestFee: Amount {
-        if case .solana = family { Amount(5000) } else { .zero }
     }
 }

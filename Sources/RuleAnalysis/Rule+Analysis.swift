@@ -7,42 +7,31 @@ import Networks
 package import Rules
 
 extension Rule {
-    /// Every rule has every condition.
-    func condition<Kind: Condition>(_: Kind.Type) -> Kind {
-        for case let condition as Kind in conditions { return condition }
-        preconditionFailure("a condition is not in the list of conditions")
-    }
-
-    /// Whether it names any wallet.
-    package var hasWallets: Bool {
-        let wallets = condition(NamedWallets.self)
-        return !wallets.seedTypes.isEmpty || !wallets.identifiers.isEmpty
-    }
+    fileprivate var hasWallets: Bool { !wallets.seedTypes.isEmpty || !wallets.identifiers.isEmpty }
 
     /// Whether this rule leaves nothing for a later one to decide. If in doubt, it does not.
     package func covers(_ other: Rule) -> Bool { RuleShape(self).hides(RuleShape(other)) }
 
     /// What its author may not expect; each completes "The rule …".
-    package var warnings: [String] {
+    fileprivate var warnings: [String] {
         var warnings: [String] = []
-        if scope.isForSafe, scope.permitsAnyTypedData {
+        if kind.isForSafe, kind.typedData == .anyContent {
             warnings.append("permits a Safe's DELEGATE CALL, which hands over the Safe. Give it limits, or a method")
         }
         let shape = RuleShape(self)
-        let isTyped = scope.subjects.contains(.sign(.typedData))
         let isKnownType =
-            scope.primaryType.map { type in
+            kind.primaryType.map { type in
                 type.hasPrefix("Permit") || TypedMessage.knownTypes.contains { $0.hasPrefix("\(type)(") }
             } ?? false
-        if isTyped, scope.hasLimits, !isKnownType {
+        if kind.typedData.hasLimits, !isKnownType {
             warnings.append("has limits, but the enclave cannot read this type of typed_data, so none matches")
         }
-        if scope.network?.family.memos == .inCallData, scope.method == nil, !scope.isForSafe,
+        if kind.network?.family.memos == .inCallData, !kind.transactions.isCall, !kind.isForSafe,
             shape.payees?.contains(where: { $0.memo != nil }) == true
         {
             warnings.append("names an address with a memo, which only a call of a token can carry on this chain")
         }
-        if scope.network?.family.memos == .nowhere, shape.payees?.contains(where: { $0.memo != nil }) == true {
+        if kind.network?.family.memos == .nowhere, shape.payees?.contains(where: { $0.memo != nil }) == true {
             warnings.append("names an address with a memo, which no transaction can carry on this chain")
         }
         if approvals > 0, approvalTerms.mostPasskeys >= approvals {
@@ -56,7 +45,7 @@ extension Rule {
     /// Those of a rule without approvals.
     private func risks(of shape: RuleShape, isKnownType: Bool) -> [String] {
         var warnings: [String] = []
-        let isTyped = scope.subjects.contains(.sign(.typedData))
+        let isTyped = kind.allowsTypedData
         if shape.features.contains(.staking), shape.payees == nil {
             warnings.append("allows staking without approvals or \"to\". Any amount can be locked for anyone")
         }
@@ -71,20 +60,20 @@ extension Rule {
                 "names only the spender in \"to\". The witness is unread, and can make the spender pay anyone. "
                     + "List the witness's receivers in \"arguments\"")
         }
-        if isTyped, !scope.judgesEffectsOfTypedData, shape.arguments.isEmpty {
+        if isTyped, !kind.typedData.hasLimits, shape.arguments.isEmpty {
             warnings.append("allows typed_data without approvals. A permit can give away all tokens")
         }
-        if isTyped, isKnownType, !scope.judgesEffectsOfTypedData, !shape.arguments.isEmpty {
+        if isTyped, isKnownType, !kind.typedData.hasLimits, !shape.arguments.isEmpty {
             warnings.append(
                 "has no limit for typed data that moves money. Add max_amount, unless its arguments bound every amount")
         }
-        if scope.kinds.contains(.sign(.digest)) {
+        if kind.allowed.contains(.sign(.digest)) {
             warnings.append("allows a digest without approvals. A digest can stand for any payment")
         }
-        if scope.kinds.contains(.sign(.message)) {
+        if kind.allowed.contains(.sign(.message)) {
             warnings.append("allows a message without approvals. A message can move a smart account's money")
         }
-        if scope.method == .any {
+        if kind.transactions == .anyCall {
             warnings.append("allows any call data without approvals. It can move all that the contract may move")
         }
         if shape.programs?.isEmpty != true {
@@ -97,7 +86,7 @@ extension Rule {
 extension RuleShape {
     /// Whether it is for Permit2 with a witness, and lists the addresses for none of the witness's fields.
     fileprivate var leavesWitnessOpen: Bool {
-        guard ["PermitWitnessTransferFrom", "PermitBatchWitnessTransferFrom"].contains(scope.primaryType) else {
+        guard ["PermitWitnessTransferFrom", "PermitBatchWitnessTransferFrom"].contains(kind.primaryType) else {
             return false
         }
         let fieldsOfPermit2 = ["permitted", "spender", "nonce", "deadline"].map(ArgumentStep.field)

@@ -88,17 +88,30 @@ extension SigningRules {
     private func budgetChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {
         let gone = old.budgets.filter { budget in !budgets.contains { $0.name == budget.name } }
         return gone.map { RuleChange("The budget \(quote($0.name)) is removed", permitsMore: false) }
-            + budgets.compactMap { budget in
+            + budgets.flatMap { budget in
                 let name = "The budget \(quote(budget.name))"
                 guard let same = old.budgets.first(where: { $0.identity == budget.identity }) else {
                     // A first budget for a rule only limits it, and the rule's own change says so.
-                    return RuleChange(
-                        "\(name) STARTS FROM ZERO, with \(budget.words)", permitsMore: !old.budgets.isEmpty)
+                    return [
+                        RuleChange("\(name) STARTS FROM ZERO, with \(budget.words)", permitsMore: !old.budgets.isEmpty)
+                    ]
                 }
-                guard same.limit != budget.limit else { return nil }
-                return RuleChange(
-                    "\(name) changes from \(same.words) to \(budget.words)", permitsMore: budget.limit > same.limit)
+                return Self.changes(of: name, from: same, to: budget)
             }
+    }
+
+    /// An asset that joins a budget gets all of its limit, and for a Safe or Permit2 it can then move at all.
+    private static func changes(of name: String, from old: Budget, to new: Budget) -> [RuleChange] {
+        var changes: [RuleChange] = []
+        if old.limit != new.limit {
+            changes.append(
+                RuleChange("\(name) changes from \(old.words) to \(new.words)", permitsMore: new.limit > old.limit))
+        }
+        if Set(old.assets) != Set(new.assets) {
+            let lines = difference(old.assets.map(\.statement), new.assets.map(\.statement))
+            changes.append(RuleChange("\(name) counts OTHER ASSETS", lines, permitsMore: true))
+        }
+        return changes
     }
 
     private func ruleChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {

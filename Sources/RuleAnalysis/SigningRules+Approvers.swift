@@ -38,10 +38,13 @@ extension RuleShape {
     ///
     /// - Parameter outsiders: the people without a share in this rule's document.
     func demandsAsMuch(as old: RuleShape, outsiders: Set<String>) -> Bool {
-        guard old.scope.approvals > 0 else { return true }
-        guard scope.approvals >= old.scope.approvals, approvalTerms.mostPasskeys <= old.approvalTerms.mostPasskeys
+        guard old.kind.approvals > 0 else { return true }
+        guard kind.approvals >= old.kind.approvals,
+            rule.approvalTerms.mostPasskeys <= old.rule.approvalTerms.mostPasskeys
         else { return false }
-        guard let before = old.approvalTerms.names else { return outsiders.isDisjoint(with: approvalTerms.names ?? []) }
-        return approvalTerms.names?.isSubset(of: before) ?? false
+        guard let before = old.rule.approvalTerms.names else {
+            return outsiders.isDisjoint(with: rule.approvalTerms.names ?? [])
+        }
+        return rule.approvalTerms.names?.isSubset(of: before) ?? false
     }
 }

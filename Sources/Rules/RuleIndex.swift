@@ -86,20 +86,20 @@ struct RuleIndex: Sendable {
     private let ceilings: Ceilings
 
     init(_ rules: [Rule]) {
-        callers = Column(rules) { $0.condition(Callers.self)?.names ?? [] }
-        seedTypes = Column(rules) { $0.condition(NamedWallets.self)?.seedTypes }
-        walletIDs = Column(rules) { $0.condition(NamedWallets.self)?.identifiers }
-        networks = Column(rules) { $0.scope.network.map { [$0] } }
-        chainIDs = Column(rules) { $0.scope.chainIDs }
+        callers = Column(rules) { $0.callers.names }
+        seedTypes = Column(rules) { $0.wallets.seedTypes }
+        walletIDs = Column(rules) { $0.wallets.identifiers }
+        networks = Column(rules) { $0.kind.network.map { [$0] } }
+        chainIDs = Column(rules) { $0.chainIDs.identifiers }
         contracts = Column(rules) { rule in
-            guard rule.scope.tokens == .byMethod, rule.scope.method != nil else { return nil }
-            return rule.condition(TargetContract.self)?.address.map { [$0] }
+            guard rule.kind.transactions.isCall else { return nil }
+            return rule.contract.address.map { [$0] }
         }
         ceilings = Ceilings(rules)
         receivers = Column(rules) { rule in
             // There, `to` names contracts, or a payment can turn out to be change.
-            guard !rule.scope.toNamesContracts, !rule.scope.has(Descriptor.self) else { return nil }
-            return rule.condition(Receivers.self)?.payees.map { Set($0.map(\.address)) }
+            guard rule.receivers.role != .calledContracts, rule.descriptor.wallet == nil else { return nil }
+            return rule.receivers.payees.map { Set($0.map(\.address)) }
         }
     }
 
@@ -133,7 +133,7 @@ struct RuleIndex: Sendable {
 extension Rule {
     /// nil if it has none, or if a payment can turn out to be change.
     fileprivate var coinCeiling: Amount? {
-        guard !scope.has(Descriptor.self), let limit = condition(CoinLimit.self)?.limit else { return nil }
+        guard descriptor.wallet == nil, let limit = coins.limit.quantity else { return nil }
         return limit.entries.map(\.amount).max() ?? limit.amount(on: nil)
     }
 }

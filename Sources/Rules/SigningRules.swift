@@ -85,7 +85,7 @@ package final class SigningRules: Sendable {
         }
         index = RuleIndex(rules)
         owners = TokenOwners(rules, names: vocabulary.names)
-        features = Set(rules.flatMap(\.conditions).flatMap { ($0 as? Features)?.permitted ?? [] })
+        features = Set(rules.flatMap(\.features.permitted))
         self.approvers = approvers
         self.vocabulary = vocabulary
         // A call's signature does not cover the caller's name.
@@ -178,7 +178,7 @@ package final class SigningRules: Sendable {
             "The later rule \"\(later.name)\" matches, but demands less. "
             + "Move it before \"\(rule.name)\", or give it \(demand)"
         let objection: Wording = "\(failure.objection). \(advice)"
-        return (rule, Rule.Failure(place: failure.place, condition: failure.condition, objection: objection))
+        return (rule, Rule.Failure(place: failure.place, name: failure.name, objection: objection))
     }
 
     /// A match, and all that can decide in its place. Only the last one can be without budgets.
@@ -191,15 +191,15 @@ package final class SigningRules: Sendable {
         if let barrier = barrier(to: use, by: caller) { return barrier }
         var nearest: (rule: Rule, failure: Rule.Failure)?
         for rule in rules where rule.isFor(use) {
-            guard let failure = rule.firstFailure(for: use, by: caller), failure.condition != Callers.name else {
+            guard let failure = rule.firstFailure(for: use, by: caller), failure.name != .callers else {
                 continue
             }
             let furthest = nearest?.failure.place ?? 0
             // Among equals, a rule for this very contract is nearer than one for payments.
             let isForContract =
-                rule.scope.has(TargetContract.self) && nearest?.rule.scope.has(TargetContract.self) == false
+                rule.contract.address != nil && nearest != nil && nearest?.rule.contract.address == nil
             if failure.place > furthest
-                || failure.place == furthest && isForContract && failure.condition == Method.name
+                || failure.place == furthest && isForContract && failure.name == .method
             {
                 nearest = (rule, failure)
             }
@@ -229,7 +229,7 @@ package final class SigningRules: Sendable {
         guard intent.sharedSpending != nil || intent.transfers.contains(where: { $0.receiver.accounts != nil }) else {
             return 0
         }
-        return rules.filter { $0.scope.network == intent.network }.flatMap(\.conditions).map { $0.cost(of: intent) }
+        return rules.filter { $0.kind.network == intent.network }.map { $0.cost(of: intent) }
             .reduce(owners.cost(of: intent), +)
     }
 
@@ -242,14 +242,15 @@ package final class SigningRules: Sendable {
         return head + callers.map(\.words) + approvers.map(\.words) + vocabularyStatements
             + budgets.map { ("Budget", "\"\($0.name)\": at most \($0.words)") }
             + rules.enumerated().flatMap { index, rule in
-                [("Rule \(index + 1)", rule.name)] + rule.statements.map { ("  \($0.label)", $0.text) }
+                [("Rule \(index + 1)", rule.name), ("  in short", rule.sentence)]
+                    + rule.statements.map { ("  \($0.label)", $0.text) }
             }
     }
 }
 
 extension Rule {
     fileprivate func isFor(_ use: WalletUse) -> Bool {
-        guard let intent = use.intent else { return scope.kinds.contains(.export) }
-        return scope.network == intent.network
+        guard let intent = use.intent else { return kind.allowed.contains(.export) }
+        return kind.network == intent.network
     }
 }

@@ -15,11 +15,10 @@ struct TokenOwners: Sendable {
 
     init(_ rules: [Rule], names: Names) {
         let networks = Network.all.filter { $0.family.corePrograms != nil }
-        let conditions = networks.flatMap { network in rules.filter { $0.scope.network == network } }
-            .flatMap(\.conditions)
+        let rules = networks.flatMap { network in rules.filter { $0.kind.network == network } }
         let named = networks.flatMap { network in names.addresses.filter { $0.network == network.name } }
-        let payees = conditions.compactMap { ($0 as? Receivers)?.payees }.joined()
-        let contracts = conditions.compactMap { ($0 as? TargetContract)?.address }
+        let payees = rules.compactMap(\.receivers.payees).joined()
+        let contracts = rules.compactMap(\.contract.address)
         owners = Set(named.map(\.address)).union(payees.map(\.address))
         tokens = Set(networks.flatMap(names.assets(on:)).compactMap(\.contract)).union(contracts)
     }

@@ -78,12 +78,14 @@ function showRules(overview) {
     const content = texts.map((text) => el("p", addresses(text)));
     const group = lookUp(GROUPS, label) ?? "Document";
     if (/^Rule \d+$/.test(label)) rules.push({ label, name: texts.join(" "), rows: [] });
+    else if (rules.length && label.trim() === "in short") rules.at(-1).sentence = content;
     else if (rules.length) rules.at(-1).rows.push(row(label.trim(), content));
     else if (groups.has(group)) groups.get(group).push({ label, content });
     else groups.set(group, [{ label, content }]);
   }
-  const ruleCard = ({ label, name, rows }) =>
-    el("li.card", el("div.head", el("h3", foreign(name)), badge("plain", label)), el("dl.facts.wide", rows));
+  const ruleCard = ({ label, name, sentence = [], rows }) =>
+    el("li.card", el("div.head", el("h3", foreign(name)), badge("plain", label)), el("div.sentence", sentence),
+      el("dl.facts.wide", rows));
   const groupCard = ([title, all]) => el("section", el("h2", title), title === "Document"
     ? el("dl.card.facts.wide", all.map(({ label, content }) => row(label, content)))
     : el("ul.card.rows", all.map(({ content }) => el("li", content))));

@@ -69,14 +69,17 @@ extension Examination {
             Set(exposures.map(\.rule.quoted)).sorted().joined(separator: ", ")
         }
         let all = rules.callers.flatMap { rules.exposures(of: $0.name) }
-        let open = all.filter(\.budgets.isEmpty)
-        let (payments, calls) = (open.filter { !$0.isOnlyFee }, all.filter { $0.method != nil })
+        let open = all.filter { $0.budgets.isEmpty && $0.stake != .uncounted }
+        let payments = open.filter { !$0.isOnlyFee }
+        let calls = all.filter { $0.uncounted != nil && $0.uncounted != .staking }
+        let staking = all.filter { $0.uncounted == .staking }
         let cure = "Add budgets or approvals. For details, run: renclave rules exposure FILE"
         guard payments.isEmpty else {
             return .failure("A caller's stolen key can spend without limit under \(names(payments)).", cure: cure)
         }
         var gaps = open.isEmpty ? [] : ["the fees under \(names(open))"]
         if !calls.isEmpty { gaps.append("what contracts do by themselves under \(names(calls))") }
+        if !staking.isEmpty { gaps.append("what is staked under \(names(staking))") }
         guard gaps.isEmpty else { return .warning("No budget counts \(gaps.joined(separator: ", or ")).", cure: cure) }
         return .ok("Every payment needs approvals, or counts against a budget.")
     }

@@ -37,7 +37,5 @@ extension SigningRules {
 }
 
 extension Rule {
-    fileprivate func isFor(caller: String) -> Bool {
-        conditions.lazy.compactMap { $0 as? Callers }.first?.names.contains(caller) == true
-    }
+    fileprivate func isFor(caller: String) -> Bool { callers.names.contains(caller) }
 }

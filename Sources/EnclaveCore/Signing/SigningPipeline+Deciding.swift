@@ -168,7 +168,7 @@ extension SigningPipeline {
 
     /// A rule for what is unread reads nothing, so another rule may tell what a call does, or what is change.
     private func note(_ match: SigningRules.Match, _ operation: WalletOperation, _ rules: SigningRules) {
-        let readsNothing = match.rule.scope.method == .any || match.rule.scope.permitsUnread
+        let readsNothing = match.rule.readsNothing
         note(rule: match.rule, readsNothing ? rules.explained(operation.use) : match.use)
     }
 

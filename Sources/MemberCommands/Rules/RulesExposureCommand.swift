@@ -76,9 +76,8 @@ struct RulesExposureCommand: MemberCommand {
         for exposure in exposures where shown.insert(exposure.rule).inserted {
             let request = exposure.request?.line ?? "none was found, so the amounts are only upper bounds"
             rows += [("  Rule", exposure.rule.quoted), ("    request", request)]
-            if let method = exposure.method {
-                rows.append(("    not counted", "all else that the contract does in \(method)"))
-            }
+            let uncounted = exposures.filter { $0.rule == exposure.rule }.compactMap(\.uncounted?.words)
+            rows += Set(uncounted).sorted().map { ("    not counted", $0) }
         }
         return rows
     }
@@ -97,6 +96,7 @@ extension Exposure {
         let asset: String =
             switch stake {
             case .everything: "any asset"
+            case .uncounted: "what is not counted"
             case .token(let token): token.map(speller.text) ?? "any token"
             case .coin: speller.unit(of: .coin)?.symbol ?? "the coin"
             }
@@ -109,6 +109,7 @@ extension Exposure {
         let speller = Speller(network, chainID: chainID, names: names)
         switch (stake, most) {
         case (.everything(let way), _): return "no limit on \(chain), through \(way)"
+        case (.uncounted, _): return "no limit on \(chain) for what is not counted"
         case (.coin, nil): return "no limit for the coin on \(chain)"
         case (.token(let token), nil): return "no limit for \(token.map(speller.text) ?? "any token") on \(chain)"
         case (.token(nil), let most?): return "at most \(most) of the smallest unit of any token on \(chain)"
@@ -122,14 +123,24 @@ extension Exposure {
             case .coin: "coin"
             case .token(let contract): contract?.description ?? "any token"
             case .everything: "everything"
+            case .uncounted: "not counted"
             }
         return .fields([
             "chain": network.map { .string($0.name) }, "chain_id": chainID.map { .string("\($0)") },
             "asset": .string(name),
             "most": .string(most?.description ?? "no limit"), "rule": .string(rule),
             "budgets": budgets.isEmpty ? nil : .array(budgets.map { .string($0.name) }),
-            "not_counted": method.map(JSONValue.string),
+            "not_counted": uncounted.map { .string($0.word) },
             "request": request,
         ])
+    }
+}
+
+extension Exposure.Uncounted {
+    fileprivate var words: String {
+        switch self {
+        case .method(let signature): "all else that the contract does in \(signature)"
+        case .staking: "staking, which can lock any amount"
+        }
     }
 }

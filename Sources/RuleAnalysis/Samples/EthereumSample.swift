@@ -42,7 +42,7 @@ struct EthereumSample {
         // A usual amount of gas that divides the fee, so that the sample costs exactly the limit.
         let usual: UInt32 = data.isEmpty ? 21_000 : 100_000
         let gas = (usual...usual + 4000).first { fee.divided(by: $0).remainder == 0 } ?? 1
-        let target = part.scope.method == nil ? payee.address : part.contract ?? Self.thief
+        let target = part.kind.transactions.isCall ? part.contract ?? Self.thief : payee.address
         let hasBlob = !isDeployment && part.features.contains(.blobs)
         let price = JSONValue.string("\(fee.divided(by: gas).quotient)")
         let usesPayer = part.arguments.contains { $0.choices?.contains(.payer) == true }
@@ -58,13 +58,14 @@ struct EthereumSample {
     }
 
     private var callData: [UInt8]? {
-        guard let method = part.scope.method else { return [] }
+        let method = part.kind.transactions
+        guard method.isCall else { return [] }
         guard let signature = method.signature else { return Self.transfer(Self.plenty, to: Self.thief) }
         var hints: [ArgumentPath: Value] = [:]
-        if method.isOfToken, let amount = signature.parameters.last, let receiver = signature.parameters.dropLast().last
+        if method.isPayment, let amount = signature.parameters.last, let receiver = signature.parameters.dropLast().last
         {
             hints[[.field(amount.name)]] = .number(Integer(tokens))
-            hints[[.field(receiver.name)]] = .address(part.scope.toNamesContracts ? Self.thief : payee.address)
+            hints[[.field(receiver.name)]] = .address(part.kind.typedData == .safeCalls ? Self.thief : payee.address)
         }
         let type = ABIType.tuple(signature.parameters)
         guard Self.valueCount(of: type) <= Self.mostValues else { return nil }
@@ -109,7 +110,7 @@ struct EthereumSample {
             }
             return .number(Integer(highest))
         case .address where bound?.choices?.contains(.payer) == true && listed(bound, type) == nil:
-            return .address(part.scope.isForSafe ? part.contract ?? Self.payer : Self.payer)
+            return .address(part.kind.isForSafe ? part.contract ?? Self.payer : Self.payer)
         case .address: return listed(bound, type) ?? hints[path] ?? .address(Self.thief)
         case .bool: return listed(bound, type) ?? .truth(true)
         case .bytes(let count):
@@ -126,7 +127,7 @@ struct EthereumSample {
     // MARK: Typed data
 
     var typedData: JSONValue? {
-        guard let name = part.scope.primaryType else { return nil }
+        guard let name = part.kind.primaryType else { return nil }
         let text = TypedMessage.knownTypes.last { $0.hasPrefix("\(name)(") } ?? MadeUpType(name, for: part).text
         let structs = Self.structs(in: text)
         guard let type = Self.type(name[...], among: structs), let hints, let message = value(of: type, at: [], hints)
@@ -169,7 +170,7 @@ struct EthereumSample {
 
     /// The fields of known types that say who gets how much of which token.
     private var hints: [ArgumentPath: Value]? {
-        guard !part.scope.isForSafe else { return hintsForSafe }
+        guard !part.kind.isForSafe else { return hintsForSafe }
         let (amount, token) = (Value.number(Integer(tokens)), Value.address(part.token ?? Self.made(0xCC)))
         var hints: [ArgumentPath: Value] = [
             [.field("value")]: amount, [.field("spender")]: .address(payee.address),
@@ -185,9 +186,9 @@ struct EthereumSample {
     private var hintsForSafe: [ArgumentPath: Value]? {
         var (target, data) = (payee.address, [UInt8]?([]))
         var coins = part.coins ?? Self.plenty
-        if part.scope.method != nil {
+        if part.kind.transactions.isCall {
             data = callData
-            if !part.scope.toNamesContracts { target = part.token ?? Self.made(0xCC) }
+            if part.kind.typedData != .safeCalls { target = part.token ?? Self.made(0xCC) }
         } else if tokens != .zero, part.token != nil || payee.memo != nil {
             target = part.token ?? Self.made(0xCC)
             // A contract that the rule does not name gets no coins.

@@ -21,7 +21,7 @@ enum SampleRequest {
         let wallet = JSONValue.fields([
             "seed_type": type, "seed_data": type.map { _ in .string("1") },
             "wallet_id": part.wallets.first.map(JSONValue.hex),
-            "chain": part.subject == .export ? nil : part.scope.network.map { .string($0.name) },
+            "chain": part.subject == .export ? nil : part.kind.network.map { .string($0.name) },
         ])
         guard case .object(let members) = wallet, let content = content(of: part) else { return nil }
         return .object(members + [content])
@@ -46,7 +46,7 @@ enum SampleRequest {
     }
 
     private static func transaction(of part: RuleShape) -> JSONValue? {
-        guard let network = part.scope.network else { return nil }
+        guard let network = part.kind.network else { return nil }
         switch network.family {
         case .evm: return EthereumSample(part).transaction
         case .bitcoin: return BitcoinSample.psbt(part, on: network).map { .string(Base64.encode($0)) }

@@ -28,8 +28,8 @@ struct SolanaSample {
         sample.add(.budget, [], [2] + UInt32(1_000_000).littleEndianBytes)
         sample.add(.budget, [], [3] + (fee - signature).littleEndianBytes)
         sample.add(.system, [made(1), receiver], [2, 0, 0, 0] + coins.littleEndianBytes)
-        if part.scope.movesTokens {
-            let decimals = UInt8(clamping: part.tokenLimit?.entries.first?.asset.decimals ?? 0)
+        if part.kind.transactions.canMoveTokens {
+            let decimals = UInt8(clamping: part.tokenLimit.entries.first?.asset.decimals ?? 0)
             sample.add(
                 .token, [made(2), part.token?.bytes ?? made(3), receiver, made(1)],
                 [12] + tokens.littleEndianBytes + [decimals])

@@ -75,18 +75,18 @@ package struct ApprovalTerms: Equatable, Sendable {
     package let mostPasskeys: Int
     private let namesOutsider: Bool
 
-    init(_ object: JSONBody, _ scope: RuleScope, approvers: [Approver]) throws {
+    init(_ object: JSONBody, _ kind: RuleKind, approvers: [Approver]) throws {
         if Self.fields.contains(where: { object[$0] != nil }) {
             _ = try object.required("approvals", hint: "it says how many of the approvers must approve")
         }
         let names = try object["approvers"]?.set { try $0.approverName() }
         self.names = names
-        mostPasskeys = try object["passkeys"]?.number(in: 0...scope.approvals) ?? 0
-        if let names, names.count < scope.approvals {
+        mostPasskeys = try object["passkeys"]?.number(in: 0...kind.approvals) ?? 0
+        if let names, names.count < kind.approvals {
             throw try object.required("approvers").refusal(.badRules, "names fewer people than must approve")
         }
         namesOutsider = approvers.contains { $0.member == nil && names?.contains($0.name) == true }
-        guard !scope.kinds.isDisjoint(with: [.export, .delegate]), namesOutsider || mostPasskeys > 0 else { return }
+        guard !kind.allowed.isDisjoint(with: [.export, .delegate]), namesOutsider || mostPasskeys > 0 else { return }
         throw try object.required(namesOutsider ? "approvers" : "passkeys").refusal(
             .badRules, "does not hold for export and delegate, which only members approve, with their own keys",
             hint: "give those a rule of their own")

@@ -170,10 +170,10 @@ package struct ArgumentBound: Equatable, Sendable {
     }
 
     /// For members.
-    func text(in scope: RuleScope) -> String {
+    func text(in names: RuleNames) -> String {
         let listed = choices?.map { choice in
             switch choice {
-            case .value(let value): scope.text(value)
+            case .value(let value): names.text(value)
             case .amount(let quantity): quantity.text
             case .payer: "the account that pays"
             }
@@ -183,19 +183,5 @@ package struct ArgumentBound: Equatable, Sendable {
             spends.first.map { "pays \($0.symbol) to the contract" },
         ].compactMap(\.self)
         return parts.isEmpty ? "ANY" : parts.joined(separator: "; ")
-    }
-}
-
-extension RuleScope {
-    /// A value that a rule names, for members.
-    func text(_ value: Value) -> String {
-        switch value {
-        case .number(let number): number.description
-        case .truth(let truth): "\(truth)"
-        case .address(let address): text(address)
-        case .bytes(let bytes): "0x" + Hex.encode(bytes)
-        case .text(let text): ForeignText.quoted(String(decoding: text, as: UTF8.self))
-        case .list, .tuple: "…"
-        }
     }
 }

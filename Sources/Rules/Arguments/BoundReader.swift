@@ -14,7 +14,7 @@ struct BoundReader {
     private static let tests = ["in", "min", "max", "spends", "each"]
     private static let mostEntries = 256
 
-    let scope: RuleScope
+    let ruleNames: RuleNames
 
     /// An object with an entry for some fields of a tuple. A name may lead into inner tuples, as in `order.amount`.
     func fields(_ node: JSONNode, of type: ABIType?, at path: ArgumentPath) throws -> [ArgumentBound] {
@@ -80,7 +80,7 @@ struct BoundReader {
             default: ["in"]
             }
         let object = try node.object(tests)
-        let spends = try object["spends"].map { try scope.requireAssets(named: $0.string(), in: $0) } ?? []
+        let spends = try object["spends"].map { try ruleNames.requireAssets(named: $0.string(), in: $0) } ?? []
         guard spends.allSatisfy({ $0.contract != nil }) else {
             throw try object.required("spends").refusal(
                 .badRules, "must name a token", hint: "the coins of a call count anyway")
@@ -100,7 +100,7 @@ struct BoundReader {
             }
             return .plain(number)
         }
-        let quantity = try Quantity(node, in: scope)
+        let quantity = try Quantity(node, in: ruleNames)
         guard assets.isEmpty || quantity.entries.map(\.asset) == assets else {
             throw node.refusal(.badRules, "has another symbol than \"spends\"")
         }
@@ -113,7 +113,7 @@ struct BoundReader {
         case .bool: return [.value(.truth(try node.truth()))]
         case .string: return [.value(.text(try node.utf8()))]
         case .bytes(let count): return [.value(.bytes(try node.hex(count: count)))]
-        case .address: return [try node.string() == "self" ? .payer : .value(.address(scope.address(node)))]
+        case .address: return [try node.string() == "self" ? .payer : .value(.address(ruleNames.address(node)))]
         case .unsigned, .signed:
             switch try number(node) {
             case .plain(let number): return [.value(.number(number))]

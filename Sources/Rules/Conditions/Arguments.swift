@@ -3,50 +3,72 @@
 
 import ABI
 import Contract
-package import Intent
+import Intent
 import Networks
 
 /// The conditions on the arguments of a method, or on the fields of typed data.
 ///
 /// Without approvals, every argument needs an entry: a forgotten receiver would let a caller choose it.
 package struct Arguments: ContentCondition {
-    package static let name = "arguments"
+    static let name = ConditionName.arguments
 
-    package let bounds: [ArgumentBound]
-    private let scope: RuleScope
-
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        let takesMethod = subject == .sign(.transaction) || subject == .sign(.typedData) && scope.isForSafe
-        guard takesMethod, let method = scope.method else { return subject == .sign(.typedData) ? .optional : .useless }
-        guard let signature = method.signature else { return .useless }
-        return scope.approvals == 0 && !method.isOfToken && !signature.parameters.isEmpty ? .required : .optional
+    /// What the entries are about.
+    package enum Subject: Equatable, Sendable {
+        /// The rule has no entries.
+        case nothing
+        /// The arguments of the rule's method.
+        case call
+        /// The fields of typed data.
+        case message
+        /// The same, and the message must have no field without an entry.
+        case wholeMessage
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        self.scope = scope
-        guard let node else {
+    package let subject: Subject
+    package let bounds: [ArgumentBound]
+    private let kind: RuleKind
+
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        let takesMethod = subject == .sign(.transaction) || subject == .sign(.typedData) && rule.kind.isForSafe
+        guard takesMethod, let method = rule.method else { return subject == .sign(.typedData) ? .optional : .useless }
+        guard let signature = method.signature else { return .useless }
+        return rule.kind.approvals == 0 && !method.isPayment && !signature.parameters.isEmpty ? .required : .optional
+    }
+
+    init(_ rule: WrittenRule, maxAmount: Quantity?) throws {
+        kind = rule.kind
+        guard let node = rule[Self.name] else {
+            subject = .nothing
             bounds = []
             return
         }
-        let type = scope.method?.signature.map { ABIType.tuple($0.parameters) }
-        bounds = try BoundReader(scope: scope).fields(node, of: type, at: [])
-        let spends = bounds.contains { !$0.spends.isEmpty }
-        guard let type, let method = scope.method else { return }
-        guard !method.isOfToken || !spends else {
-            throw node.refusal(.badRules, "must not have \"spends\" for a method of ERC-20, whose amount counts anyway")
+        let type = kind.transactions.signature.map { ABIType.tuple($0.parameters) }
+        bounds = try BoundReader(ruleNames: rule.names).fields(node, of: type, at: [])
+        guard let type else {
+            subject = kind.approvals == 0 ? .wholeMessage : .message
+            return
         }
-        guard method.isOfToken || spends || !scope.has(TokenLimit.self) else {
-            throw node.refusal(.badRules, "has no \"spends\", so \"max_amount\" would limit nothing")
-        }
-        let limited = try scope.tokenLimit()?.entries.map(\.asset) ?? []
-        guard limited.isEmpty || bounds.allSatisfy({ $0.spends.isEmpty || $0.spends == limited }) else {
-            throw node.refusal(.badRules, "spends another asset than \"max_amount\" names, so the rule cannot move it")
-        }
-        let keepsLimits = method.isOfToken && !scope.toNamesContracts
-        if scope.approvals == 0, !keepsLimits, let path = firstWithoutEntry(in: type, at: []) {
+        subject = .call
+        try requireSoundSpending(node, maxAmount: maxAmount)
+        let keepsLimits = kind.transactions.isPayment && kind.typedData != .safeCalls
+        if kind.approvals == 0, !keepsLimits, let path = firstWithoutEntry(in: type, at: []) {
             throw RequestError(
                 .badRules, "\(node.path).\(path.text)", "is required: without approvals, every argument needs an entry",
                 hint: "write \"any\" if the caller may choose it")
+        }
+    }
+
+    private func requireSoundSpending(_ node: JSONNode, maxAmount: Quantity?) throws {
+        let (isOfToken, spends) = (kind.transactions.isPayment, bounds.contains { !$0.spends.isEmpty })
+        guard !isOfToken || !spends else {
+            throw node.refusal(.badRules, "must not have \"spends\" for a method of ERC-20, whose amount counts anyway")
+        }
+        guard isOfToken || spends || maxAmount == nil else {
+            throw node.refusal(.badRules, "has no \"spends\", so \"max_amount\" would limit nothing")
+        }
+        let limited = maxAmount?.entries.map(\.asset) ?? []
+        guard limited.isEmpty || bounds.allSatisfy({ $0.spends.isEmpty || $0.spends == limited }) else {
+            throw node.refusal(.badRules, "spends another asset than \"max_amount\" names, so the rule cannot move it")
         }
     }
 
@@ -75,7 +97,8 @@ package struct Arguments: ContentCondition {
 
     /// The arguments and the contract that gets them; nil if the operation has nothing that the entries are about.
     private func arguments(in intent: Intent) -> (values: Value, contract: Address?)? {
-        guard let signature = scope.method?.signature else {
+        guard subject != .nothing else { return nil }
+        guard let signature = kind.transactions.signature else {
             return intent.typedMessage.map { (.tuple($0.fields), $0.contract) }
         }
         return intent.calls.first { $0.method == signature.canonical }.map { (.tuple($0.arguments), $0.contract) }
@@ -91,20 +114,22 @@ package struct Arguments: ContentCondition {
         return use.with(intent.read(as: intent.actions + payments))
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard scope.has(Self.self), let intent = use.intent, let (values, _) = arguments(in: intent) else { return nil }
-        if scope.method == nil, scope.approvals == 0, let path = firstWithoutEntry(in: values, at: []) {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let intent = use.intent, let (values, _) = arguments(in: intent) else { return nil }
+        if subject == .wholeMessage, let path = firstWithoutEntry(in: values, at: []) {
             return "The message's field \(ForeignText.quoted(String(path.text.prefix(64)))) has no entry"
         }
         return bounds.lazy.compactMap { $0.objection(to: values, in: intent) }.first
     }
 
-    package var statements: [Statement] {
-        let hasOthers = scope.method?.signature.map {
-            firstWithoutEntry(in: .tuple($0.parameters) as ABIType, at: []) != nil
-        }
-        let isOpen = scope.approvals > 0 && scope.method?.isOfToken != true && (hasOthers ?? scope.has(Self.self))
-        return bounds.map { ("argument", "\($0.path.text): \($0.text(in: scope))") }
-            + (isOpen ? [("argument", "all others: ANY")] : [])
+    /// Whether the caller chooses arguments that the rule does not mention, and that no other condition judges.
+    private var leavesOthersOpen: Bool {
+        guard case .method(let signature) = kind.transactions else { return subject == .message }
+        return firstWithoutEntry(in: .tuple(signature.parameters) as ABIType, at: []) != nil
+    }
+
+    func statements(in names: RuleNames) -> [Statement] {
+        return bounds.map { ("argument", "\($0.path.text): \($0.text(in: names))") }
+            + (leavesOthersOpen ? [("argument", "all others: ANY")] : [])
     }
 }

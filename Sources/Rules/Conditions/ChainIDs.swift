@@ -7,22 +7,26 @@ import Networks
 
 /// The chains of a network that has many. A message names none, and is not judged.
 package struct ChainIDs: ContentCondition {
-    package static let name = "chain_ids"
+    static let name = ConditionName.chainIDs
 
-    private let scope: RuleScope
+    /// nil for any.
+    package let identifiers: Set<ChainID>?
+    /// Whether it signs something that names a chain.
+    private let isChainNamed: Bool
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        if subject == .sign(.typedData) { return scope.has(Domain.self) ? .useless : .required }
-        return scope.network?.family.chainIDs != nil && (subject.isTransaction || subject == .sign(.authorization))
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        if subject == .sign(.typedData) { return rule.has(.domain) ? .useless : .required }
+        return rule.family?.chainIDs != nil && (subject.isTransaction || subject == .sign(.authorization))
             ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) {
-        self.scope = scope
+    init(_ rule: WrittenRule) {
+        identifiers = rule.names.chainIDs
+        isChainNamed = rule.kind.subjects.contains { Self.need(for: $0, in: rule) != .useless }
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let identifiers = scope.chainIDs, let intent = use.intent, ![.message, .digest].contains(intent.kind)
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let identifiers, let intent = use.intent, ![.message, .digest].contains(intent.kind)
         else {
             return nil
         }
@@ -30,8 +34,8 @@ package struct ChainIDs: ContentCondition {
         return identifiers.contains(chainID) ? nil : "It is not for the chain \(chainID)"
     }
 
-    package var statements: [Statement] {
-        if let identifiers = scope.chainIDs { return [("chain ids", identifiers.map(\.description).listed)] }
-        return scope.subjects.contains { Self.need(for: $0, in: scope) == .optional } ? [("chain ids", "ANY")] : []
+    func statements(in names: RuleNames) -> [Statement] {
+        if let identifiers { return [("chain ids", identifiers.map(\.description).listed)] }
+        return isChainNamed ? [("chain ids", "ANY")] : []
     }
 }

@@ -2,41 +2,50 @@
 // Copyright (c) the renclave authors
 
 import Contract
-package import Intent
+import Intent
 import Networks
 
 /// The most coins that one signature moves, without its fee.
 package struct CoinLimit: ContentCondition {
-    package static let name = "max_value"
+    static let name = ConditionName.coinLimit
 
-    /// nil for any amount.
-    package let limit: Quantity?
-    private let scope: RuleScope
+    package let limit: Limit
+    private let kind: RuleKind
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        subject.isTransaction || subject == .sign(.typedData) && scope.isForSafe ? .optional : .useless
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        subject.isTransaction || subject == .sign(.typedData) && rule.kind.isForSafe ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        limit = try node.map { try Quantity(coins: $0, in: scope) } ?? (Self.movesNoCoins(scope) ? .units(.zero) : nil)
-        self.scope = scope
+    init(_ rule: WrittenRule) throws {
+        limit = try rule[Self.name].map { Limit(try Quantity(coins: $0, in: rule.names)) } ?? Self.implied(by: rule)
+        kind = rule.kind
     }
 
-    /// Without `max_value`, a rule for tokens moves no coins. Nor does one for calls or deployments without approvals.
-    private static func movesNoCoins(_ scope: RuleScope) -> Bool {
-        if scope.isForTokens || scope.has(TokenLimit.self) { return true }
-        if scope.isForSafe, !scope.budgets.isEmpty, !scope.hasBudgetForCoins { return true }
-        return scope.approvals == 0 && (scope.method != nil || scope.kinds.contains(.deploy))
+    /// The limit of a rule without the field.
+    private static func implied(by rule: WrittenRule) -> Limit {
+        let kind = rule.kind
+        if rule.has(.tokenLimit) { return .nothing }
+        let countsCoins = kind.budgets.flatMap(\.assets).contains {
+            $0.contract == nil && $0.network == kind.network?.name
+        }
+        if kind.isForSafe, !kind.budgets.isEmpty, !countsCoins { return .nothing }
+        let onlyIfApproved: Limit = kind.approvals > 0 ? .unlimited : .nothing
+        switch kind.transactions {
+        case .tokens, .tokenMethod: return .nothing
+        case .method, .anyCall: return onlyIfApproved
+        case .coins, .coinsAndTokens: return kind.allowed.contains(.deploy) ? onlyIfApproved : .unlimited
+        }
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let limit, let intent = use.intent, [.transaction, .typedData].contains(intent.kind) else { return nil }
-        guard intent.kind == .transaction || scope.judgesEffectsOfTypedData && intent.coins != .zero else { return nil }
-        return limit.objection(toCoins: intent.coins, of: intent, "This pays")
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard limit != .unlimited, let intent = use.intent else { return nil }
+        let isJudged =
+            intent.kind == .transaction
+            || intent.kind == .typedData && kind.typedData.hasLimits && intent.coins != .zero
+        return isJudged ? limit.objection(toCoins: intent.coins, of: intent, "This pays") : nil
     }
 
-    package var statements: [Statement] {
-        scope.allowsTransactions || scope.isForSafe && scope.judgesEffectsOfTypedData
-            ? [("value", scope.coins(upTo: limit))] : []
+    func statements(in names: RuleNames) -> [Statement] {
+        kind.allowsTransactions || kind.typedData.judgesCallOfSafe ? [("value", kind.text(ofCoins: limit))] : []
     }
 }

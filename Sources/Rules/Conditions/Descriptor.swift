@@ -8,32 +8,32 @@ import Networks
 /// The multisig wallet whose coins are spent. Only its descriptor tells change from a payment to a wallet that shares
 /// some of its keys.
 package struct Descriptor: ContentCondition {
-    package static let name = "descriptor"
+    static let name = ConditionName.descriptor
 
     /// nil for the coins of single keys.
     package let wallet: SharedWallet?
-    private let scope: RuleScope
+    private let kind: RuleKind
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        subject == .sign(.transaction) && scope.network?.family.hasDescriptors == true ? .optional : .useless
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        subject == .sign(.transaction) && rule.family?.hasDescriptors == true ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        self.scope = scope
-        guard let node, let network = scope.network else {
+    init(_ rule: WrittenRule) throws {
+        kind = rule.kind
+        guard let node = rule[Self.name], let network = kind.network else {
             wallet = nil
             return
         }
-        wallet = try scope.vocabulary.formats.sharedWallet(in: node, on: network)
+        wallet = try rule.names.vocabulary.formats.sharedWallet(in: node, on: network)
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, intent.kind == .transaction else { return nil }
         guard let spending = intent.sharedSpending else {
             return wallet == nil ? nil : "It is for a multisig wallet, and this spends the coins of single keys"
         }
         guard let wallet else {
-            return scope.permitsUnread
+            return kind.permitsUnread
                 ? nil : "This spends from a multisig wallet, which the rule must name by its descriptor"
         }
         guard let stranger = spending.inputs.first(where: { !wallet.has($0) }) else { return nil }
@@ -58,12 +58,13 @@ package struct Descriptor: ContentCondition {
         return use.with(intent.read(as: actions))
     }
 
-    package func cost(of intent: Intent) -> Int {
+    /// How many keys judging would have to derive.
+    func cost(of intent: Intent) -> Int {
         guard let wallet, let spending = intent.sharedSpending else { return 0 }
         return wallet.keyCount * (spending.inputs.count + spending.change.count)
     }
 
-    package var statements: [Statement] {
+    func statements(in names: RuleNames) -> [Statement] {
         guard let wallet else { return [] }
         return [("multisig", "\(wallet.threshold) of \(wallet.keyCount): \(wallet.text)")]
     }

@@ -7,44 +7,42 @@ import Networks
 
 /// The whole domain of typed data, for contracts whose domain lacks a chain id or their own address.
 package struct Domain: ContentCondition {
-    package static let name = "domain"
+    static let name = ConditionName.domain
 
     /// The five fields of EIP-712, in their order.
     private static let names = ["name", "version", "chainId", "verifyingContract", "salt"]
 
     /// nil if the rule names chain ids and a contract instead.
     package let fields: [NamedValue]?
-    private let scope: RuleScope
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
         subject == .sign(.typedData) ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        self.scope = scope
-        guard let node else {
+    init(_ rule: WrittenRule) throws {
+        guard let node = rule[Self.name] else {
             fields = nil
             return
         }
         let object = try node.object(Self.names)
-        guard !object.names.isEmpty || scope.approvals > 0 else {
+        guard !object.names.isEmpty || rule.kind.approvals > 0 else {
             throw node.refusal(.badRules, "can be empty only with approvals")
         }
         fields = try Self.names.compactMap { name in
-            try object[name].map { NamedValue(name, try Self.value(of: name, $0, in: scope)) }
+            try object[name].map { NamedValue(name, try Self.value(of: name, $0, in: rule.names)) }
         }
     }
 
-    private static func value(of name: String, _ node: JSONNode, in scope: RuleScope) throws -> Value {
+    private static func value(of name: String, _ node: JSONNode, in names: RuleNames) throws -> Value {
         switch name {
         case "chainId": .number(Integer(try node.amount()))
-        case "verifyingContract": .address(try scope.address(node))
+        case "verifyingContract": .address(try names.address(node))
         case "salt": .bytes(try node.hex(count: 32))
         default: .text(try node.utf8())
         }
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let fields, let domain = use.intent?.typedMessage?.domain else { return nil }
         if let other = fields.first(where: { domain[$0.name] != $0.value }) {
             return "The domain's \(other.name) is not the rule's"
@@ -52,7 +50,7 @@ package struct Domain: ContentCondition {
         return domain.count == fields.count ? nil : "The domain has more fields than the rule's"
     }
 
-    package var statements: [Statement] {
-        fields?.map { ("domain", "\($0.name) is \(scope.text($0.value))") } ?? []
+    func statements(in names: RuleNames) -> [Statement] {
+        fields?.map { ("domain", "\($0.name) is \(names.text($0.value))") } ?? []
     }
 }

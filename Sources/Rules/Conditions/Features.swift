@@ -2,33 +2,41 @@
 // Copyright (c) the renclave authors
 
 import Contract
-package import Intent
+import Intent
 package import Networks
 
 /// What a transaction may have beyond payments and calls.
 package struct Features: ContentCondition {
-    package static let name = "also"
+    static let name = ConditionName.features
 
+    /// What the rule names, or has by `unread`.
     package let permitted: Set<Feature>
-    private let scope: RuleScope
+    /// What the rule permits without a word in `also`, because its approvers see it.
+    package let withoutWord: Set<Feature>
+    /// Otherwise, trust lines must be for one of `assets`.
+    package let trustsAnyToken: Bool
+    private let assets: Names
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        let hasFeatures = scope.network?.family.features.isEmpty == false
-        return subject == .sign(.transaction) && hasFeatures && !scope.permitsUnread ? .optional : .useless
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        let hasFeatures = rule.family?.features.isEmpty == false
+        return subject == .sign(.transaction) && hasFeatures && !rule.kind.permitsUnread ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        let all = scope.network?.family.features ?? []
-        permitted = try node?.set { try $0.one(of: all, \.rawValue) } ?? (scope.permitsUnread ? Set(all) : [])
-        self.scope = scope
+    init(_ rule: WrittenRule) throws {
+        let all = rule.family?.features ?? []
+        let named = try rule[Self.name]?.set { try $0.one(of: all, \.rawValue) }
+        permitted = named ?? (rule.kind.permitsUnread ? Set(all) : [])
+        withoutWord = rule.kind.approvals > 0 && all.contains(.largeAccessLists) ? [.largeAccessLists] : []
+        trustsAnyToken = rule.kind.approvals > 0
+        assets = rule.names.vocabulary.names
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, !intent.features.isEmpty else { return nil }
-        let unnamed = intent.features.subtracting(permitted).subtracting(scope.featuresWithoutWord)
+        let unnamed = intent.features.subtracting(permitted).subtracting(withoutWord)
         guard unnamed.isEmpty else { return "It does not permit \(unnamed.map(\.rawValue).listed)" }
         // On XRP, the issuer of a false token could swap it for the true one of the same name.
-        guard scope.approvals == 0, let stranger = intent.trusted.first(where: { !isListed($0, in: intent) }) else {
+        guard !trustsAnyToken, let stranger = intent.trusted.first(where: { !isListed($0, in: intent) }) else {
             return nil
         }
         let token = stranger.contract?.description ?? "this token"
@@ -36,11 +44,11 @@ package struct Features: ContentCondition {
     }
 
     private func isListed(_ token: Asset, in intent: Intent) -> Bool {
-        scope.vocabulary.names.assets(on: intent.network).contains { $0.matches(token, chainID: intent.chainID) }
+        assets.assets(on: intent.network).contains { $0.matches(token, chainID: intent.chainID) }
     }
 
-    package var statements: [Statement] {
-        let words = permitted.subtracting(scope.featuresWithoutWord).map { feature in
+    func statements(in names: RuleNames) -> [Statement] {
+        let words = permitted.subtracting(withoutWord).map { feature in
             switch feature {
             case .staking: "staking (ANY amount)"
             case .trades: "trades (ANYONE can get what is paid)"
@@ -50,9 +58,4 @@ package struct Features: ContentCondition {
         }
         return words.isEmpty ? [] : [("also", words.listed)]
     }
-}
-
-extension RuleScope {
-    /// What the rule permits without a word in `also`, because its approvers see it.
-    package var featuresWithoutWord: Set<Feature> { approvals > 0 ? [.largeAccessLists] : [] }
 }

@@ -2,30 +2,31 @@
 // Copyright (c) the renclave authors
 
 import Contract
-package import Intent
+import Intent
 import Networks
 
 /// The most that one transaction may cost.
 package struct FeeLimit: ContentCondition {
-    package static let name = "max_fee"
+    static let name = ConditionName.feeLimit
 
-    /// nil for any amount.
-    package let limit: Quantity?
-    private let scope: RuleScope
+    package let limit: Limit
+    private let kind: RuleKind
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
         subject.isTransaction ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        limit = try node.map { try Quantity(coins: $0, in: scope) }
-        self.scope = scope
+    init(_ rule: WrittenRule) throws {
+        limit = try rule[Self.name].map { Limit(try Quantity(coins: $0, in: rule.names)) } ?? .unlimited
+        kind = rule.kind
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let limit, let intent = use.intent, let fee = intent.fee else { return nil }
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let intent = use.intent, let fee = intent.fee else { return nil }
         return limit.objection(toCoins: fee.amount, of: intent, "The fee can be")
     }
 
-    package var statements: [Statement] { scope.allowsTransactions ? [("fee", scope.coins(upTo: limit))] : [] }
+    func statements(in names: RuleNames) -> [Statement] {
+        kind.allowsTransactions ? [("fee", kind.text(ofCoins: limit))] : []
+    }
 }

@@ -2,38 +2,47 @@
 // Copyright (c) the renclave authors
 
 import Contract
-package import Intent
+import Intent
 import Networks
 
 /// Data that moves nothing. An instruction with a memo always passes, and so does a memo that a named address demands.
 package struct Memos: ContentCondition {
-    package static let name = "memo"
+    static let name = ConditionName.memos
 
     package let arePermitted: Bool
-    private let scope: RuleScope
+    private let kind: RuleKind
+    private let namesReceivers: Bool
     /// The addresses in `to` that have a memo.
     private let demanding: Set<Payee>
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        if subject == .sign(.typedData) { return scope.isForSafe ? .optional : .useless }
-        guard subject == .sign(.transaction), !scope.permitsUnread else { return .useless }
-        switch scope.network?.family.memos {
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        if subject == .sign(.typedData) { return rule.kind.isForSafe ? .optional : .useless }
+        guard subject == .sign(.transaction), !rule.kind.permitsUnread else { return .useless }
+        switch rule.family?.memos {
         case .nowhere, nil: return .useless
-        case .inCallData: return scope.method == nil ? .useless : .optional
+        case .inCallData: return rule.kind.transactions.isCall ? .optional : .useless
         case .inInstruction, .inOutput, .inField: return .optional
         }
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        arePermitted = try node?.truth() ?? scope.permitsUnread
-        if let node, !arePermitted, scope.network?.family.memos == .inInstruction {
+    /// Reads the field.
+    static func arePermitted(in rule: WrittenRule) throws -> Bool {
+        guard let node = rule[name] else { return rule.kind.permitsUnread }
+        if try node.truth() { return true }
+        guard rule.family?.memos != .inInstruction else {
             throw node.refusal(.badRules, "cannot be false, because memos always pass on this chain")
         }
-        demanding = try scope.payees()?.filter { $0.memo != nil } ?? []
-        self.scope = scope
+        return false
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    init(arePermitted: Bool, _ kind: RuleKind, receivers: Receivers) {
+        self.arePermitted = arePermitted
+        self.kind = kind
+        namesReceivers = receivers.payees != nil
+        demanding = receivers.payees?.filter { $0.memo != nil } ?? []
+    }
+
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard !arePermitted, let intent = use.intent else { return nil }
         guard let memo = intent.memos.first(where: { !passes($0, in: intent) }) else { return nil }
         let what =
@@ -50,9 +59,9 @@ package struct Memos: ContentCondition {
         if isDemanded(memo, in: intent) { return true }
         switch memo.carrier {
         case .instruction: return true
-        case .output, .tag: return !scope.has(Receivers.self)
+        case .output, .tag: return !namesReceivers
         case .note, .attachment: return false
-        case .callData: return scope.method == .any || intent.kind == .typedData && !scope.judgesEffectsOfTypedData
+        case .callData: return kind.transactions == .anyCall || intent.kind == .typedData && !kind.typedData.hasLimits
         }
     }
 
@@ -64,5 +73,5 @@ package struct Memos: ContentCondition {
             && receivers.allSatisfy { demanding.contains(Payee($0, memo: memo.bytes)) }
     }
 
-    package var statements: [Statement] { arePermitted ? [("memo", "any")] : [] }
+    func statements(in names: RuleNames) -> [Statement] { arePermitted ? [("memo", "any")] : [] }
 }

@@ -3,37 +3,33 @@
 
 import ABI
 import Contract
-package import Intent
+import Intent
 import Networks
 import TextFormats
 
 /// The method that a transaction or a Safe calls. A rule without one permits no call, and a rule with one nothing else.
 ///
 /// The exception is a Safe, whose `max_amount` names a token: it may call the three methods of ERC-20.
-package struct Method: ContentCondition {
-    package static let name = "method"
+struct Method: ContentCondition {
+    static let name = ConditionName.method
 
-    private let scope: RuleScope
+    let kind: RuleKind
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        if subject == .sign(.typedData) { return scope.isForSafe ? .optional : .useless }
-        return subject == .sign(.transaction) && scope.tokens == .byMethod && !scope.permitsUnread
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        if subject == .sign(.typedData) { return rule.kind.isForSafe ? .optional : .useless }
+        return subject == .sign(.transaction) && rule.family?.tokens == .byMethod && !rule.kind.permitsUnread
             ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) {
-        self.scope = scope
-    }
-
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, judges(intent) else { return nil }
         let calls = intent.calls
-        switch scope.method {
-        case .any: return nil
-        case nil:
+        switch kind.transactions {
+        case .anyCall: return nil
+        case .coins, .tokens, .coinsAndTokens:
             guard let call = calls.first(where: { intent.kind == .transaction || !$0.isOfToken }) else { return nil }
             return "It permits no call, and this calls \(call.words)"
-        case .one(let signature):
+        case .tokenMethod(let signature), .method(let signature):
             guard !calls.isEmpty else { return "It is for calls of \(signature.canonical), and this has no call data" }
             guard let call = calls.first(where: { $0.method != signature.canonical }) else { return nil }
             guard call.data.starts(with: signature.selector) else {
@@ -46,12 +42,12 @@ package struct Method: ContentCondition {
     private func judges(_ intent: Intent) -> Bool {
         guard !intent.deploys, intent.delegations.isEmpty else { return false }
         return intent.kind == .transaction
-            || intent.kind == .typedData && scope.isForSafe && scope.judgesEffectsOfTypedData
+            || intent.kind == .typedData && kind.typedData.judgesCallOfSafe
     }
 
-    package var statements: [Statement] {
-        guard let method = scope.method else { return [] }
-        return [("method", method.signature?.named ?? "ANY call data, which the enclave does not read")]
+    func statements(in names: RuleNames) -> [Statement] {
+        guard kind.transactions.isCall else { return [] }
+        return [("method", kind.transactions.signature?.named ?? "ANY call data, which the enclave does not read")]
     }
 }
 

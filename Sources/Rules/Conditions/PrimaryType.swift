@@ -2,31 +2,33 @@
 // Copyright (c) the renclave authors
 
 import Contract
-package import Intent
+import Intent
 import Networks
 
 /// The name of the type of typed data.
-package struct PrimaryType: ContentCondition {
-    package static let name = "primary_type"
+struct PrimaryType: ContentCondition {
+    static let name = ConditionName.primaryType
 
-    private let scope: RuleScope
+    private let type: String?
+    /// Whether the rule judges what the message says or does.
+    private let isBound: Bool
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
         subject == .sign(.typedData) ? .required : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) {
-        self.scope = scope
+    init(_ rule: WrittenRule) {
+        type = rule.kind.primaryType
+        isBound = rule.kind.typedData.hasLimits || rule.has(.arguments)
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let message = use.intent?.typedMessage, message.primaryType != scope.primaryType else { return nil }
-        return "It is for the type \(ForeignText.quoted(scope.primaryType ?? ""))"
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let message = use.intent?.typedMessage, message.primaryType != type else { return nil }
+        return "It is for the type \(ForeignText.quoted(type ?? ""))"
     }
 
-    package var statements: [Statement] {
-        guard let type = scope.primaryType else { return [] }
-        let isBound = scope.judgesEffectsOfTypedData || scope.has(Arguments.self)
+    func statements(in names: RuleNames) -> [Statement] {
+        guard let type else { return [] }
         return [("typed data", ForeignText.quoted(type) + (isBound ? "" : ", with ANY content"))]
     }
 }

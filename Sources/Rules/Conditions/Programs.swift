@@ -7,32 +7,32 @@ import Networks
 
 /// The programs whose instructions may pass unread.
 package struct Programs: ContentCondition {
-    package static let name = "programs"
+    static let name = ConditionName.programs
 
     /// nil for all.
     package let permitted: Set<Address>?
-    private let scope: RuleScope
+    private let kind: RuleKind
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        subject == .sign(.transaction) && scope.network?.family.corePrograms != nil && !scope.permitsUnread
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        subject == .sign(.transaction) && rule.family?.corePrograms != nil && !rule.kind.permitsUnread
             ? .optional : .useless
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        let core = scope.network?.family.corePrograms ?? []
-        let listed = try node?.set { entry -> Address? in
-            let program = try entry.string() == "*" ? nil : try scope.address(entry)
-            guard scope.approvals > 0 || program.map({ !core.contains($0.description) }) == true else {
+    init(_ rule: WrittenRule) throws {
+        let core = rule.family?.corePrograms ?? []
+        let listed = try rule[Self.name]?.set { entry -> Address? in
+            let program = try entry.string() == "*" ? nil : try rule.names.address(entry)
+            guard rule.kind.approvals > 0 || program.map({ !core.contains($0.description) }) == true else {
                 throw entry.refusal(.badRules, "can move all that the wallet owns, so the rule needs \"approvals\"")
             }
             return program
         }
         permitted = listed?.contains(nil) == true ? nil : Set((listed ?? []).compactMap(\.self))
-        self.scope = scope
+        kind = rule.kind
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let permitted, !scope.permitsUnread, let intent = use.intent else { return nil }
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let permitted, !kind.permitsUnread, let intent = use.intent else { return nil }
         for unread in intent.unread {
             guard case .instruction(let instruction) = unread.reach, !permitted.contains(instruction.program) else {
                 continue
@@ -49,10 +49,10 @@ package struct Programs: ContentCondition {
         return permitted.contains(instruction.program)
     }
 
-    package var statements: [Statement] {
+    func statements(in names: RuleNames) -> [Statement] {
         guard permitted?.isEmpty != true else { return [] }
         return [
-            ("programs", "\(permitted?.map(scope.text).listed ?? "ANY"); UNREAD, so no limit holds for what they do")
+            ("programs", "\(permitted?.map(names.text).listed ?? "ANY"); UNREAD, so no limit holds for what they do")
         ]
     }
 }

@@ -24,47 +24,62 @@ package struct Payee: Hashable, Sendable, CustomStringConvertible {
 /// Who may be paid, be allowed to take money, or get a stake or an account. The owner of a token account stands
 /// for that account.
 package struct Receivers: ContentCondition {
-    package static let name = "to"
+    static let name = ConditionName.receivers
+
+    /// Whom the list must name.
+    package enum Role: Sendable {
+        case payees
+        /// Also a contract that a Safe calls with coins. Unless `max_amount` names the token, anyone's contract can
+        /// pose as one, and keep those coins.
+        case payeesAndPaidContracts
+        /// The contracts that a Safe calls, whomever those pay.
+        case calledContracts
+    }
 
     /// nil for anyone.
     package let payees: Set<Payee>?
+    package let role: Role
     private let addresses: Set<Address>
-    private let scope: RuleScope
+    private let kind: RuleKind
     private let derived = DerivedAccounts()
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
         switch subject {
-        case .sign(.typedData): scope.toNamesContracts && scope.approvals == 0 ? .required : .optional
-        case .sign(.transaction), .sign(.authorization): scope.method?.isOfToken == false ? .useless : .optional
+        case .sign(.typedData): rule.kind.typedData == .safeCalls && rule.kind.approvals == 0 ? .required : .optional
+        case .sign(.transaction), .sign(.authorization): rule.namesOtherMethod ? .useless : .optional
         case .sign(.message), .sign(.digest), .deploy, .delegate, .unread, .export: .useless
         }
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        payees = try scope.payees()
+    init(_ rule: WrittenRule, maxAmount: Quantity?) throws {
+        payees = try rule[Self.name]?.set(rule.names.payee)
         addresses = Set(payees?.map(\.address) ?? [])
-        self.scope = scope
-        let tokens = try scope.tokenLimit()?.entries.compactMap(\.asset.contract) ?? []
-        if let node, scope.isForSafe, !scope.toNamesContracts, !addresses.isDisjoint(with: tokens) {
+        kind = rule.kind
+        switch kind.typedData {
+        case .safeCalls: role = .calledContracts
+        case .safePayments: role = maxAmount == nil ? .payeesAndPaidContracts : .payees
+        case .notAllowed, .anyContent, .withoutLimits, .ofToken, .namingTokens: role = .payees
+        }
+        let tokens = maxAmount?.entries.compactMap(\.asset.contract) ?? []
+        if let node = rule[Self.name], kind.typedData == .safePayments, !addresses.isDisjoint(with: tokens) {
             throw node.refusal(
                 .badRules, "names the token, but lists who gets it",
                 hint: "the symbol in \"max_amount\" names the token")
         }
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard payees != nil, let intent = use.intent else { return nil }
         guard !intent.deploys || intent.coins == .zero else { return "A new contract can pass its coins on to anyone" }
         let memos = intent.customerMarks
         for delegation in intent.delegations where delegation.target.map({ names($0, memos) }) != true {
             return "This \(delegation.words), which the rule does not name"
         }
-        if scope.toNamesContracts, !intent.calls.isEmpty {
+        if role == .calledContracts, !intent.calls.isEmpty {
             guard let call = intent.calls.first(where: { !names($0.contract, memos) }) else { return nil }
             return "The Safe calls \(call.contract), which the rule does not name"
         }
-        // Unless `max_amount` names the token, anyone's contract can pose as one, and keep the coins that it gets.
-        if scope.isForSafe, !scope.has(TokenLimit.self),
+        if role == .payeesAndPaidContracts,
             let call = intent.calls.first(where: { $0.value != .zero && !names($0.contract, memos) })
         {
             return "\(Money(call.value, .coin)) goes to \(call.contract), which the rule does not name"
@@ -74,7 +89,7 @@ package struct Receivers: ContentCondition {
             guard !names(owner, memos) else { continue }
             let flaw =
                 addresses.contains(owner) ? "without the memo that the rule demands" : "which the rule does not name"
-            let advice = addresses.contains(owner) ? "" : scope.advice(for: transfer)
+            let advice = addresses.contains(owner) ? "" : intent.advice(for: transfer)
             let place = transfer.place.map { " in \($0)" } ?? ""
             return "\(transfer.money)\(place) goes to \(transfer.receiver.address), \(flaw)\(advice)"
         }
@@ -95,15 +110,16 @@ package struct Receivers: ContentCondition {
         return derived.owners(accounts, among: addresses)[receiver.address.bytes] ?? receiver.address
     }
 
-    package func cost(of intent: Intent) -> Int {
+    /// How many accounts judging would have to derive.
+    func cost(of intent: Intent) -> Int {
         let names = Set(intent.transfers.compactMap(\.receiver.accounts?.name))
         return addresses.count * names.count { !derived.has($0) }
     }
 
-    package var statements: [Statement] {
-        let label = scope.toNamesContracts ? "may call" : "to"
-        if let payees { return [(label, payees.map(scope.text).listed)] }
-        let pays = scope.subjects.contains(.sign(.transaction)) && scope.method?.isOfToken != false
-        return pays || scope.allowsTypedData && scope.judgesEffectsOfTypedData ? [(label, "ANYONE")] : []
+    func statements(in names: RuleNames) -> [Statement] {
+        let label = role == .calledContracts ? "may call" : "to"
+        if let payees { return [(label, payees.map(names.text).listed)] }
+        let pays = kind.subjects.contains(.sign(.transaction)) && kind.transactions.isPayment
+        return pays || kind.typedData.hasLimits ? [(label, "ANYONE")] : []
     }
 }

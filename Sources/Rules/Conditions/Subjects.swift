@@ -2,15 +2,15 @@
 // Copyright (c) the renclave authors
 
 import Contract
-package import Intent
+import Intent
 import Networks
 import TextFormats
 
-// The four conditions that say whom and what a rule is for. Every other condition is read in their scope.
+// The four conditions that say whom and what a rule is for.
 
 /// The programs that may use the rule.
 package struct Callers: Condition {
-    package static let name = "callers"
+    static let name = ConditionName.callers
     package let names: Set<String>
 
     init(_ node: JSONNode, among known: Set<String>) throws {
@@ -21,16 +21,16 @@ package struct Callers: Condition {
         }
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         names.contains(caller) ? nil : "It is for other callers"
     }
 
-    package var statements: [Statement] { [("callers", names.listed)] }
+    func statements(in _: RuleNames) -> [Statement] { [("callers", names.listed)] }
 }
 
 /// The wallets: derived ones by their type, all others by their ids. A rule that names none matches nothing.
 package struct NamedWallets: Condition {
-    package static let name = "seed_types or wallets"
+    static let name = ConditionName.wallets
     /// In UTF-8: texts that Swift finds equal can give different wallets.
     package let seedTypes: Set<[UInt8]>
     package let identifiers: Set<[UInt8]>
@@ -49,7 +49,7 @@ package struct NamedWallets: Condition {
         return try node.hex(count: 32)
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         names(use) ? nil : "It is for other wallets"
     }
 
@@ -59,7 +59,7 @@ package struct NamedWallets: Condition {
         return identifiers.contains(identifier)
     }
 
-    package var statements: [Statement] {
+    func statements(in names: RuleNames) -> [Statement] {
         let derived = seedTypes.map {
             "every wallet of type \(ForeignText.quoted(String(decoding: $0, as: UTF8.self)))"
         }
@@ -69,39 +69,32 @@ package struct NamedWallets: Condition {
 }
 
 /// The kinds of operation. Without the field, only transactions.
-package struct Allowed: Condition {
-    package static let name = "allows"
+struct Allowed: Condition {
+    static let name = ConditionName.allows
 
-    private let kinds: Set<OperationKind>
-    /// What the rule permits only if it hands over an account.
-    private let subjectOfDelegate: OperationKind?
+    let kind: RuleKind
 
     static func kinds(_ node: JSONNode?) throws -> Set<OperationKind> {
         try node?.set { try $0.one(of: OperationKind.allowable, \.word) } ?? [.sign(.transaction)]
     }
 
-    init(in scope: RuleScope) {
-        kinds = scope.kinds
-        subjectOfDelegate = scope.kinds.contains(.delegate) ? scope.subjectOfDelegate : nil
-    }
-
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         let subject = OperationKind(subjectOf: use)
-        if kinds.contains(subject) { return nil }
+        if kind.allowed.contains(subject) { return nil }
         let delegations = use.intent?.delegations ?? []
-        if subject == subjectOfDelegate, delegations.contains(where: { !$0.isSideEffect }) { return nil }
+        if subject == kind.handOver, delegations.contains(where: { !$0.isSideEffect }) { return nil }
         return "It does not allow \(subject.word)"
     }
 
-    package var statements: [Statement] {
-        let words = kinds.map { kind in
-            switch kind {
+    func statements(in names: RuleNames) -> [Statement] {
+        let words = kind.allowed.map { allowed in
+            switch allowed {
             case .sign(.digest): "digest (ANY payment)"
             case .export: "export of the PHRASE (the same for every passphrase)"
             case .delegate, .sign(.authorization): "delegate (HANDS OVER the account)"
             case .unread: "unread (ANY transaction; no limit holds for what the enclave cannot read)"
             case .deploy: "deploy (ANY code)"
-            case .sign(.transaction), .sign(.message), .sign(.typedData): kind.word
+            case .sign(.transaction), .sign(.message), .sign(.typedData): allowed.word
             }
         }
         return [("allows", words.listed)]
@@ -109,24 +102,24 @@ package struct Allowed: Condition {
 }
 
 /// The network of a signature. An export has none.
-package struct OnNetwork: Condition {
-    package static let name = "chain"
+struct OnNetwork: Condition {
+    static let name = ConditionName.chain
 
     let network: Network?
 
     /// Refuses a rule for signatures without a network that makes them.
-    static func require(_ subject: OperationKind, in object: JSONBody, _ scope: RuleScope) throws {
-        let node = try object.required(name)
-        if case .sign(let kind) = subject, scope.network?.signs.contains(kind) == true { return }
-        if subject == .deploy, scope.network?.family.readsDeployments == true { return }
+    static func require(_ subject: OperationKind, in rule: WrittenRule) throws {
+        let node = try rule.object.required(name.rawValue)
+        if case .sign(let kind) = subject, rule.kind.network?.signs.contains(kind) == true { return }
+        if subject == .deploy, rule.family?.readsDeployments == true { return }
         throw node.refusal(
             .badRules, "names a chain that cannot sign a \(subject.word)", hint: "say in \"allows\" what may be signed")
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let intent = use.intent, intent.network != network else { return nil }
         return "It is for another chain"
     }
 
-    package var statements: [Statement] { network.map { [("chain", $0.shown)] } ?? [] }
+    func statements(in names: RuleNames) -> [Statement] { network.map { [("chain", $0.shown)] } ?? [] }
 }

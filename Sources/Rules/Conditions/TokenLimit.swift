@@ -2,61 +2,64 @@
 // Copyright (c) the renclave authors
 
 import Contract
-package import Intent
+import Intent
 import Networks
 
 /// The most tokens that one signature moves or releases. A symbol also says which token that may be.
 package struct TokenLimit: ContentCondition {
-    package static let name = "max_amount"
+    static let name = ConditionName.tokenLimit
 
-    /// nil for any amount.
-    package let limit: Quantity?
-    private let scope: RuleScope
+    package let limit: Limit
+    private let kind: RuleKind
 
-    static func need(for subject: OperationKind, in scope: RuleScope) -> Need {
-        if subject == .sign(.typedData) { return need(forTypedDataIn: scope) }
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        if subject == .sign(.typedData) { return need(forTypedDataIn: rule) }
         guard subject == .sign(.transaction) else { return .useless }
-        return scope.isForTokens || scope.has(Arguments.self) ? .optional : .useless
+        return rule.kind.transactions.isForTokens || rule.has(.arguments) ? .optional : .useless
     }
 
-    private static func need(forTypedDataIn scope: RuleScope) -> Need {
-        guard scope.isForSafe, let method = scope.method else { return .optional }
-        if scope.has(Arguments.self) { return .optional }
-        guard method.isOfToken else { return .useless }
-        return scope.approvals == 0 && scope.budgets.isEmpty ? .required : .optional
+    private static func need(forTypedDataIn rule: WrittenRule) -> Need {
+        guard rule.kind.isForSafe, let method = rule.method, !rule.has(.arguments) else { return .optional }
+        guard method.isPayment else { return .useless }
+        return rule.kind.approvals == 0 && rule.kind.budgets.isEmpty ? .required : .optional
     }
 
-    init(_ node: JSONNode?, in scope: RuleScope) throws {
-        self.scope = scope
-        guard let node else {
-            // A limit of coins would mean little if the same typed data could move any tokens instead.
-            let limitsOnlyCoins =
-                scope.allowsTypedData && scope.has(CoinLimit.self) && scope.method == nil && scope.budgets.isEmpty
-            limit = limitsOnlyCoins ? .units(.zero) : nil
+    /// - Parameters:
+    ///   - written: the field, which other conditions need too.
+    ///   - contract: the rule's `contract`.
+    init(_ written: Quantity?, in rule: WrittenRule, contract: Address?) throws {
+        kind = rule.kind
+        guard let written, let node = rule[Self.name] else {
+            limit = Self.implied(by: rule)
             return
         }
-        let limit = try Quantity(node, in: scope)
-        try Self.requireMovable(limit, node, scope)
-        self.limit = limit
+        limit = Limit(written)
+        try requireMovable(written, node, contract: contract)
     }
 
-    private static func requireMovable(_ limit: Quantity, _ node: JSONNode, _ scope: RuleScope) throws {
+    /// A limit of coins would mean little if the same typed data could move any tokens instead.
+    private static func implied(by rule: WrittenRule) -> Limit {
+        let limitsOnlyCoins = rule.has(.coinLimit) && !rule.kind.transactions.isCall && rule.kind.budgets.isEmpty
+        return rule.kind.allowsTypedData && limitsOnlyCoins ? .nothing : .unlimited
+    }
+
+    private func requireMovable(_ limit: Quantity, _ node: JSONNode, contract: Address?) throws {
         guard limit.entries.allSatisfy({ $0.asset.contract != nil }) else {
             throw node.refusal(.badRules, "names the chain's coin, but limits tokens", hint: "coins have \"max_value\"")
         }
-        let isContractTheToken = scope.primaryType.map(TypedMessage.typesOfTokens.contains) ?? scope.isForTokens
+        let isContractTheToken = kind.isContractTheToken(of: .sign(kind.allowsTypedData ? .typedData : .transaction))
         guard case .named(let entries) = limit else {
-            guard !scope.allowsTransactions, !isContractTheToken, !scope.toNamesContracts else { return }
+            guard !kind.allowsTransactions, !isContractTheToken, kind.typedData != .safeCalls else { return }
             throw node.refusal(.badRules, "must have a symbol, because this typed data can name any token")
         }
-        guard isContractTheToken, let contract = try scope.contract() else { return }
+        guard isContractTheToken, let contract else { return }
         guard entries.contains(where: { $0.asset.contract == contract }) else {
             throw node.refusal(.badRules, "names another token than \"contract\", so the rule cannot move it")
         }
     }
 
-    package func objection(to use: WalletUse, by caller: String) -> Wording? {
-        guard let limit, let intent = use.intent else { return nil }
+    func objection(to use: WalletUse, by caller: String) -> Wording? {
+        guard let limit = limit.quantity, let intent = use.intent else { return nil }
         let tokens = intent.transfers.filter { $0.money.asset != .coin }
         guard let first = tokens.first else { return nil }
         guard let most = limit.amount(on: intent.chainID) else {
@@ -64,7 +67,7 @@ package struct TokenLimit: ContentCondition {
         }
         if let other = tokens.first(where: { !isFor($0.money.asset, limit, in: intent) }) {
             let place = other.place.map { " in \($0)" } ?? ""
-            return "It does not permit the token of \(other.money)\(place)\(scope.advice(for: other))"
+            return "It does not permit the token of \(other.money)\(place)\(intent.advice(for: other))"
         }
         guard intent.tokens > most else { return nil }
         return "This moves \(Money(intent.tokens, first.money.asset)); the limit is \(Money(most, first.money.asset))"
@@ -76,14 +79,15 @@ package struct TokenLimit: ContentCondition {
             return entries.contains { $0.asset.matches(token, chainID: intent.chainID) }
         }
         guard let message = intent.typedMessage else { return true }
-        return scope.toNamesContracts || token.contract == message.contract
+        return kind.typedData == .safeCalls || token.contract == message.contract
     }
 
-    package var statements: [Statement] {
-        let isForTypedData = scope.allowsTypedData && scope.judgesEffectsOfTypedData && !scope.toNamesContracts
-        let isForTransactions = scope.allowsTransactions && scope.movesTokens && scope.method?.isOfToken != false
-        guard isForTypedData || isForTransactions || scope.has(Self.self) else { return [] }
-        guard let limit else { return [("tokens", scope.withoutLimit)] }
+    func statements(in names: RuleNames) -> [Statement] {
+        guard let limit = limit.quantity else {
+            let byTypedData = kind.typedData.hasLimits && kind.typedData != .safeCalls
+            let byTransactions = kind.allowsTransactions && kind.isContractTheToken(of: .sign(.transaction))
+            return byTypedData || byTransactions ? [("tokens", kind.withoutLimit)] : []
+        }
         return [("tokens", "at most \(limit.text)\(limit.entries.isEmpty ? " of the smallest unit" : "")")]
     }
 }

@@ -188,6 +188,7 @@ def test_other_peoples_texts_stay_text(browser, office, console, gateway):
     assert not browser.texts("img, .details .amount") and len(browser.text(".warning")) < 600
     browser.view("rules")
     assert browser.text("#view", MARKUP) and not browser.texts("img")
+    assert browser.text(".sentence", "payouts may pay up to")
 
 
 def test_a_text_with_a_part_that_would_stay_unseen_cannot_be_approved(browser, office, console, gateway):

@@ -24,7 +24,7 @@ package enum Quantity: Hashable, Sendable {
     case named([Entry])
 
     /// Reads `"250000000"` or `"250.5 USDC"`.
-    init(_ node: JSONNode, in scope: RuleScope) throws {
+    init(_ node: JSONNode, in names: RuleNames) throws {
         let text = node.kind == .string ? try node.string() : "?"
         guard let space = text.firstIndex(of: " ") else {
             guard text.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }) else {
@@ -35,7 +35,7 @@ package enum Quantity: Hashable, Sendable {
             self = .units(try node.amount())
             return
         }
-        let assets = try scope.requireAssets(named: String(text[space...].dropFirst()), in: node)
+        let assets = try names.requireAssets(named: String(text[space...].dropFirst()), in: node)
         self = .named(
             try assets.map { asset in
                 Entry(try node.amount(text[..<space], of: asset.symbol, decimals: asset.decimals), of: asset)
@@ -43,8 +43,8 @@ package enum Quantity: Hashable, Sendable {
     }
 
     /// Reads a limit of coins.
-    init(coins node: JSONNode, in scope: RuleScope) throws {
-        try self.init(node, in: scope)
+    init(coins node: JSONNode, in names: RuleNames) throws {
+        try self.init(node, in: names)
         guard entries.allSatisfy({ $0.asset.contract == nil }) else {
             throw node.refusal(
                 .badRules, "names a token, but limits the chain's coin", hint: "tokens have \"max_amount\"")
@@ -70,14 +70,6 @@ package enum Quantity: Hashable, Sendable {
         guard let entry = entries.first else { return "\(amount(on: nil) ?? .zero)" }
         return "\(entry.amount.text(decimals: entry.asset.decimals)) \(entry.asset.symbol)"
     }
-
-    /// Why an amount of coins is above this limit.
-    ///
-    /// - Parameter verb: such as "It pays".
-    func objection(toCoins coins: Amount, of intent: Intent, _ verb: String) -> Wording? {
-        guard let most = amount(on: intent.chainID) else { return "Its limit of \(text) is for other chains" }
-        return coins <= most ? nil : "\(verb) \(Money(coins, .coin)); the limit is \(Money(most, .coin))"
-    }
 }
 
 extension JSONNode {
@@ -96,18 +88,5 @@ extension JSONNode {
                 .badRules, "must be a number with at most \(decimals) digits after its point, as \(symbol) has")
         }
         return amount
-    }
-}
-
-extension RuleScope {
-    /// What members see in place of a limit.
-    var withoutLimit: String { budgets.isEmpty ? "ANY amount" : "as much as its budgets have left" }
-
-    /// A limit of coins, for members.
-    func coins(upTo limit: Quantity?) -> String {
-        guard let limit, let coin = network?.coin else { return withoutLimit }
-        guard case .units(let amount) = limit else { return "at most \(limit.text)" }
-        let text = "at most \(amount.text(decimals: coin.decimals)) \(coin.symbol)"
-        return hasManyCoins ? "\(text), or the chain's coin" : text
     }
 }

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Networks
+
+/// The conditions that every rule has, by what a refusal calls them. That is usually their field.
+///
+/// The analysis compares two rules in a `switch` over these, so a new one does not compile without its comparison.
+package enum ConditionName: String, CaseIterable, Sendable {
+    case callers, allows, chain, recipients, domain, contract, descriptor, method, programs, arguments, budgets
+    case wallets = "seed_types or wallets"
+    case chainIDs = "chain_ids"
+    case primaryType = "primary_type"
+    case features = "also"
+    case memos = "memo"
+    case receivers = "to"
+    case coinLimit = "max_value"
+    case tokenLimit = "max_amount"
+    case feeLimit = "max_fee"
+    case delegations = "delegate"
+    case understood = "its limits"
+    case canWait = "approvals"
+}
+
+/// One thing that must hold for a rule to match. Each one reads its field, judges, and describes itself.
+///
+/// It is resolved when the rule is read, and then knows nothing of fields.
+protocol Condition: Sendable {
+    static var name: ConditionName { get }
+
+    /// Why it does not hold, as a sentence without a full stop; nil if it holds.
+    func objection(to use: WalletUse, by caller: String) -> Wording?
+
+    /// What members see of it.
+    func statements(in names: RuleNames) -> [Statement]
+}
+
+/// A condition whose field fits only some rules.
+protocol ContentCondition: Condition {
+    /// Whether a rule with this subject may, or must, have the field.
+    static func need(for subject: OperationKind, in rule: WrittenRule) -> Need
+}
+
+/// Whether a field belongs in a rule. One that would silently hold is refused.
+enum Need {
+    case required, optional, useless
+}
+
+// MARK: What several conditions show alike
+
+extension Intent {
+    /// Ends an objection to a transfer that does not name its token; empty for all others.
+    func advice(for transfer: Transfer) -> String {
+        guard case .token(contract: nil, _) = transfer.money.asset, let better = network.family.transferThatNamesToken
+        else { return "" }
+        return ". Use \(better): only that tells the token, and with it the owner of the account"
+    }
+}
+
+extension Sequence<String> {
+    /// Sorted, with commas.
+    var listed: String { sorted().joined(separator: ", ") }
+}

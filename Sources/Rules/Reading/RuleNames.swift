@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Networks
+import TextFormats
+
+/// The symbols and names of a document, as they hold on the chains of one rule.
+struct RuleNames: Sendable {
+    let vocabulary: Vocabulary
+    /// nil for a rule that allows only exports.
+    let network: Network?
+    /// nil for any.
+    let chainIDs: Set<ChainID>?
+
+    /// No address is shorter, so a shorter text was meant as a name.
+    private static let shortestAddress = 26
+
+    /// An address, the name of one, or the symbol of a token.
+    func payee(_ node: JSONNode) throws -> Payee { try payee(node, read: vocabulary.formats.address(in:on:)) }
+
+    private func payee(_ node: JSONNode, read: (JSONNode, Network) throws -> Address) throws -> Payee {
+        guard let network else { throw NetworkName.missing }
+        let text = try node.string()
+        if let known = vocabulary.names.addresses.first(where: { $0.name == text && $0.network == network.name }) {
+            return Payee(known.address, memo: known.memo)
+        }
+        let contracts = Set(assets(named: text).compactMap(\.contract))
+        if let contract = contracts.first, contracts.count == 1 { return Payee(contract, memo: nil) }
+        do {
+            return Payee(try read(node, network), memo: nil)
+        } catch  where text.utf8.count < Self.shortestAddress && !text.hasPrefix("0x") {
+            throw node.refusal(
+                .badRules, "is neither an address nor a name that \"addresses\" has for \(network.name)",
+                hint: contracts.isEmpty ? nil : "this symbol has a different contract on each chain; write the address")
+        }
+    }
+
+    /// The same where no memo can be demanded.
+    func address(_ node: JSONNode) throws -> Address { try withoutMemo(payee(node), node) }
+
+    /// A contract or a token, its name, or its symbol.
+    func contract(_ node: JSONNode) throws -> Address {
+        try withoutMemo(payee(node, read: vocabulary.formats.token(in:on:)), node)
+    }
+
+    private func withoutMemo(_ payee: Payee, _ node: JSONNode) throws -> Address {
+        guard payee.memo == nil else {
+            throw node.refusal(.badRules, "names an address with a memo, which only \"to\" can demand")
+        }
+        return payee.address
+    }
+
+    /// The assets with a symbol on the rule's chains.
+    func assets(named symbol: String) -> [Names.KnownAsset] {
+        guard let network else { return [] }
+        return vocabulary.names.assets(on: network).filter { asset in
+            let isOnChain = asset.chainID.flatMap { chainIDs?.contains($0) } ?? true
+            return isOnChain && asset.isCalled(symbol)
+        }
+    }
+
+    /// The same, or a refusal of the field that names the symbol.
+    func requireAssets(named symbol: String, in node: JSONNode) throws -> [Names.KnownAsset] {
+        let assets = assets(named: symbol)
+        guard assets.isEmpty else { return assets }
+        throw node.refusal(
+            .badRules,
+            "has the symbol \(ForeignText.quoted(String(symbol.prefix(16)))), which no asset has on this rule's chains",
+            hint: network?.family.hasManyCoins == true
+                ? #"add it to "assets", such as {"symbol":"ETH","chain":"ethereum","chain_id":1}"#
+                : #"add it to "assets", with "chain", "contract" and "decimals""#)
+    }
+
+    /// An address for members, with its name or its symbol.
+    func text(_ payee: Payee) -> String { "\(payee)" + (label(of: payee).map { " (\($0))" } ?? "") }
+
+    func text(_ address: Address) -> String { text(Payee(address, memo: nil)) }
+
+    /// Its name or its symbol alone, if it has one.
+    func shortText(_ payee: Payee) -> String { label(of: payee) ?? "\(payee)" }
+
+    func shortText(_ address: Address) -> String { shortText(Payee(address, memo: nil)) }
+
+    private func label(of payee: Payee) -> String? {
+        let names = vocabulary.names
+        let name = names.addresses.first { Payee($0.address, memo: $0.memo) == payee && $0.network == network?.name }
+        if let name { return "\"\(name.name)\"" }
+        return names.assets.first { $0.contract == payee.address && assets(named: $0.symbol).contains($0) }?.symbol
+    }
+
+    /// A value that a rule names, for members.
+    func text(_ value: Value) -> String {
+        switch value {
+        case .number(let number): number.description
+        case .truth(let truth): "\(truth)"
+        case .address(let address): text(address)
+        case .bytes(let bytes): "0x" + Hex.encode(bytes)
+        case .text(let text): ForeignText.quoted(String(decoding: text, as: UTF8.self))
+        case .list, .tuple: "…"
+        }
+    }
+}

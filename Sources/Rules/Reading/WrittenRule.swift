@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ABI
+import Contract
+import Intent
+import Networks
+import Protocol
+
+/// The `method` of a rule, as it is written.
+enum NamedMethod: Equatable {
+    /// Any call data, and none.
+    case any
+    case one(MethodSignature)
+
+    init(_ node: JSONNode) throws {
+        let text = try node.string()
+        do {
+            self = text == "*" ? .any : .one(try MethodSignature(text))
+        } catch {
+            throw node.refusal(
+                .badRules, error.words, hint: "write a signature such as transfer(address to,uint256 amount), or \"*\"")
+        }
+    }
+
+    /// What a rule with this method is for.
+    var kind: TransactionKind {
+        switch self {
+        case .any: .anyCall
+        case .one(let signature):
+            TokenMethod(rawValue: signature.canonical) == nil ? .method(signature) : .tokenMethod(signature)
+        }
+    }
+}
+
+/// A rule while it is read. Only here does it matter which fields a rule has: its ``RuleKind`` and its conditions say
+/// what they mean.
+struct WrittenRule {
+    let object: JSONBody
+    let names: RuleNames
+    /// What the field `method` is for, also on a chain where it does not apply; nil without it.
+    let method: TransactionKind?
+    let kind: RuleKind
+
+    init(_ object: JSONBody, vocabulary: Vocabulary) throws {
+        let allowed = try Allowed.kinds(object[.allows])
+        let approvals = try object["approvals"]?.number(in: 1...Limits.members) ?? 0
+        let network = try object[.chain].map(NetworkName().read)
+        let chainIDs = try object[.chainIDs]?.set { try ChainID($0, on: network) }
+        let permitsAnyCall = allowed.contains(.unread) && network?.family.tokens == .byMethod
+        let method = try object[.method].map(NamedMethod.init)?.kind ?? (permitsAnyCall ? .anyCall : nil)
+        let primaryType = try object[.primaryType]?.string()
+        let budgets = try object[.budgets].map(vocabulary.budgets(namedBy:)) ?? []
+        self.object = object
+        self.method = method
+        names = RuleNames(vocabulary: vocabulary, network: network, chainIDs: chainIDs)
+        kind = RuleKind(
+            allowed: allowed, network: network, transactions: Self.transactions(object, on: network, calling: method),
+            typedData: Self.typedData(object, named: primaryType, allowed: allowed, calling: method),
+            primaryType: primaryType, approvals: approvals, budgets: budgets)
+    }
+
+    private static func transactions(
+        _ object: JSONBody, on network: Network?, calling method: TransactionKind?
+    ) -> TransactionKind {
+        switch network?.family.tokens {
+        case .unknown, nil: return .coins
+        case .byMethod: return method ?? .coins
+        case .byInstruction:
+            if object.has(.contract) || object.has(.tokenLimit) { return .tokens }
+            return object.has(.coinLimit) || object.has(.budgets) ? .coins : .coinsAndTokens
+        }
+    }
+
+    private static func typedData(
+        _ object: JSONBody, named type: String?, allowed: Set<OperationKind>, calling method: TransactionKind?
+    ) -> TypedDataKind {
+        guard let type else { return .notAllowed }
+        let isForSafe = type == TypedMessage.safeType
+        if isForSafe, let method { return method.isPayment && !object.has(.arguments) ? .safePayments : .safeCalls }
+        if [.receivers, .coinLimit, .tokenLimit, .feeLimit, .budgets].contains(where: object.has) {
+            if isForSafe { return .safePayments }
+            return TypedMessage.typesOfTokens.contains(type) ? .ofToken : .namingTokens
+        }
+        let judgesFields = object.has(.arguments) || object.has(.domain)
+        return allowed.contains(.sign(.typedData)) && !judgesFields ? .anyContent : .withoutLimits
+    }
+
+    subscript(condition: ConditionName) -> JSONNode? { object[condition] }
+
+    func has(_ condition: ConditionName) -> Bool { object.has(condition) }
+
+    /// nil for a rule that names no chain.
+    var family: Family? { kind.network?.family }
+}
+
+extension JSONBody {
+    fileprivate subscript(condition: ConditionName) -> JSONNode? { self[condition.rawValue] }
+
+    fileprivate func has(_ condition: ConditionName) -> Bool { self[condition] != nil }
+}

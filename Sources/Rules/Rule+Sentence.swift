@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ABI
+import Intent
+import Networks
+
+// A rule in short. It leaves out wallets, fees and details, but no way to pay or to lose the account.
+extension Rule {
+    /// Longer lists are counted.
+    private static let mostNames = 3
+
+    /// Who may do what, and what holds them back. ``statements`` has all conditions.
+    package var sentence: String {
+        let subjects = (OperationKind.allowable + [.sign(.authorization)]).filter(kind.subjects.contains)
+        let deeds = subjects.flatMap(deeds(of:))
+        let who = Self.list(callers.names, or: "callers")
+        return "\(place)\(who) may \(deeds.joined(separator: ", and "))\(restraint)."
+    }
+
+    private var place: String {
+        guard let network = kind.network else { return "" }
+        let ofDomain = domain.fields?["chainId"]?.asAmount.map { Set([ChainID.number($0)]) }
+        guard let chains = chainIDs.identifiers ?? ofDomain, !kind.subjects.contains(where: \.namesNoChain) else {
+            return network.family.chainIDs == nil ? "On \(network.name), " : "On any chain of \(network.name), "
+        }
+        guard chains.count <= Self.mostNames else { return "On \(chains.count) chains of \(network.name), " }
+        return "On \(network.name) \(Self.list(chains.map(\.description), or: "chains")), "
+    }
+
+    private var restraint: String {
+        if approvals > 0 { return approvals == 1 ? ", with 1 approval" : ", with \(approvals) approvals" }
+        guard !budgets.isEmpty else { return ", without approvals and any number of times" }
+        return ", within \(Self.list(budgets.map(\.words), or: "budgets", last: "and"))"
+    }
+
+    private func deeds(of subject: OperationKind) -> [String] {
+        let handOver = kind.handOver == subject ? ["HAND OVER the \(kind.isForSafe ? "Safe" : "account")"] : []
+        guard kind.allowed.contains(subject) else {
+            // Payments can come along with a hand-over.
+            return handOver + (subject == .sign(.authorization) ? [] : ["pay along with that"])
+        }
+        switch subject {
+        case .sign(.transaction): return transactionDeeds + handOver
+        case .sign(.typedData): return [typedDataDeed] + handOver
+        case .sign(.message): return ["sign ANY message"]
+        case .sign(.digest): return ["sign ANY digest, which can stand for any payment"]
+        case .deploy: return ["deploy ANY code\(withCoins)"]
+        case .export: return ["export the PHRASE"]
+        case .sign(.authorization), .delegate, .unread: return handOver
+        }
+    }
+
+    private var transactionDeeds: [String] {
+        guard !kind.permitsUnread else { return ["sign ANY transaction"] }
+        let contract = contract.address.map(names.shortText) ?? "ANY contract"
+        var deeds =
+            switch kind.transactions {
+            case .coins where coins.limit == .nothing: ["send transactions without coins to \(payees)"]
+            case .coins: ["pay \(coinAmount) to \(payees)"]
+            case .tokens, .coinsAndTokens: [payment(of: tokenAmount(for: .sign(.transaction)))]
+            case .tokenMethod: [tokenCall(of: tokenAmount(for: .sign(.transaction)))]
+            case .method, .anyCall: [call(of: contract)]
+            }
+        if programs.permitted != [] { deeds.append("run programs UNREAD") }
+        if features.permitted.contains(.staking) { deeds.append("stake ANY amount") }
+        if features.permitted.contains(.trades) { deeds.append("trade with ANYONE") }
+        return deeds
+    }
+
+    private var typedDataDeed: String {
+        let signing = "sign \(ForeignText.quoted(String((kind.primaryType ?? "").prefix(64))))"
+        let tokens = tokenAmount(for: .sign(.typedData))
+        switch kind.typedData {
+        case .notAllowed, .anyContent: return "\(signing) with ANY content"
+        case .withoutLimits:
+            return arguments.subject == .nothing ? "\(signing) with ANY content" : "\(signing), whatever that pays"
+        case .ofToken, .namingTokens: return "\(signing) to give \(tokens) to \(payees)"
+        case .safePayments:
+            return "have the Safe \(kind.transactions.isCall ? tokenCall(of: tokens) : payment(of: tokens))"
+        case .safeCalls: return "have the Safe \(call(of: receivers.payees == nil ? "ANY contract" : payees))"
+        }
+    }
+
+    /// Tokens, coins, or both.
+    private func payment(of tokenAmount: String) -> String {
+        if coins.limit == .nothing { return "pay \(tokenAmount) to \(payees)" }
+        return tokens.limit == .nothing
+            ? "pay \(coinAmount) to \(payees)" : "pay \(coinAmount) and \(tokenAmount) to \(payees)"
+    }
+
+    private func tokenCall(of amount: String) -> String {
+        let isAllowance = kind.transactions.signature?.canonical == TokenMethod.approve.rawValue
+        return (isAllowance ? "let \(payees) take \(amount)" : "pay \(amount) to \(payees)") + withCoins
+    }
+
+    private func call(of contract: String) -> String {
+        guard let signature = kind.transactions.signature else { return "make ANY call of \(contract)\(withCoins)" }
+        return "call \(signature.canonical.prefix { $0 != "(" }) of \(contract)\(withCoins)"
+    }
+
+    // MARK: Amounts and receivers
+
+    private var withCoins: String { coins.limit == .nothing ? "" : " with \(coinAmount)" }
+
+    /// What stands before the name of an asset without a limit.
+    private var anyAmount: String { budgets.isEmpty ? "ANY amount of " : "" }
+
+    private var coinAmount: String {
+        guard let network = kind.network else { return "coins" }
+        let (coin, isPlain) = (network.coin, !network.family.hasManyCoins)
+        switch coins.limit.quantity {
+        case nil: return anyAmount + (isPlain ? coin.symbol : "coins")
+        case .units(let amount):
+            return "up to \(amount.text(decimals: coin.decimals)) \(isPlain ? coin.symbol : "of the chain's coin")"
+        case let quantity?: return "up to \(quantity.text)"
+        }
+    }
+
+    private func tokenAmount(for subject: OperationKind) -> String {
+        let verifying = domain.fields?["verifyingContract"]?.asAddress
+        let named = kind.isContractTheToken(of: subject) ? contract.address ?? verifying : nil
+        let token = named.map(names.shortText) ?? (budgets.isEmpty ? "ANY token" : "tokens")
+        switch tokens.limit.quantity {
+        case nil: return anyAmount + token
+        case .units(let amount): return "up to \(amount) of the smallest unit of \(token)"
+        case let quantity?: return "up to \(quantity.text)"
+        }
+    }
+
+    private var payees: String {
+        guard let payees = receivers.payees else { return "ANYONE" }
+        guard payees.count <= Self.mostNames else { return "\(payees.count) addresses" }
+        return Self.list(payees.map(names.shortText), or: "addresses")
+    }
+
+    /// Such as `a, b or c`, or `4 callers`.
+    private static func list(_ texts: some Collection<String>, or plural: String, last word: String = "or") -> String {
+        guard texts.count <= mostNames else { return "\(texts.count) \(plural)" }
+        let sorted = texts.sorted()
+        guard sorted.count > 1, let last = sorted.last else { return sorted.joined() }
+        return "\(sorted.dropLast().joined(separator: ", ")) \(word) \(last)"
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Foundation
+import Intent
+import RuleAnalysis
+import Rules
+import Testing
+import VectorKit
+
+@Suite("a rule says itself in one sentence")
+struct SentenceTests {
+    private static let examples: [String: [String]] = [
+        "payment-service": [
+            "On ethereum 1, payouts may pay up to 0.5 ETH to ANYONE, within 5 ETH in any 24h.",
+            "On ethereum 1, payouts may pay up to 2000 USDC to ANYONE, "
+                + "within 20000 USDC in any 24h and 5 ETH in any 24h.",
+            "On ethereum 1, payouts may make ANY call of ANY contract with ANY amount of coins, "
+                + "and deploy ANY code with ANY amount of coins, with 2 approvals.",
+            "On bitcoin, payouts may pay up to 0.02 BTC to ANYONE, within 0.2 BTC in any 24h.",
+            "On bitcoin, payouts may pay ANY amount of BTC to ANYONE, with 2 approvals.",
+            "On solana, payouts may pay up to 2000 USDC to ANYONE, within 1 SOL in any 24h and 20000 USDC in any 24h.",
+            "On solana, payouts may pay ANY amount of SOL and ANY amount of ANY token to ANYONE, "
+                + "and run programs UNREAD, with 2 approvals.",
+        ],
+        "safe-treasury": [
+            #"On ethereum 1, treasury may have the Safe pay up to 5 ETH and up to 50000 USDC to "Payroll", "#
+                + "within 10 ETH in any 7d and 100000 USDC in any 7d.",
+            #"On ethereum 1, treasury may have the Safe call supply of "Lending pool", within 250000 USDC in any 24h."#,
+            "On ethereum 1, treasury may have the Safe make ANY call of ANY contract with ANY amount of coins, "
+                + "with 2 approvals.",
+            "On ethereum 1, treasury may HAND OVER the Safe, and pay along with that, with 3 approvals.",
+        ],
+        "x402-agent": [
+            #"On ethereum 8453, agent may sign "TransferWithAuthorization" to give up to 0.25 USDC to ANYONE, "#
+                + "within 25 USDC in any 24h."
+        ],
+        "rollup-batcher": [
+            #"On ethereum 1, batcher may send transactions without coins to "Batch inbox", within 5 ETH in any 24h."#
+        ],
+    ]
+
+    @Test("the examples read as a person would say them", arguments: examples)
+    func example(name: String, sentences: [String]) throws {
+        let file = Vectors.ownFolder.appending(path: "../../examples/rules/\(name).json")
+        let rules = try SigningRules(Array(Data(contentsOf: file)))
+        #expect(rules.rules.map(\.sentence) == sentences)
+    }
+
+    @Test("what can cost any amount stands out in capitals, and so does a hand-over")
+    func capitals() {
+        var open = 0
+        for number in 0..<RunLength.of(short: 400, long: 4000) {
+            let scene = Scene(seed: UInt64(number), ruleCount: 1, flaws: 2)
+            guard let rules = try? SigningRules(scene.document), let sentence = rules.rules.first?.sentence else {
+                continue
+            }
+            let signed = scene.requests.filter { !rules.ways(for: $0.use).isEmpty }.compactMap(\.use.intent)
+            if signed.contains(where: { !$0.delegations.isEmpty }) {
+                #expect(sentence.contains("HAND OVER"), "\(scene)")
+            }
+            guard rules.exposures(of: "app").contains(where: { $0.most == nil && $0.stake != .uncounted }) else {
+                continue
+            }
+            open += 1
+            #expect(["ANY ", "UNREAD", "PHRASE"].contains { sentence.contains($0) }, "\(sentence)\n\(scene)")
+        }
+        #expect(open > 5)
+    }
+}

@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""What the tool says about rules is what the enclave does with them."""
+
+import json
+
+from rules_trial import SMALL
+
+SUBJECTS = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")} | {"chain_ids": [1]}
+SAFE, POOL, DOLLAR = ("0x" + byte * 20 for byte in ("11", "22", "33"))
+ETHER = {"name": "ether", "limit": "10 ETH", "window": "24h"}
+
+
+def coin(symbol, chain_id):
+    return {"symbol": symbol, "chain": "ethereum", "chain_id": chain_id}
+
+
+def said(trial, command, code=0, url=""):
+    ran = trial.run(url, f"renclave rules {command}", code)
+    return " ".join((ran.stdout + ran.stderr).split())
+
+
+def load(members, instance, document):
+    members.trial.write("rules.json", document | {"version": 1})
+    members.trial.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
+                      "done; renclave rules load rules.json")
+    return members.caller(instance)
+
+
+def test_a_budget_is_open_if_a_higher_fee_leads_past_the_rule_with_approvals(trial, instance, members):
+    guard = SUBJECTS | {"name": "guard", "approvals": 2, "max_fee": "0.01 ETH"}
+    wallet = load(members, instance, members.document(
+        guard, SUBJECTS | {"budgets": ["ether"]}, assets=[coin("ETH", 1)], budgets=[ETHER]))
+    found = json.loads(trial.run("", "renclave rules exposure rules.json --json").stdout)["callers"][0]
+    request, = found["requests"]
+    assert found["total"] == 'at most 10 ETH in any 24h ("ether")' and request["most"] == str(10**19)
+    assert wallet.call("/sign", **request["request"])["signature"]
+    assert "in short On ethereum 1, payouts may pay coins to ANYONE, within 10 ETH in any 24h." in said(
+        trial, "show", url=instance.url)
+
+
+def test_a_method_of_a_safe_and_staking_are_listed_as_not_counted(trial, instance, members):
+    withdraw = SUBJECTS | {
+        "allows": ["typed_data"], "primary_type": "SafeTx", "contract": SAFE, "to": [POOL],
+        "method": "withdraw(address asset,uint256 amount,address to)",
+        "arguments": {"asset": "any", "amount": "any", "to": "any"}}
+    staking = SMALL | {"name": "staking", "chain": "tron", "also": ["staking"], "max_value": "0", "max_fee": "2 TRX"}
+    wallet = load(members, instance, members.document(withdraw, staking))
+    shown = said(trial, "exposure rules.json")
+    assert "not counted all else that the contract does in withdraw(address,uint256,address)" in shown
+    assert "not counted staking, which can lock any amount" in shown
+    found = json.loads(trial.run("", "renclave rules exposure rules.json --json").stdout)["callers"][0]
+    assert found["total"] == "no limit" and wallet.call("/sign", **found["requests"][0]["request"])["signature"]
+
+
+def test_any_change_of_the_assets_of_a_budget_is_marked(trial, instance, members):
+    token = {"symbol": "USD", "chain": "ethereum", "chain_id": 1, "contract": DOLLAR, "decimals": 6}
+    budgets = [ETHER, {"name": "pol", "limit": "100000 POL", "window": "24h"},
+               {"name": "dollars", "limit": "5 USD", "window": "24h"}]
+    others = [coin("ETH", 10), coin("POL", 137), token]
+    document = members.document(SUBJECTS | {"budgets": ["ether", "pol", "dollars"]}, budgets=budgets)
+    load(members, instance, document | {"assets": [coin("ETH", 1), *others]})
+    for assets, budget in ([coin("POL", 1)], "pol"), ([coin("ETH", 1), token | {"chain_id": 10}], "dollars"):
+        trial.write("next.json", document | {"assets": assets + others, "version": 2})
+        shown = said(trial, "approve next.json --as carol", 2, instance.url)
+        assert f'PERMITS MORE The budget "{budget}" counts OTHER ASSETS' in shown
