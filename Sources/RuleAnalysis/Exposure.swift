@@ -145,7 +145,17 @@ extension RuleShape {
         for named in assets.map({ Set($0.compactMap(\.chainID)) }) where !named.isEmpty {
             chains = chains?.intersection(named) ?? named
         }
-        return chains?.sorted() ?? [nil]
+        return chains?.sorted() ?? [nil] + (subject == .sign(.transaction) ? chainsWithOwnDecimals : [])
+    }
+
+    /// Where one symbol has different decimals, no amount holds for all chains.
+    private var chainsWithOwnDecimals: [ChainID?] {
+        let assets = (tokenLimit.entries.map(\.asset) + kind.budgets.flatMap(\.assets))
+            .filter { $0.network == kind.network?.name }
+        let differing = assets.filter { asset in
+            assets.contains { $0.symbol == asset.symbol && $0.decimals != asset.decimals }
+        }
+        return Set(differing.compactMap(\.chainID)).sorted()
     }
 
     /// On Ethereum, only a call has room for one.
@@ -155,6 +165,12 @@ extension RuleShape {
         return kind.isForSafe && (kind.transactions.isCall || tokens != .zero)
     }
 
+    /// On Ethereum, only a Safe can: it sends coins to one address, with a call that pays tokens to another.
+    var canPaySeveral: Bool {
+        guard kind.network?.family.hasManyCoins == true else { return true }
+        return rule.receivers.role == .payeesAndPaidContracts && rule.tokens.limit == .unlimited && coins != .zero
+    }
+
     /// A part with one wallet, and with one receiver unless a transaction can pay several. Earlier rules with approvals
     /// may each take away some of these.
     fileprivate var singleCases: some Collection<RuleShape> {
@@ -162,7 +178,7 @@ extension RuleShape {
             seedTypes.sorted { $0.lexicographicallyPrecedes($1) }.map { (types: Set([$0]), ids: Set<[UInt8]>()) }
             + wallets.sorted { $0.lexicographicallyPrecedes($1) }.map { (types: [], ids: [$0]) }
         let single = samplePayees?.filter { $0.memo == nil || canCarryMemo }.map { Optional(Set([$0])) } ?? [nil]
-        let receivers = kind.network?.family.hasManyCoins == true || single.count == 1 ? single : single + [payees]
+        let receivers = canPaySeveral && single.count != 1 ? single + [payees] : single
         return (0..<names.count * receivers.count).lazy.map { number in
             var part = self
             (part.seedTypes, part.wallets) = names[number / receivers.count]

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Intent
+import Networks
 package import Rules
 import TextFormats
 
@@ -30,7 +31,7 @@ extension SigningRules {
             time = [RuleChange("The rules end at \(after), not at \(before)", permitsMore: validUntil > old.validUntil)]
         }
         return time + callerChanges(from: old) + approverChanges(from: old, quote: quote) + nameChanges(from: old)
-            + budgetChanges(from: old, quote: quote) + ruleChanges(from: old, quote: quote)
+            + trustChanges(from: old) + budgetChanges(from: old, quote: quote) + ruleChanges(from: old, quote: quote)
     }
 
     private func callerChanges(from old: SigningRules) -> [RuleChange] {
@@ -82,6 +83,20 @@ extension SigningRules {
             RuleChange(
                 moves ? "A name or a symbol gets ANOTHER MEANING" : "Names or symbols change", lines, permitsMore: moves
             )
+        ]
+    }
+
+    /// A rule for trust lines without approvals permits them for every token in `assets`.
+    private func trustChanges(from old: SigningRules) -> [RuleChange] {
+        let trusting = rules.filter { $0.features.permitted.contains(.trustLines) && !$0.features.trustsAnyToken }
+        let added = names.assets.filter { asset in
+            asset.contract != nil && trusting.contains { $0.kind.network?.name == asset.network }
+                && !old.names.assets.contains { $0.network == asset.network && $0.contract == asset.contract }
+        }
+        guard !added.isEmpty else { return [] }
+        return [
+            RuleChange(
+                "More tokens can get trust lines", Self.difference([], added.map(\.statement)), permitsMore: true)
         ]
     }
 

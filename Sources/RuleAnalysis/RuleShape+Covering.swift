@@ -119,7 +119,9 @@ private struct Comparison {
         switch wide.rule.arguments.subject {
         case .nothing: return true
         case .call: return wide.arguments.allSatisfy { $0.isAny || isKept($0) }
-        case .message: return wide.arguments.allSatisfy(isKept)
+        case .message:
+            let isAboutMessage = [.message, .wholeMessage].contains(narrow.rule.arguments.subject)
+            return wide.arguments.isEmpty || isAboutMessage && wide.arguments.allSatisfy(isKept)
         case .wholeMessage:
             let hasSameFields = Set(wide.arguments.map(\.path)) == Set(narrow.arguments.map(\.path))
             return narrow.rule.arguments.subject == .wholeMessage && hasSameFields && wide.arguments.allSatisfy(isKept)
@@ -198,12 +200,22 @@ private struct Comparison {
         }
     }
 
-    /// A rule loads only if its budgets count all that its other conditions name. But where typed data can name any
-    /// token, the budgets say which.
+    /// A rule loads only if its budgets count all that its other conditions name, on the chains that it names.
     private var coversBudgets: Bool {
-        guard isTypedData, !wide.kind.budgets.isEmpty, wide.tokenLimit == .unlimited else { return true }
-        let counted = Set(wide.kind.budgets.flatMap(\.assets))
-        return !narrow.kind.budgets.isEmpty && counted.isSuperset(of: narrow.kind.budgets.flatMap(\.assets))
+        let counted = Set(wide.kind.budgets.flatMap(\.assets).filter { $0.network == wide.kind.network?.name })
+        guard !wide.kind.budgets.isEmpty else { return true }
+        let theirs = narrow.kind.budgets.flatMap(\.assets).filter { $0.network == narrow.kind.network?.name }
+        if !theirs.isEmpty, counted.isSuperset(of: theirs) { return true }
+        // Unless typed data is for one token, the budgets say which.
+        if isTypedData { return wide.kind.isContractTheToken(of: subject) || !wide.tokenLimit.entries.isEmpty }
+        guard family?.hasManyCoins == false else { return true }
+        // On Cosmos, a rule needs no chain ids, and an asset may be listed for only some chains.
+        return counted.allSatisfy { asset in
+            asset.chainID == nil
+                || chains.allSatisfy { chain in
+                    chain != nil && counted.contains { $0.contract == asset.contract && $0.chainID == chain }
+                }
+        }
     }
 }
 

@@ -35,7 +35,9 @@ extension Rule {
     }
 
     private func deeds(of subject: OperationKind) -> [String] {
-        let handOver = kind.handOver == subject ? ["HAND OVER the \(kind.isForSafe ? "Safe" : "account")"] : []
+        let isOpenSafe = subject == .sign(.typedData) && kind.isForSafe && kind.typedData == .anyContent
+        let handOver =
+            kind.handOver == subject || isOpenSafe ? ["HAND OVER the \(kind.isForSafe ? "Safe" : "account")"] : []
         guard kind.allowed.contains(subject) else {
             // Payments can come along with a hand-over.
             return handOver + (subject == .sign(.authorization) ? [] : ["pay along with that"])
@@ -63,7 +65,7 @@ extension Rule {
             case .method, .anyCall: [call(of: contract)]
             }
         if programs.permitted != [] { deeds.append("run programs UNREAD") }
-        if features.permitted.contains(.staking) { deeds.append("stake ANY amount") }
+        if features.permitted.contains(.staking) { deeds.append("stake ANY amount, UNCOUNTED") }
         if features.permitted.contains(.trades) { deeds.append("trade with ANYONE") }
         return deeds
     }
@@ -74,8 +76,12 @@ extension Rule {
         switch kind.typedData {
         case .notAllowed, .anyContent: return "\(signing) with ANY content"
         case .withoutLimits:
-            return arguments.subject == .nothing ? "\(signing) with ANY content" : "\(signing), whatever that pays"
-        case .ofToken, .namingTokens: return "\(signing) to give \(tokens) to \(payees)"
+            return arguments.subject == .nothing ? "\(signing) with ANY content" : "\(signing), WHATEVER that pays"
+        case .ofToken: return "\(signing) to give \(tokens) to \(payees)"
+        case .namingTokens:
+            let hasWitness = kind.primaryType?.hasSuffix("WitnessTransferFrom") == true
+            return "\(signing) to give \(tokens) to \(payees)"
+                + (hasWitness ? ", or to whom its UNREAD witness names" : "")
         case .safePayments:
             return "have the Safe \(kind.transactions.isCall ? tokenCall(of: tokens) : payment(of: tokens))"
         case .safeCalls: return "have the Safe \(call(of: receivers.payees == nil ? "ANY contract" : payees))"
@@ -96,7 +102,7 @@ extension Rule {
 
     private func call(of contract: String) -> String {
         guard let signature = kind.transactions.signature else { return "make ANY call of \(contract)\(withCoins)" }
-        return "call \(signature.canonical.prefix { $0 != "(" }) of \(contract)\(withCoins)"
+        return "call \(signature.canonical.prefix { $0 != "(" }) of \(contract)\(withCoins), WHATEVER that does"
     }
 
     // MARK: Amounts and receivers

@@ -26,7 +26,8 @@ struct SentenceTests {
         "safe-treasury": [
             #"On ethereum 1, treasury may have the Safe pay up to 5 ETH and up to 50000 USDC to "Payroll", "#
                 + "within 10 ETH in any 7d and 100000 USDC in any 7d.",
-            #"On ethereum 1, treasury may have the Safe call supply of "Lending pool", within 250000 USDC in any 24h."#,
+            #"On ethereum 1, treasury may have the Safe call supply of "Lending pool", WHATEVER that does, "#
+                + "within 250000 USDC in any 24h.",
             "On ethereum 1, treasury may have the Safe make ANY call of ANY contract with ANY amount of coins, "
                 + "with 2 approvals.",
             "On ethereum 1, treasury may HAND OVER the Safe, and pay along with that, with 3 approvals.",
@@ -47,6 +48,14 @@ struct SentenceTests {
         #expect(rules.rules.map(\.sentence) == sentences)
     }
 
+    @Test("a name cannot seem to end the sentence")
+    func name() throws {
+        let rules = try SigningRules.with(
+            rules: [#""chain":"ethereum","approvals":1,"to":["a\", with 3 approvals."]"#],
+            #""addresses":[{"name":"a\", with 3 approvals.","chain":"ethereum","address":"\#(Cast.safe)"}],"#)
+        #expect(rules.rules[0].sentence.hasSuffix(#"to "a\", with 3 approvals.", with 1 approval."#))
+    }
+
     @Test("what can cost any amount stands out in capitals, and so does a hand-over")
     func capitals() {
         var open = 0
@@ -59,11 +68,12 @@ struct SentenceTests {
             if signed.contains(where: { !$0.delegations.isEmpty }) {
                 #expect(sentence.contains("HAND OVER"), "\(scene)")
             }
-            guard rules.exposures(of: "app").contains(where: { $0.most == nil && $0.stake != .uncounted }) else {
+            guard rules.exposures(of: "app").contains(where: { $0.most == nil || $0.uncounted != nil }) else {
                 continue
             }
             open += 1
-            #expect(["ANY ", "UNREAD", "PHRASE"].contains { sentence.contains($0) }, "\(sentence)\n\(scene)")
+            #expect(
+                ["ANY ", "UNREAD", "PHRASE", "WHATEVER"].contains { sentence.contains($0) }, "\(sentence)\n\(scene)")
         }
         #expect(open > 5)
     }

@@ -186,7 +186,9 @@ struct EthereumSample {
     private var hintsForSafe: [ArgumentPath: Value]? {
         var (target, data) = (payee.address, [UInt8]?([]))
         var coins = part.coins ?? Self.plenty
-        if part.kind.transactions.isCall {
+        if part.canPaySeveral, let other = part.samplePayees?.dropFirst().first {
+            data = Self.transfer(.zero, to: other.address)
+        } else if part.kind.transactions.isCall {
             data = callData
             if part.kind.typedData != .safeCalls { target = part.token ?? Self.made(0xCC) }
         } else if tokens != .zero, part.token != nil || payee.memo != nil {

@@ -74,20 +74,27 @@ struct RuleNames: Sendable {
     }
 
     /// An address for members, with its name or its symbol.
-    func text(_ payee: Payee) -> String { "\(payee)" + (label(of: payee).map { " (\($0))" } ?? "") }
+    func text(_ payee: Payee) -> String {
+        let label = name(of: payee).map { "\"\($0)\"" } ?? symbol(of: payee.address)
+        return "\(payee)" + (label.map { " (\($0))" } ?? "")
+    }
 
     func text(_ address: Address) -> String { text(Payee(address, memo: nil)) }
 
-    /// Its name or its symbol alone, if it has one.
-    func shortText(_ payee: Payee) -> String { label(of: payee) ?? "\(payee)" }
+    /// Its name or its symbol alone, if it has one. The name stands inside a sentence, and must not seem to end it.
+    func shortText(_ payee: Payee) -> String {
+        name(of: payee).map(ForeignText.quoted) ?? symbol(of: payee.address) ?? "\(payee)"
+    }
 
     func shortText(_ address: Address) -> String { shortText(Payee(address, memo: nil)) }
 
-    private func label(of payee: Payee) -> String? {
-        let names = vocabulary.names
-        let name = names.addresses.first { Payee($0.address, memo: $0.memo) == payee && $0.network == network?.name }
-        if let name { return "\"\(name.name)\"" }
-        return names.assets.first { $0.contract == payee.address && assets(named: $0.symbol).contains($0) }?.symbol
+    private func name(of payee: Payee) -> String? {
+        vocabulary.names.addresses.first { Payee($0.address, memo: $0.memo) == payee && $0.network == network?.name }?
+            .name
+    }
+
+    private func symbol(of token: Address) -> String? {
+        vocabulary.names.assets.first { $0.contract == token && assets(named: $0.symbol).contains($0) }?.symbol
     }
 
     /// A value that a rule names, for members.
