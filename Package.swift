@@ -205,6 +205,7 @@ let package = Package(
         // MARK: The REST contract and HTTP, for the gateway and its clients
 
         .target(name: "Contract", dependencies: ["Networks", "Protocol", "TextFormats"]),
+        .target(name: "GatewayAPI", dependencies: ["Contract", "Protocol", "TextFormats"]),
 
         .target(
             name: "HTTPClient",
@@ -228,7 +229,8 @@ let package = Package(
         .target(
             name: "HostGateway",
             dependencies: [
-                "CLinux", "CTokenHash", "Contract", "Networks", "ProcessStart", "Protocol", "Settings", "StructuredLog",
+                "CLinux", "CTokenHash", "Contract", "GatewayAPI", "Networks", "ProcessStart", "Protocol", "Settings",
+                "StructuredLog",
                 "HTTPClient", "Prometheus", "TAPNetwork", "TextFormats",
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
@@ -257,9 +259,12 @@ let package = Package(
         // MARK: The operator's tool
 
         .target(
+            name: "MemberFormats", dependencies: ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+        .target(
             name: "Client",
             dependencies: [
-                "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
+                "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "GatewayAPI", "Intent",
+                "MemberFormats", "Networks", "Primitives",
                 "HTTPClient", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
                 "CClock", "MachineCreation", "MachineIdentity", "Wallets",
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -282,7 +287,8 @@ let package = Package(
         .target(
             name: "Console",
             dependencies: [
-                "CConsolePage", "Client", "Contract", "LocalServer", "Primitives", "SecretMemory", "TextFormats",
+                "CConsolePage", "Client", "Contract", "GatewayAPI", "LocalServer", "Primitives", "SecretMemory",
+                "TextFormats",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -293,7 +299,8 @@ let package = Package(
         .target(
             name: "Signer",
             dependencies: [
-                "CRecovery", "Chains", "Client", "Contract", "HTTPClient", "Intent", "Networks", "Primitives",
+                "CRecovery", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent", "Networks",
+                "Primitives",
                 "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
@@ -306,7 +313,8 @@ let package = Package(
         .target(
             name: "MemberCommands",
             dependencies: [
-                "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
+                "Attestation", "CLinux", "Contract", "GatewayAPI", "MemberFormats", "Primitives", "Protocol", "Quorum",
+                "SecretMemory", "SeedWords",
                 "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
                 "Console", "Settings", "Signer", "StructuredLog",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -343,7 +351,8 @@ let package = Package(
             linkerSettings: standalone
         ),
         .testTarget(name: "TextFormatsTests", dependencies: ["TextFormats", "VectorKit"]),
-        .testTarget(name: "ContractTests", dependencies: ["Contract", "Networks", "Protocol", "TextFormats"]),
+        .testTarget(
+            name: "ContractTests", dependencies: ["Contract", "GatewayAPI", "Networks", "Protocol", "TextFormats"]),
         .testTarget(name: "ProtocolTests", dependencies: ["ProcessKit", "Protocol", "TextFormats", "VectorKit"]),
         .testTarget(
             name: "HTTPClientTests",
@@ -363,9 +372,10 @@ let package = Package(
         .testTarget(name: "SecretMemoryTests", dependencies: ["SecretMemory"]),
         .testTarget(
             name: "PrimitivesTests",
-            dependencies: ["CReference", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
+            dependencies: ["CReference", "MemberFormats", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
         .testTarget(
-            name: "QuorumTests", dependencies: ["Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
+            name: "QuorumTests",
+            dependencies: ["MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
         .testTarget(name: "IntentTests", dependencies: ["Intent", "Networks", "VectorKit"]),
         .testTarget(name: "ChainsTests", dependencies: signing + ["VectorKit"]),
         .testTarget(name: "RulesTests", dependencies: signing + ["VectorKit"]),
@@ -404,14 +414,16 @@ let package = Package(
         .testTarget(
             name: "EnclaveCommandTests",
             dependencies: [
-                "Attestation", "EnclaveCommand", "EnclaveCore", "Primitives", "ProcessStart", "Protocol", "Quorum",
+                "Attestation", "EnclaveCommand", "EnclaveCore", "MemberFormats", "Primitives", "ProcessStart",
+                "Protocol", "Quorum",
                 "SecretMemory", "Settings",
             ]
         ),
         .testTarget(
             name: "HostGatewayTests",
             dependencies: [
-                "Contract", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings", "TAPNetwork",
+                "Contract", "GatewayAPI", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings",
+                "TAPNetwork",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
@@ -425,8 +437,9 @@ let package = Package(
         .testTarget(
             name: "MemberCommandsTests",
             dependencies: [
-                "Attestation", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "MemberCommands",
-                "Primitives", "Protocol", "Quorum",
+                "Attestation", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "GatewayAPI",
+                "MemberCommands",
+                "MemberFormats", "Primitives", "Protocol", "Quorum",
                 "Chains", "Client", "Intent", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -454,7 +467,7 @@ var fuzzTargets: [Target] = [
     .executableTarget(
         name: "FuzzJSONBody",
         dependencies: [
-            "Contract", "FuzzKit", "Protocol", "TextFormats",
+            "Contract", "FuzzKit", "GatewayAPI", "Protocol", "TextFormats",
             .product(name: "NIOCore", package: "swift-nio"),
         ]
     ),
@@ -472,28 +485,30 @@ var fuzzTargets: [Target] = [
     .executableTarget(name: "FuzzSealedSeed", dependencies: ["EnclaveCore", "FuzzKit", "Protocol", "SecretMemory"]),
     .executableTarget(name: "FuzzSettings", dependencies: ["FuzzKit", "Settings"]),
     .executableTarget(name: "FuzzCanonicalJSON", dependencies: ["FuzzKit", "Quorum", "TextFormats"]),
-    .executableTarget(name: "FuzzManifest", dependencies: ["FuzzKit", "Quorum", "TextFormats"]),
+    .executableTarget(name: "FuzzManifest", dependencies: ["FuzzKit", "MemberFormats", "Quorum", "TextFormats"]),
     .executableTarget(name: "FuzzGenesisOutput", dependencies: ["FuzzKit", "Primitives", "Quorum", "TextFormats"]),
     .executableTarget(name: "FuzzAttestation", dependencies: ["Attestation", "FuzzKit"]),
     .executableTarget(name: "FuzzIdentity", dependencies: ["FuzzKit", "MachineIdentity"]),
     .executableTarget(name: "FuzzNSM", dependencies: ["Attestation", "FuzzKit", "NitroAttestation"]),
     .executableTarget(name: "FuzzNetwork", dependencies: ["FuzzKit", "TAPNetwork"]),
     .executableTarget(
-        name: "FuzzEnvelope", dependencies: ["FuzzKit", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+        name: "FuzzEnvelope",
+        dependencies: ["FuzzKit", "MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
     .executableTarget(name: "FuzzProfile", dependencies: ["Client", "FuzzKit"]),
     .executableTarget(name: "FuzzRPC", dependencies: ["Chains", "Contract", "FuzzKit", "Signer"]),
     .executableTarget(name: "FuzzShares", dependencies: ["FuzzKit", "Quorum", "SecretMemory"]),
     .executableTarget(
         name: "FuzzQuorumRequests",
         dependencies: [
-            "Contract", "FuzzKit", "HostGateway", "Protocol", "TextFormats",
+            "Contract", "FuzzKit", "GatewayAPI", "HostGateway", "Protocol", "TextFormats",
             .product(name: "NIOCore", package: "swift-nio"),
         ]
     ),
     .executableTarget(
         name: "FuzzMemberAnswers",
         dependencies: [
-            "Attestation", "Client", "Contract", "FuzzKit", "MemberCommands", "Protocol", "Quorum", "TextFormats",
+            "Attestation", "Client", "Contract", "FuzzKit", "GatewayAPI", "MemberCommands", "Protocol", "Quorum",
+            "TextFormats",
             .product(name: "NIOCore", package: "swift-nio"),
         ]
     ),
@@ -507,7 +522,7 @@ for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "
     fuzzTargets.append(
         .executableTarget(
             name: "Fuzz\(name)",
-            dependencies: signing + ["FuzzKit"]))
+            dependencies: signing + ["FuzzKit", "GatewayAPI"]))
 }
 
 if Context.environment["RENCLAVE_FUZZ"] != nil {

@@ -3,6 +3,7 @@
 
 import Contract
 import FuzzKit
+import GatewayAPI
 import Protocol
 import Rules
 

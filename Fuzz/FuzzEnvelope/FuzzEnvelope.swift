@@ -6,9 +6,10 @@ import Primitives
 import SecretMemory
 import TextFormats
 
+@testable import MemberFormats
 @testable import Quorum
 
-/// Opens what was sealed by others, with one key: envelopes of both kinds and a secret file under a passphrase; reads a
+/// Opens what was sealed by others, with one key: envelopes and a secret file under a passphrase; reads a
 /// plain secret file; seals and opens again.
 ///
 /// Input: which of these (modulo 6), then the bytes. The bytes to be sealed follow a scalar and a nonce.
@@ -19,8 +20,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let choice = input.byte() % 6
     let bytes = Array(input.rest)
     switch choice {
-    case 0: checkEnvelope(bytes, key)
-    case 1: checkSymmetricEnvelope(bytes, key)
+    case 0, 1: checkEnvelope(bytes, key)
     case 2: checkEncryptedKeyFile(bytes)
     case 3: checkEncryptedKeyFile(fileText(bytes))
     case 4: checkSeedFile(bytes)
@@ -47,15 +47,6 @@ private func checkEnvelope(_ bytes: [UInt8], _ key: QuorumKeyPair) {
     }
 }
 
-private func checkSymmetricEnvelope(_ bytes: [UInt8], _ key: QuorumKeyPair) {
-    do throws(QuorumError) {
-        let plaintext = try key.openSymmetric(bytes, memory: .guarded)
-        precondition(plaintext.count == bytes.count - SymmetricEnvelope.overhead, "a plaintext of another length")
-    } catch {
-        precondition([.malformedEnvelope, .cannotDecrypt].contains(error), "a reason that is none for an envelope")
-    }
-}
-
 /// What is sealed is opened, and is not once any bit of it is another.
 private func checkSealing(_ input: FuzzInput, _ key: QuorumKeyPair) {
     var input = input
@@ -66,13 +57,10 @@ private func checkSealing(_ input: FuzzInput, _ key: QuorumKeyPair) {
     guard nonce.count == AES256GCM.nonceBytes, P256.isScalar(scalar.span) else { return }
     guard
         let envelope = try? Envelope.seal(
-            plaintext.span, to: key.publicKey, scalar: scalar.span, nonce: nonce, memory: .guarded),
-        let symmetric = try? key.sealSymmetric(plaintext.span, nonce: nonce)
+            plaintext.span, to: key.publicKey, scalar: scalar.span, nonce: nonce, memory: .guarded)
     else { preconditionFailure("nothing is sealed") }
     precondition(opened(envelope, key.open) == plaintext, "another plaintext than was sealed")
     precondition(opened(damaged(envelope, at: place), key.open) == nil, "a changed envelope is opened")
-    precondition(opened(symmetric, key.openSymmetric) == plaintext, "another plaintext than was sealed")
-    precondition(opened(damaged(symmetric, at: place), key.openSymmetric) == nil, "a changed envelope is opened")
 }
 
 private func opened(

@@ -6,6 +6,7 @@ import Protocol
 import TextFormats
 
 @testable import Contract
+@testable import GatewayAPI
 
 /// Reads the bodies of the calls about phrases, and what is accepted once more as a client writes it.
 ///

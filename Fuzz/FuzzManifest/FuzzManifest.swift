@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import FuzzKit
+import MemberFormats
 import TextFormats
 
 @testable import Quorum

@@ -9,6 +9,7 @@ import TextFormats
 
 @testable import Contract
 @testable import Client
+@testable import GatewayAPI
 @testable import MemberCommands
 
 /// Reads what reaches a member: a quorum file, a line from a chat, a genesis, a request for one, a manifest, answers

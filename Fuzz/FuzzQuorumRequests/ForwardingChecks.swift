@@ -4,6 +4,7 @@
 import Protocol
 
 @testable import Contract
+@testable import GatewayAPI
 @testable import HostGateway
 
 // MARK: Requests

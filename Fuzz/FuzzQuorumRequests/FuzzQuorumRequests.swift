@@ -6,6 +6,7 @@ import Protocol
 import TextFormats
 
 @testable import Contract
+@testable import GatewayAPI
 @testable import HostGateway
 
 /// Reads the bodies of the quorum's calls, and the answers of a fleet's peers: each is an operation that the enclave

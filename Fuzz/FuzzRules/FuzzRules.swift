@@ -6,6 +6,7 @@ import Chains
 import Client
 import Contract
 import FuzzKit
+import GatewayAPI
 import Intent
 
 @testable import Rules

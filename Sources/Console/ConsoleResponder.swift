@@ -3,6 +3,7 @@
 
 import Client
 import Contract
+import GatewayAPI
 import LocalServer
 import NIOHTTP1
 import SecretMemory
@@ -53,7 +54,7 @@ struct ConsoleResponder: Responder {
                 .badToken, message: "This page does not have the console's secret.",
                 hint: "open the whole URL that renclave console printed")
         }
-        let call = Contract.calls.first { $0.path == head.uri && $0.method.rawValue == head.method.rawValue }
+        let call = GatewayAPI.calls.first { $0.path == head.uri && $0.method.rawValue == head.method.rawValue }
         guard let call, call.isForConsole else {
             throw RequestError(.notFound, message: "The console does not make this call.")
         }

@@ -93,7 +93,7 @@ package struct Call: Sendable {
     package let needsEntry: Bool
 
     /// - Parameter roles: who may make the call besides operators; nil if it needs no token.
-    init(
+    package init(
         _ method: Method,
         _ path: String,
         _ summary: String,
@@ -176,7 +176,7 @@ extension Call.Answer {
     }
 
     /// The fields at the top level; nil if the answer has none of its own.
-    var outerFields: Fields? {
+    package var outerFields: Fields? {
         switch self {
         case .object(let fields), .report(let fields): fields
         case .either(let fields, let others): Fields(fields.all + others.all)

@@ -9,7 +9,7 @@ package enum PrimitiveError: Error, Equatable, Sendable {
     case memory(SecretMemoryError)
     /// The random source failed its test.
     case entropyFailed
-    /// A library ran out of memory, or an argument is not supported (lengths, Argon2id's costs).
+    /// A library ran out of memory, or an argument is not supported (lengths, costs).
     case failed
     /// Not within 1 to n − 1, where n is the order of P-256.
     case scalarOutOfRange

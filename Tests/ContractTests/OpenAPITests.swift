@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import Contract
+@testable import GatewayAPI
 
 @Suite("the OpenAPI document")
 struct OpenAPITests {
@@ -19,8 +20,8 @@ struct OpenAPITests {
     @Test("the document has every call with its answers, and no others")
     func calls() throws {
         let paths = try #require(document["paths"] as? [String: [String: [String: Any]]])
-        #expect(paths.values.reduce(0) { $0 + $1.count } == Contract.calls.count)
-        for call in Contract.calls {
+        #expect(paths.values.reduce(0) { $0 + $1.count } == GatewayAPI.calls.count)
+        for call in GatewayAPI.calls {
             let operation = try #require(paths[call.path]?[call.method.rawValue.lowercased()], "\(call.path)")
             let responses = try #require(operation["responses"] as? [String: Any])
             var statuses = Set(call.reasons.flatMap(\.meanings).map { "\($0.status)" } + ["200"])
@@ -48,7 +49,7 @@ struct OpenAPITests {
 
     @Test("every reason belongs to a call, except not_found and method_not_allowed")
     func reasons() {
-        let known = Contract.calls.reduce(into: Set<Reason>()) { $0.formUnion($1.reasons) }
+        let known = GatewayAPI.calls.reduce(into: Set<Reason>()) { $0.formUnion($1.reasons) }
         #expect(Set(Reason.allCases).subtracting(known) == [.notFound, .methodNotAllowed])
     }
 }

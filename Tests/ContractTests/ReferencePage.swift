@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 @testable import Contract
+@testable import GatewayAPI
 
 /// The tables of `docs/api.md` that are generated from the declarations. Each follows a comment that names it: `<!--
 /// contract: request POST /generate-seed -->`, `answer`, `other` for the second form of an answer, `errors` or
@@ -42,7 +43,7 @@ struct ReferencePage {
                 }.sorted { $0.0 < $1.0 }.map(\.1)
         case "wallet": return request(Fields(WalletCalls.source))
         case "roles":
-            let rows = Contract.calls.map { call in
+            let rows = GatewayAPI.calls.map { call in
                 ["`\(call.method.rawValue) \(call.path)`"]
                     + ([call.roles == nil] + Role.allCases.map { call.roles?.contains($0) ?? true }).map {
                         $0 ? "yes" : "–"
@@ -52,7 +53,7 @@ struct ReferencePage {
                 .map { "| \($0.joined(separator: " | ")) |" }
         case "errors": return answer(Fields(ErrorAnswer.keys))
         case "request", "answer", "other":
-            let call = Contract.calls.first {
+            let call = GatewayAPI.calls.first {
                 "\($0.method.rawValue) \($0.path)" == words.dropFirst().joined(separator: " ")
             }
             guard let call else { return nil }

@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import Contract
+@testable import GatewayAPI
 
 @Suite("docs/api.md")
 struct ReferenceTests {
@@ -31,7 +32,7 @@ struct ReferenceTests {
     func calls() throws {
         let page = try String(contentsOf: Self.url, encoding: .utf8)
         let tables = Set(ReferencePage.tables(of: page))
-        for call in Contract.calls {
+        for call in GatewayAPI.calls {
             let name = "\(call.method.rawValue) \(call.path)"
             #expect(page.contains("\n### `\(name)`\n"), "\(name) has no section")
             if !call.request.all.isEmpty { #expect(tables.contains("request \(name)"), "\(name) has no table") }

@@ -3,6 +3,7 @@
 
 import Attestation
 import EnclaveCore
+import MemberFormats
 import Primitives
 import ProcessStart
 import Protocol

@@ -5,6 +5,7 @@ import Protocol
 import Testing
 
 @testable import Contract
+@testable import GatewayAPI
 @testable import HostGateway
 
 private typealias Samples = QuorumSamples

@@ -7,6 +7,7 @@ import Protocol
 import Testing
 
 @testable import Contract
+@testable import GatewayAPI
 @testable import HostGateway
 
 @Suite("refusals")

@@ -34,19 +34,22 @@ tool_libraries="^(?!($common|$secrets)$)"
 gateway_symbols='^(sodium_|crypto_|EVP_|OPENSSL_(?!memory_(alloc|free|get_size)$)|utf8proc_|renclave_(p256|aes256gcm)_)'
 gateway_symbols+='|^\$s(11EnclaveCore|14EnclaveCommand|12SecretMemory|6Quorum|11Attestation|16NitroAttestation'
 gateway_symbols+='|19EmulatedAttestation|7CSodium|9CUTF8Proc|13CConstantTime|10Primitives|11CPrimitives'
-gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|6Chains|5Rules|8AuditLog)|^(secp256k1|renclave_k256)_'
+gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|6Chains|5Rules|8AuditLog|13MemberFormats)'
+gateway_symbols+='|^(secp256k1|renclave_k256)_'
 # Nor may it contain the console's page: the server of that page can have anything approved.
 gateway_symbols+='|^renclave_console_'
 # Symbols that must not be in an enclave: network code.
 enclave_symbols='^\$s[0-9]+_?(NIO|HTTPClient|HostGateway|TAPNetwork)'
 enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'
-# Modules that belong to a level: the module, an executable that has it, and all that must not have it.
+# Modules that belong to a level or a program: the module, an executable that has it, and all that must not have it.
 confined_modules=(
     'StoredState renclave-enclave-server renclave-host renclave-enclave renclave-enclave-dev'
     'MachineIdentity renclave-enclave-server renclave-host renclave-enclave renclave-enclave-dev'
     'MachineCreation renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
     'DevelopmentAttestation renclave-enclave-dev renclave-host renclave-enclave renclave-enclave-server'
     'EmulatedAttestation renclave-enclave-dev renclave-host renclave-enclave'
+    'GatewayAPI renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
+    'MemberFormats renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
 )
 
 # refuse <sentence> <findings>: reports a failure if there are findings.
@@ -210,7 +213,7 @@ self_check() {
     finds "$gateway_symbols" 'sodium_malloc crypto_auth EVP_DigestInit_ex OPENSSL_cleanse OPENSSL_memory_allocate
         $s11EnclaveCore8MnemonicV $s12SecretMemory0A5ArenaC $s6Quorum5ShareV $s11Attestation8DocumentV
         $s19EmulatedAttestation4RootV $s7CSodiumMXM $s10Primitives4P256O $s11CPrimitivesMXM
-        renclave_p256_sign $s6Crypto6SHA256V renclave_console_html' \
+        renclave_p256_sign $s6Crypto6SHA256V renclave_console_html $s13MemberFormats8Argon2idO' \
         'CNIOBoringSSL_EVP_DigestInit OPENSSL_memory_alloc $s8Protocol11AttestationV $s7NIOCore main'
     finds "$enclave_symbols" '$s7NIOCore10ByteBufferV $s8NIOPosixMXM CNIOLinux_mmsg
         $s10HTTPClientAAC $s11HostGateway5RouteV' '$s7Logging6LoggerV sodium_malloc $s11EnclaveCore8MnemonicV'

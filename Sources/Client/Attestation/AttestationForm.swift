@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import TextFormats
 
 /// The forms of an attestation document: binary, text, or in a gateway's answer.

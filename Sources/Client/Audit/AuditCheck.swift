@@ -52,8 +52,6 @@ package struct AuditCheck {
         missing = receipts
     }
 
-    package var runCount: Int { runs.count }
-
     /// Whether entries wait for the signature of their batch.
     package var isInBatch: Bool { !held.isEmpty }
 

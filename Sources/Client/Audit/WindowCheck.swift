@@ -3,6 +3,7 @@
 
 import AuditLog
 import Contract
+import GatewayAPI
 import Protocol
 import Quorum
 import Rules

@@ -3,6 +3,7 @@
 
 package import Attestation
 package import Contract
+import GatewayAPI
 package import Protocol
 import Quorum
 package import TextFormats

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Contract
+import Contract
+package import GatewayAPI
 import Protocol
 import Quorum
 import TextFormats

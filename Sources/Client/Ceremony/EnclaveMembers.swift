@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 package import Quorum
 
 /// The members of an enclave. It keeps its manifest until it restarts, but counts the new members as soon as it knows

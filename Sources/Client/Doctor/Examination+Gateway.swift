@@ -4,6 +4,7 @@
 import Attestation
 import CClock
 import Contract
+import GatewayAPI
 import TextFormats
 
 /// The points about the way to the gateway, and about its clock.

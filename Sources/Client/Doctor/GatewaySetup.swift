@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import TextFormats
 
 /// What a gateway reports about its own setup, and what that means.

@@ -3,6 +3,7 @@
 
 import Attestation
 import Contract
+import GatewayAPI
 import Protocol
 package import Quorum
 import TextFormats

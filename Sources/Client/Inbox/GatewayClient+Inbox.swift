@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import GatewayAPI
 import Primitives
 import Protocol
 package import Quorum

@@ -3,6 +3,7 @@
 
 import Attestation
 package import Contract
+import GatewayAPI
 import Protocol
 package import Quorum
 import TextFormats

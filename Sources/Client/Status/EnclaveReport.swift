@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+import GatewayAPI
 import TextFormats
 
 /// The parts of the answer to `GET /enclave/info` that a person needs. Unknown words of later versions are shown

@@ -3,6 +3,7 @@
 
 import Attestation
 import Contract
+import GatewayAPI
 package import Intent
 package import Quorum
 import TextFormats

@@ -12,17 +12,17 @@ package enum ManifestKeys {
         roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
     /// The request of `boot-standard` and `share-manifest`.
-    static let request = Request()
+    package static let request = Request()
     /// The answer.
     package static let answer = Answer()
 
     /// The fields that `GET /enclave/manifest` answers; two of them are optional.
-    struct Request: FieldSet {
-        let envelope = Field("manifest_envelope", Sealed(), "The manifest with its approvals.")
-        let commitments = Field(
+    package struct Request: FieldSet {
+        package let envelope = Field("manifest_envelope", Sealed(), "The manifest with its approvals.")
+        package let commitments = Field(
             "share_commitments", Sealed().optional,
             "From the answer of the genesis. In production, `boot-standard` requires them.")
-        let hash = Field(
+        package let hash = Field(
             "manifest_hash", Bytes("a hash", 32).optional, "The expected hash of the manifest.")
     }
 
@@ -59,5 +59,25 @@ package enum BootStandard {
         package let threshold = Field("threshold", Whole<UInt32>(), "How many shares are needed to rebuild the key.")
         package let approvals = Field(
             "approvals_counted", Whole<UInt32>(), "How many members of the manifest set have approved the manifest.")
+    }
+}
+
+extension BootStandardRequest: BodyOfCall {
+    /// Reads a body. The manifest and the commitments are passed on unchanged: only the enclave reads them.
+    ///
+    /// - Throws: ``RequestError`` for the first invalid field.
+    package init(_ bytes: [UInt8]) throws(RequestError) {
+        let (body, keys) = (try JSONBody(bytes, BootStandard.call.request), ManifestKeys.request)
+        self.init(
+            manifestEnvelope: try body[keys.envelope],
+            commitments: try body[keys.commitments].map { CommitmentsText(json: $0) },
+            expectedManifest: try body[keys.hash])
+    }
+
+    /// Writes the body.
+    package func write(to object: inout JSONObject) {
+        object.write(ManifestKeys.request.envelope, manifestEnvelope)
+        object.write(ManifestKeys.request.commitments, commitments?.json)
+        object.write(ManifestKeys.request.hash, expectedManifest)
     }
 }

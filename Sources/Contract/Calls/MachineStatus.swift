@@ -57,8 +57,10 @@ package struct MachineStatus: Equatable, Sendable {
 // MARK: As JSON
 
 extension MachineStatus {
-    struct Keys: FieldSet {
-        static let keys = Keys()
+    /// Its fields.
+    package struct Keys: FieldSet {
+        /// The fields.
+        package static let keys = Keys()
 
         let time = Field("time_ms", Whole<Int64>(), "The enclave's time.")
         let run = Field("run", Digits(16).optional, "Absent while the enclave is locked.")

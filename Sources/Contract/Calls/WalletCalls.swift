@@ -148,7 +148,8 @@ package enum WalletCalls {
         .required(Fields(sourceFields.all + fields))
     }
 
-    static let create = Call(
+    /// `POST /wallets`.
+    package static let create = Call(
         .post, "/wallets", "Creates or imports a wallet, and seals it with the quorum key.",
         body: .optional(
             Fields([
@@ -161,14 +162,16 @@ package enum WalletCalls {
         reasons: [.wrongState, .entropyFailed, .badPhrase, .sealedSeedRequired] + .anyCaller,
         roles: [.seed], needsEntry: false)
 
-    static let export = Call(
+    /// `POST /wallets/export`.
+    package static let export = Call(
         .post, "/wallets/export", "Encrypts the phrase of a wallet to a recipient.",
         body: body([request.recipient, request.approvals, request.validUntil]),
         sample: #"'{"wallet":"rw1_…","recipient":"04…"}'"#, answer: .object(Fields(SealedSeed.answer)),
         reasons: sourceReasons + [.badPublicKey, .entropyFailed, .rejected] + .anyOperation,
         roles: [.seed], needsEntry: true)
 
-    static let address = Call(
+    /// `POST /derive-address`.
+    package static let address = Call(
         .post, "/derive-address", "Gives addresses of a wallet.",
         body: body([request.chain, request.path, request.curve, request.count]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum"}'"#,
@@ -180,7 +183,8 @@ package enum WalletCalls {
             ])), reasons: pathReasons + [.badCurve],
         roles: [.seed], needsEntry: false)
 
-    static let account = Call(
+    /// `POST /derive-account`.
+    package static let account = Call(
         .post, "/derive-account", "Gives the extended public key of an account, for a watch-only wallet.",
         body: body([request.chain, request.path]), sample: #"'{"wallet":"rw1_…","chain":"bitcoin"}'"#,
         answer: .object(
@@ -191,7 +195,8 @@ package enum WalletCalls {
         reasons: pathReasons + [.notSupported],
         roles: [.seed], needsEntry: false)
 
-    static let sign = Call(
+    /// `POST /sign`.
+    package static let sign = Call(
         .post, "/sign", "Signs a transaction, a message, typed data, a digest or an authorization.",
         body: body(
             [Field("chain", NetworkName(), "Every EVM chain is `ethereum`."), request.path]

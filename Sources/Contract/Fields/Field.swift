@@ -86,7 +86,7 @@ package struct Fields: Sendable {
         let has: [String]
         let lacks: [String]
 
-        init(has: [String] = [], lacks: [String] = []) {
+        package init(has: [String] = [], lacks: [String] = []) {
             self.has = has
             self.lacks = lacks
         }
@@ -108,14 +108,14 @@ package struct Fields: Sendable {
         secrets = all.filter(\.anyForm.isSecret).map(\.name)
     }
 
-    init<Keys: FieldSet>(_ keys: Keys) {
+    package init<Keys: FieldSet>(_ keys: Keys) {
         self.init(
             Mirror(reflecting: keys).children.compactMap { $0.value as? any DeclaredField },
             combinations: Keys.combinations)
     }
 
     /// No fields at all: an empty object.
-    static let none = Fields([])
+    package static let none = Fields([])
 }
 
 /// A field of any form.
@@ -169,7 +169,7 @@ extension Field {
     package var optional: Field<Maybe<Content>> { Field<Maybe<Content>>(name, form.optional, summary) }
 
     /// The same field, but `null` without a value.
-    var orNull: Field<OrNull<Content>> { Field<OrNull<Content>>(name, form.orNull, summary) }
+    package var orNull: Field<OrNull<Content>> { Field<OrNull<Content>>(name, form.orNull, summary) }
 
     /// The same field, but required.
     package func required<Wrapped: Form>() -> Field<Wrapped> where Content == Maybe<Wrapped> {

@@ -20,23 +20,23 @@ extension JSONValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, Ex
     package init(dictionaryLiteral elements: (String, JSONValue)...) { self = .members(elements) }
 
     /// An object with its members in order.
-    static func members(_ members: [(String, JSONValue)]) -> JSONValue {
+    package static func members(_ members: [(String, JSONValue)]) -> JSONValue {
         .object(members.map { JSONMember(name: $0.0, value: $0.1) })
     }
 
     /// The object with one more member, unless the value is nil.
-    func adding(_ name: String, _ value: JSONValue?) -> JSONValue {
+    package func adding(_ name: String, _ value: JSONValue?) -> JSONValue {
         guard case .object(let members) = self, let value else { return self }
         return .object(members + [JSONMember(name: name, value: value)])
     }
 
     /// The schema, but `null` is also allowed.
-    var orNull: JSONValue { ["anyOf": [self, ["type": "null"]]] }
+    package var orNull: JSONValue { ["anyOf": [self, ["type": "null"]]] }
 }
 
 extension Fields {
     /// The schema of an object with these fields.
-    func schema(_ side: Side) -> JSONValue {
+    package func schema(_ side: Side) -> JSONValue {
         let required = all.filter(\.anyForm.isRequired).map { JSONValue.string($0.name) }
         let properties = all.map { field in
             (field.name, field.anyForm.schema(side).adding("description", .string(field.summary)))

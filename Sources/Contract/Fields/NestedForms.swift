@@ -7,7 +7,7 @@ package import TextFormats
 package struct Object: Form {
     package let fields: Fields
 
-    init(_ fields: Fields) {
+    package init(_ fields: Fields) {
         self.fields = fields
     }
 

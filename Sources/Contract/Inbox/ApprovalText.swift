@@ -31,7 +31,7 @@ package struct ApprovalText: Equatable, Sendable {
     }
 
     /// Milliseconds up to the year 6429, with which no sum overflows.
-    static let times: ClosedRange<Int64> = 0...1 << 47
+    package static let times: ClosedRange<Int64> = 0...1 << 47
 
     /// The fingerprint of the quorum key.
     package var quorumKey: [UInt8] = []

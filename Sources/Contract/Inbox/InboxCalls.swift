@@ -3,7 +3,7 @@
 
 package import Protocol
 
-/// The calls for the inbox, in which operations wait for approvals.
+/// The calls for the inbox, in which operations wait for approvals. `GatewayAPI` has their routes.
 package enum InboxCalls {
     /// Names an entry.
     package static let request = Field(
@@ -14,42 +14,14 @@ package enum InboxCalls {
         "[What approvers see and sign](security.md#approvals), as one string.")
     /// Why a person rejects.
     package static let reason = Field("reason", Text(1...256, isVisible: true), "Why, for the caller and the others.")
-    /// The entries.
-    package static let entries = Field("requests", List(Object(InboxEntry.fields)), "The oldest first.")
     /// The run behind the gateway that answers.
     package static let run = Field("run", Digits(16).optional, "The run of this instance, if it has rules.")
 
-    private static let signature = Fields(ApproverSignature.Keys.keys).all
-    private static let reasons: [Reason] = [
-        .wrongState, .rulesRequired, .unknownRequest, .requestClosed, .unknownMember, .badApproval,
-    ]
+    /// One person's signature.
+    package static let signature = Fields(ApproverSignature.Keys.keys).all
 
     /// What the enclave verifies before the gateway keeps it. With a reason, it is a rejection.
     package static let verification = Fields([text, reason.optional] + signature)
-
-    /// `GET /inbox`.
-    package static let list = Call(
-        .get, "/inbox", "Lists the operations that wait for approvals, or were decided, here and at all peers.",
-        option: ("key", "Only the entries with this `key`."), answer: .object(Fields([entries, run])),
-        access: .gateway, roles: [.approver, .member, .peer], needsEntry: false)
-
-    /// `POST /inbox/approve`.
-    package static let approve = Call(
-        .post, "/inbox/approve", "Adds one person's approval, after the enclave has verified it.",
-        body: .required(Fields([request] + signature)), sample: "@approval.json", answer: .object(InboxEntry.fields),
-        reasons: reasons, roles: [.approver, .member], needsEntry: false)
-
-    /// `POST /inbox/reject`.
-    package static let reject = Call(
-        .post, "/inbox/reject", "Rejects an operation, so that its caller gets `rejected`.",
-        body: .required(Fields([request, reason] + signature)), sample: "@rejection.json",
-        answer: .object(InboxEntry.fields), reasons: reasons, roles: [.approver, .member], needsEntry: false)
-
-    /// `POST /inbox/copy`.
-    package static let copy = Call(
-        .post, "/inbox/copy", "Takes a peer's copy of an entry, so that it outlives that peer.",
-        body: .required(InboxEntry.fields), sample: "@entry.json", answer: .object(.none), access: .gateway,
-        roles: [.peer], needsEntry: false)
 }
 
 extension ApproverSignature {
@@ -58,7 +30,8 @@ extension ApproverSignature {
         /// The fields.
         package static let keys = Keys()
 
-        let name = Field("name", Text(Limits.aliasBytes, isVisible: true), "A member, or an approver in the rules.")
+        package let name = Field(
+            "name", Text(Limits.aliasBytes, isVisible: true), "A member, or an approver in the rules.")
         let signature = Field("signature", Digits(8...72), "By the person's key, or in DER by their passkey.")
         let authenticatorData = Field(
             "authenticator_data", Digits(1...512).optional, "For a passkey: the browser's `authenticatorData`.")

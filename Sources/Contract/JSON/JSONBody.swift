@@ -134,13 +134,14 @@ extension JSONBody {
     }
 
     /// The value of an optional field that another field makes required.
-    func require<Value, Content>(_ value: Value?, _ field: Field<Maybe<Content>>) throws(RequestError) -> Value {
+    package func require<Value, Content>(_ value: Value?, _ field: Field<Maybe<Content>>) throws(RequestError) -> Value
+    {
         guard let value else { throw .missingField(path(field)) }
         return value
     }
 
     /// Reads these fields, and those inside them, only for the errors.
-    func check(_ fields: Fields) throws(RequestError) {
+    package func check(_ fields: Fields) throws(RequestError) {
         for field in fields.all {
             let value: Any = try value(named: field.name, field.anyForm)
             for inner in value as? [JSONBody] ?? [] { try inner.check(field.anyForm.nested ?? .none) }
@@ -157,7 +158,7 @@ extension JSONBody {
     }
 
     /// Refuses the first field that is not one of these, as an unknown field.
-    func allowOnly(_ fields: Fields) throws(RequestError) {
+    package func allowOnly(_ fields: Fields) throws(RequestError) {
         for name in names where !fields.names.contains(name) {
             throw .unknownField(name, in: node.path, among: fields.names)
         }

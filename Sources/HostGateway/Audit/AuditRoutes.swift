@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 
 /// Serves the recent part of the fleet's audit logs, so that members need no copy after a crash. As an actor, it blocks
 /// at most one thread on the disk.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import Glibc
 
 /// A file of the audit log, open for reading; all of it blocks. Nothing is verified here: a member's tool does that.

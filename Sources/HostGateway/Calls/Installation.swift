@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import TextFormats
 
 /// How this gateway is set up, for `GET /info?verbose`.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import GatewayAPI
 import TextFormats
 import Contract
 import HTTPTypes

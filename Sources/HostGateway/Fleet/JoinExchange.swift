@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import Protocol
 
 /// The messages with which a peer gives its quorum key to this instance's enclave. The two enclaves make all decisions.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import Protocol
 
 // Reads the answers of peers. They are not trusted: their size is already limited, and they are read as strictly as

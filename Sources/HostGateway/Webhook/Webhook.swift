@@ -3,6 +3,7 @@
 
 import CTokenHash
 import Contract
+import GatewayAPI
 import Glibc
 import HTTPClient
 import Logging

@@ -5,6 +5,7 @@ import ArgumentParser
 import Attestation
 import Client
 import Contract
+import GatewayAPI
 import Protocol
 import Quorum
 import TextFormats

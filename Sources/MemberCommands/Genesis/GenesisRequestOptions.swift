@@ -4,6 +4,7 @@
 import ArgumentParser
 import Client
 import Contract
+import GatewayAPI
 import Primitives
 import Protocol
 import Quorum

@@ -3,6 +3,7 @@
 
 import Client
 import Contract
+import GatewayAPI
 import Intent
 import Protocol
 import TextFormats

@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import Client
+import MemberFormats
 import Primitives
 import Protocol
 import Quorum

@@ -5,6 +5,7 @@ import ArgumentParser
 import Chains
 import Client
 import Contract
+import GatewayAPI
 import Intent
 import Protocol
 import Quorum

@@ -3,6 +3,7 @@
 
 import Client
 import Contract
+import GatewayAPI
 import Protocol
 
 /// The answer to `POST /validate-seed`.

@@ -4,6 +4,7 @@
 import Attestation
 import Client
 import Contract
+import GatewayAPI
 import Quorum
 import TextFormats
 

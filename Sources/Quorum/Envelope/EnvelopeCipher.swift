@@ -2,17 +2,17 @@
 // Copyright (c) the renclave authors
 
 import Primitives
-import SecretMemory
+package import SecretMemory
 
-/// AES-256-GCM as both envelopes use it.
-enum EnvelopeCipher {
+/// AES-256-GCM as envelopes and encrypted key files use it.
+package enum EnvelopeCipher {
     /// The longest plaintext in bytes, which one call of the cipher can always handle.
     static let longestPlaintext = 1 << 30
 
     /// - Returns: ciphertext ‖ tag.
     /// - Throws: ``QuorumError/malformedEnvelope`` for a plaintext above ``longestPlaintext``,
     ///   ``QuorumError/primitive(_:)``.
-    static func seal(
+    package static func seal(
         _ plaintext: borrowing Span<UInt8>,
         key: borrowing Span<UInt8>,
         nonce: [UInt8],
@@ -27,7 +27,7 @@ enum EnvelopeCipher {
     /// - Parameter ciphertext: with its tag.
     /// - Throws: ``QuorumError/cannotDecrypt``, also if there are fewer bytes than a tag or more than the longest
     ///   ciphertext; ``QuorumError/memory(_:)``, ``QuorumError/primitive(_:)``.
-    static func open(
+    package static func open(
         _ ciphertext: [UInt8],
         key: borrowing Span<UInt8>,
         nonce: [UInt8],

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// The byte layout of both envelopes: fields of fixed length, then the length of the ciphertext as a little-endian u32,
+/// The byte layout of an envelope: fields of fixed length, then the length of the ciphertext as a little-endian u32,
 /// then the ciphertext.
 ///
-/// This equals their Borsh encoding.
+/// This equals its Borsh encoding.
 struct EnvelopeLayout: Sendable {
     /// The parts of one envelope, each starting at index zero.
     struct Parts {

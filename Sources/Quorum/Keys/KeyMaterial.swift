@@ -4,18 +4,17 @@
 import Primitives
 import SecretMemory
 
-/// The secrets of a key pair, in one guarded block: seed ‖ signing scalar ‖ encryption scalar ‖ AES key, 32 bytes each.
+/// The secrets of a key pair, in one guarded block: seed ‖ signing scalar ‖ encryption scalar, 32 bytes each.
 ///
-/// QuorumOS derives the last three from the seed with HKDF-SHA512: the label is the salt, the info is empty.
+/// QuorumOS derives the last two from the seed with HKDF-SHA512: the label is the salt, the info is empty.
 struct KeyMaterial: ~Copyable, Sendable {
     private enum Part: Int {
         case seed
         case signingScalar
         case encryptionScalar
-        case symmetricKey
 
         static let bytes = 32
-        static let all = 4 * bytes
+        static let all = 3 * bytes
 
         var range: Range<Int> { (rawValue * Self.bytes)..<((rawValue + 1) * Self.bytes) }
 
@@ -25,7 +24,6 @@ struct KeyMaterial: ~Copyable, Sendable {
             case .seed: []
             case .signingScalar: Array("qos_p256_sign".utf8)
             case .encryptionScalar: Array("qos_p256_encrypt".utf8)
-            case .symmetricKey: Array("qos_aes_gcm_encrypt".utf8)
             }
         }
     }
@@ -45,7 +43,6 @@ struct KeyMaterial: ~Copyable, Sendable {
             span.copy(seed, at: Part.seed.range.lowerBound)
             Self.derive(.signingScalar, from: seed, into: &span)
             Self.derive(.encryptionScalar, from: seed, into: &span)
-            Self.derive(.symmetricKey, from: seed, into: &span)
             return P256.isScalar(span.span.extracting(Part.signingScalar.range))
                 && P256.isScalar(span.span.extracting(Part.encryptionScalar.range))
         }
@@ -74,12 +71,6 @@ struct KeyMaterial: ~Copyable, Sendable {
         _ body: (borrowing Span<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> Result {
         try with(.encryptionScalar, body)
-    }
-
-    borrowing func withSymmetricKey<Result: ~Copyable, Failure: Error>(
-        _ body: (borrowing Span<UInt8>) throws(Failure) -> Result
-    ) throws(Failure) -> Result {
-        try with(.symmetricKey, body)
     }
 
     private borrowing func with<Result: ~Copyable, Failure: Error>(

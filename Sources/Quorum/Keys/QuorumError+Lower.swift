@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Primitives
-import SecretMemory
+package import Primitives
+package import SecretMemory
 
 // Translates errors of the layers below into this library's error. Their results may be secrets, so each function wraps
 // one call, instead of a `do` block around many.
@@ -18,7 +18,7 @@ extension QuorumError {
 }
 
 /// Runs a call of the primitives.
-func primitive<Result: ~Copyable>(
+package func primitive<Result: ~Copyable>(
     _ body: () throws(PrimitiveError) -> Result
 ) throws(QuorumError) -> Result {
     do throws(PrimitiveError) {
@@ -30,7 +30,7 @@ func primitive<Result: ~Copyable>(
 
 extension SecretSupply {
     /// Zeroed memory, or ``QuorumError/memory(_:)``.
-    func secret(_ count: Int) throws(QuorumError) -> SecretBytes {
+    package func secret(_ count: Int) throws(QuorumError) -> SecretBytes {
         do throws(SecretMemoryError) {
             return try take(count)
         } catch {
@@ -50,7 +50,7 @@ extension EntropySource {
     }
 
     /// Fresh bytes that are published: nonces and salts.
-    func published(_ count: Int) throws(QuorumError) -> [UInt8] {
+    package func published(_ count: Int) throws(QuorumError) -> [UInt8] {
         try primitive { () throws(PrimitiveError) in try bytes(count) }
     }
 }

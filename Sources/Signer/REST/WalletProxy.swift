@@ -4,6 +4,7 @@
 import Chains
 import Client
 import Contract
+import GatewayAPI
 import LocalServer
 import Networks
 import Primitives

@@ -4,6 +4,7 @@
 import Chains
 import Client
 import Contract
+import GatewayAPI
 import Networks
 import Protocol
 import TextFormats

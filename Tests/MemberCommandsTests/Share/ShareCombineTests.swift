@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Foundation
+import MemberFormats
 import Quorum
 import Testing
 import TextFormats

@@ -3,6 +3,7 @@
 
 import Contract
 import Foundation
+import GatewayAPI
 import NIOCore
 import Protocol
 import Quorum

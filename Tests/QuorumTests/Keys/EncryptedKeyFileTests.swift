@@ -6,6 +6,7 @@ import SecretMemory
 import Testing
 import TextFormats
 
+@testable import MemberFormats
 @testable import Quorum
 
 /// A file created by another implementation of Argon2id and AES-GCM.

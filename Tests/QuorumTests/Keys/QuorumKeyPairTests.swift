@@ -15,7 +15,6 @@ struct KeyVectors: Decodable {
         let master_seed: String
         let sign_scalar: String
         let encrypt_scalar: String
-        let aes_gcm_256_key: String
         let public_key: String
         let quorum_key_hash: String
 
@@ -36,13 +35,12 @@ struct QuorumKeyPairTests {
         #expect(try KeyVectors.all().count == 4)
     }
 
-    @Test("a seed gives the published scalars, AES key, public key and hash", arguments: try KeyVectors.all())
+    @Test("a seed gives the published scalars, public key and hash", arguments: try KeyVectors.all())
     func derivation(vector: KeyVectors.Case) throws {
         let pair = try KeySamples.pair(hex: vector.master_seed)
         #expect(pair.withSeed { Hex.encode(KeySamples.copy($0)) } == vector.master_seed)
         #expect(pair.material.withSigningScalar { Hex.encode(KeySamples.copy($0)) } == vector.sign_scalar)
         #expect(pair.material.withEncryptionScalar { Hex.encode(KeySamples.copy($0)) } == vector.encrypt_scalar)
-        #expect(pair.material.withSymmetricKey { Hex.encode(KeySamples.copy($0)) } == vector.aes_gcm_256_key)
         #expect(Hex.encode(pair.publicKey.bytes) == vector.public_key)
         #expect(Hex.encode(try pair.seedHash()) == vector.quorum_key_hash)
         #expect(try QuorumPublicKey(try KeySamples.hex(vector.public_key)) == pair.publicKey)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import MemberFormats
 import Testing
 import TextFormats
 
@@ -40,30 +41,11 @@ struct PCRTests {
                 == "f3e7209964e7d8f4915cc6038ec22d6dcdfcbea625b98f8a1a338e24407f122803f79be43ab65a4c4ad32a52b2c6ab4e")
     }
 
-    @Test("PCR3 of an instance role equals that of the vector, whatever follows the first line")
+    @Test("a register that is extended by an instance role equals PCR3 of the vector")
     func role() throws {
         let expected = try file.required("pcr3")
         let arn = try expected.required("role_arn").text()
-        for ending in ["", "\n", "\r\n", "\nmore\n"] {
-            let role = try InstanceRole(parsing: Array((arn + ending).utf8))
-            #expect(role.arn == Array(arn.utf8))
-            #expect(try role.pcr3 == expected.required("pcr3").hexBytes())
-        }
-    }
-
-    @Test("PCR3 of an instance role has the expected value, and spaces are not trimmed")
-    func workedRole() throws {
-        let arn = "arn:aws:iam::123456789012:role/Webserver"
-        #expect(
-            Hex.encode(try InstanceRole(parsing: Array(arn.utf8)).pcr3)
-                == "78fce75db17cd4e0a3fb8dad3ad128ca5e77edbb2b2c7f75329dccd99aa5f6ef4fc1f1a452e315b9e98f9e312e6921e6")
-        #expect(try InstanceRole(parsing: Array(" \(arn) \n".utf8)).arn == Array(" \(arn) ".utf8))
-    }
-
-    @Test(
-        "an instance role that is empty or not UTF-8 is refused", arguments: [[], [0x0a], [0x0d, 0x0a, 0x61], [0xff]])
-    func badRole(bytes: [UInt8]) {
-        #expect(throws: QuorumError.malformedManifest) { try InstanceRole(parsing: bytes) }
+        #expect(try PCR.extended(by: Array(arn.utf8)) == expected.required("pcr3").hexBytes())
     }
 
     @Test(

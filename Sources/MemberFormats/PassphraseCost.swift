@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Primitives
+package import Quorum
 
 /// The cost of Argon2id for a passphrase.
 package struct PassphraseCost: Equatable, Sendable {

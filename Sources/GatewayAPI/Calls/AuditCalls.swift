@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
 import TextFormats
 
 /// The calls with which a member's tool reads the recent part of a fleet's audit logs, to verify it.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Quorum
 import TextFormats
 
 /// The measurements of a release, from its file: lines for PCR0, PCR1 and PCR2, each with the value before the name, or

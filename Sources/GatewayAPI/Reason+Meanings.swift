@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
+
 extension Reason {
     /// Every status that answers can have with this reason, each with a sentence in Markdown.
     package var meanings: [(status: Int, meaning: String)] {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
+
 /// The calls about the gateway's network.
 package enum NetworkAPI {
     /// `GET /network/status`.

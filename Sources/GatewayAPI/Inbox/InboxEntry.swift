@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
 package import Protocol
 
 /// An operation in the inbox, in the form that clients, peers and the gateway's file share. Only ``text`` is signed;

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
+
 /// The declarations of the REST API. The gateway and its clients use them to read and write JSON, `GET /openapi.json`
 /// is generated from them, and a test compares the tables of `docs/api.md` with them.
 ///
-/// Each call has a file in `Calls`. Its ``Call`` names the method, path, fields and reasons; a ``FieldSet`` is a struct
+/// Each call has a file in `Calls`: in `Contract` if the enclave reads or writes its fields, otherwise in this module,
+/// which no enclave contains. Its ``Call`` names the method, path, fields and reasons; a ``FieldSet`` is a struct
 /// of typed keys. Some requests have their own type (``SeedRequest``, `InjectKeyRequest`), which reads and writes the
 /// body; a client sends `request.json`.
 ///
@@ -21,7 +24,7 @@
 ///
 /// In a request, `null` in an optional field means absent, and unknown fields are refused. In an answer, undeclared
 /// fields are ignored. A secret is read into a ``RedactedText`` and never becomes a `String`.
-package enum Contract {
+package enum GatewayAPI {
     /// All calls, in the order of `docs/api.md`.
     package static let calls: [Call] = [
         Service.Health.call, Service.Liveness.call, Service.Readiness.call, Service.Information.call,

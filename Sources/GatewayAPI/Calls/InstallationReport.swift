@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
+
 /// What a gateway says about its own setup, for `renclave doctor`. It names no path, address or person.
 package struct InstallationReport: FieldSet {
     /// The fields.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Protocol
 import TextFormats
 
@@ -10,7 +11,7 @@ package enum OpenAPI {
     package static let json: [UInt8] = document.compact()
 
     static var document: JSONValue {
-        let paths = Dictionary(grouping: Contract.calls, by: \.path)
+        let paths = Dictionary(grouping: GatewayAPI.calls, by: \.path)
         var known: Set<String> = []
         return [
             "openapi": "3.1.0",
@@ -23,7 +24,7 @@ package enum OpenAPI {
             ],
             "servers": [["url": "/"]],
             "paths": .members(
-                Contract.calls.filter { known.insert($0.path).inserted }.map { call in
+                GatewayAPI.calls.filter { known.insert($0.path).inserted }.map { call in
                     (
                         call.path,
                         .members((paths[call.path] ?? []).map { ($0.method.rawValue.lowercased(), operation($0)) })

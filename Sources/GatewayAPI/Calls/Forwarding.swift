@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
 package import Protocol
 
 /// `POST /enclave/share-manifest`.
@@ -154,5 +155,32 @@ extension InjectKeyRequest: BodyOfCall {
         object.write(ForwardedKey.keys.ciphertext, ciphertext)
         object.write(ForwardedKey.keys.signature, signature)
         object.write(ForwardedKey.keys.rules, rules)
+    }
+}
+
+extension ShareManifestRequest: BodyOfCall {
+    /// Reads a body, which has the same fields as for `boot-standard`.
+    ///
+    /// - Throws: ``RequestError`` for the first invalid field.
+    package init(_ bytes: [UInt8]) throws(RequestError) {
+        try self.init(JSONBody(bytes, ShareManifest.call.request))
+    }
+
+    /// Reads the fields, also in the answer of `GET /enclave/manifest`.
+    ///
+    /// - Throws: ``RequestError`` for the first invalid field.
+    package init(_ body: JSONBody) throws(RequestError) {
+        let keys = ManifestKeys.request
+        self.init(
+            manifestEnvelope: try body[keys.envelope],
+            commitments: try body[keys.commitments].map { CommitmentsText(json: $0) },
+            expectedManifest: try body[keys.hash])
+    }
+
+    /// Writes the body.
+    package func write(to object: inout JSONObject) {
+        object.write(ManifestKeys.request.envelope, manifestEnvelope)
+        object.write(ManifestKeys.request.commitments, commitments?.json)
+        object.write(ManifestKeys.request.hash, expectedManifest)
     }
 }

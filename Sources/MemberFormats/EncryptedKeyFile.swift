@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Primitives
+package import Quorum
 import SecretMemory
 import TextFormats
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import CSodium
+package import Primitives
 
 /// Argon2id, version 1.3 with one lane (RFC 9106), by libsodium.
 package enum Argon2id {

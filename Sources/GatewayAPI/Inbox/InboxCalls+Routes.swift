@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+
+extension InboxCalls {
+    /// The entries.
+    package static let entries = Field("requests", List(Object(InboxEntry.fields)), "The oldest first.")
+
+    private static let reasons: [Reason] = [
+        .wrongState, .rulesRequired, .unknownRequest, .requestClosed, .unknownMember, .badApproval,
+    ]
+
+    /// `GET /inbox`.
+    package static let list = Call(
+        .get, "/inbox", "Lists the operations that wait for approvals, or were decided, here and at all peers.",
+        option: ("key", "Only the entries with this `key`."), answer: .object(Fields([entries, run])),
+        access: .gateway, roles: [.approver, .member, .peer], needsEntry: false)
+
+    /// `POST /inbox/approve`.
+    package static let approve = Call(
+        .post, "/inbox/approve", "Adds one person's approval, after the enclave has verified it.",
+        body: .required(Fields([request] + signature)), sample: "@approval.json", answer: .object(InboxEntry.fields),
+        reasons: reasons, roles: [.approver, .member], needsEntry: false)
+
+    /// `POST /inbox/reject`.
+    package static let reject = Call(
+        .post, "/inbox/reject", "Rejects an operation, so that its caller gets `rejected`.",
+        body: .required(Fields([request, reason] + signature)), sample: "@rejection.json",
+        answer: .object(InboxEntry.fields), reasons: reasons, roles: [.approver, .member], needsEntry: false)
+
+    /// `POST /inbox/copy`.
+    package static let copy = Call(
+        .post, "/inbox/copy", "Takes a peer's copy of an entry, so that it outlives that peer.",
+        body: .required(InboxEntry.fields), sample: "@entry.json", answer: .object(.none), access: .gateway,
+        roles: [.peer], needsEntry: false)
+}
