@@ -196,7 +196,9 @@ package final class Enclave: Sendable {
     }
 
     /// Reads both clocks.
-    package func clocks() -> Clocks { Clocks(wall: now(), uptime: uptime()) }
+    package func clocks() -> Clocks {
+        Clocks(wall: Moment(milliseconds: now()), uptime: Uptime(milliseconds: uptime()))
+    }
 
     /// Milliseconds since 1970, UTC: by the host's clock, and in production by the security module's.
     var wallMilliseconds: Int64 { now() }

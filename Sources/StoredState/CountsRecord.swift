@@ -8,17 +8,21 @@ import Protocol
 import Rules
 import TextFormats
 
+extension TimeSpan {
+    /// How long a state stays fresh without a write.
+    static let freshState = TimeSpan(milliseconds: Limits.storedStateMilliseconds)
+}
+
 /// The small record, which changes often: the age of the state, and the grant with its counts.
 struct CountsRecord: Sendable {
     /// A grant without its counts.
     struct StoredGrant: Sendable {
         let terms: RunStatus.Grant
-        /// In milliseconds.
-        let endsIn: Int64
+        let endsIn: TimeSpan
     }
 
-    /// When a run with the key last wrote it, in milliseconds since 1970.
-    var time: Int64 = 0
+    /// When a run with the key last wrote it.
+    var time = Moment(milliseconds: 0)
     /// Once set, it stays until the key arrives, whatever the clock says by then.
     private(set) var flaw: StateFlaw?
     var grant: StoredGrant?
@@ -27,7 +31,7 @@ struct CountsRecord: Sendable {
     /// What the run may have signed beyond the counts.
     var reserve: [Budget.Identity: WholeUnits] = [:]
 
-    var freshUntil: Int64 { time + Limits.storedStateMilliseconds }
+    var freshUntil: Moment { time + .freshState }
 
     /// Takes the grant out for good. The counts stay.
     mutating func invalidate(for flaw: StateFlaw) {
@@ -36,9 +40,11 @@ struct CountsRecord: Sendable {
     }
 
     /// All that may be spent. The reserve counts as if it were signed now.
-    func ledger(at now: Int64) -> Ledger {
+    func ledger(at now: Uptime) -> Ledger {
         var all = counts
-        all.slots += reserve.map { budget, amount in Charge(amount, to: budget, time: budget.window + budget.slot) }
+        all.slots += reserve.map { budget, amount in
+            CarriedCharge(Charge(amount, to: budget), returnsIn: budget.longestSpan)
+        }
         return all.ledger(at: now)
     }
 }
@@ -50,11 +56,11 @@ extension CountsRecord {
         let grant: JSONValue? = grant.map {
             .fields([
                 "id": .hex($0.terms.identifier), "since_ms": .number($0.terms.since),
-                "valid_until_ms": .number($0.terms.validUntil), "ends_in_ms": .number($0.endsIn),
+                "valid_until_ms": .number($0.terms.validUntil), "ends_in_ms": .number($0.endsIn.milliseconds),
             ])
         }
         return JSONValue.fields([
-            "time_ms": .number(time), "flaw": flaw.map { .string($0.rawValue) }, "grant": grant,
+            "time_ms": .number(time.milliseconds), "flaw": flaw.map { .string($0.rawValue) }, "grant": grant,
             "slots": counts.slotsJSON, "operations": counts.operationsJSON,
             "reserve": .array(reserve.map { Charge($1, to: $0).json }),
         ]).compact()
@@ -63,7 +69,7 @@ extension CountsRecord {
     /// A field that this build does not know could be a limit, so it is refused.
     init(text: [UInt8]) throws {
         let object = try JSONNode(parsing: text).object(["time_ms", "flaw", "grant", "slots", "operations", "reserve"])
-        time = try object.required("time_ms").milliseconds()
+        time = Moment(milliseconds: try object.required("time_ms").milliseconds())
         counts = try CarriedCounts(object)
         for charge in try object.required("reserve").elements(atMost: 65_536).map(Charge.init) {
             reserve[charge.budget] = charge.amount
@@ -72,7 +78,8 @@ extension CountsRecord {
             let terms = try RunStatus.Grant(
                 identifier: stored.required("id").hex(count: 32), since: stored.required("since_ms").milliseconds(),
                 validUntil: stored.required("valid_until_ms").milliseconds())
-            grant = StoredGrant(terms: terms, endsIn: try stored.required("ends_in_ms").milliseconds())
+            let endsIn = TimeSpan(milliseconds: try stored.required("ends_in_ms").milliseconds())
+            grant = StoredGrant(terms: terms, endsIn: endsIn)
         }
         if let name = try object["flaw"]?.string() { invalidate(for: StateFlaw(rawValue: name) ?? .laterFormat) }
     }
@@ -84,8 +91,8 @@ extension CarriedCounts {
     /// Counts that have, at every moment, as much spent as the higher of two. Both tell of the same payments, so their
     /// sum would count those twice.
     static func higher(_ one: CarriedCounts, _ other: CarriedCounts) -> CarriedCounts {
-        var slots: [Charge] = []
-        for budget in Set((one.slots + other.slots).map(\.budget)) {
+        var slots: [CarriedCharge] = []
+        for budget in Set((one.slots + other.slots).map(\.charge.budget)) {
             let (ofOne, ofOther) = (one.amountsByTime(of: budget), other.amountsByTime(of: budget))
             // What is still spent just before a time, from the last one backwards.
             var (sumOfOne, sumOfOther) = (WholeUnits.zero, WholeUnits.zero)
@@ -93,13 +100,15 @@ extension CarriedCounts {
                 let spentAfter = max(sumOfOne, sumOfOther)
                 sumOfOne = sumOfOne + ofOne[time, default: .zero]
                 sumOfOther = sumOfOther + ofOther[time, default: .zero]
-                slots.append(Charge(max(sumOfOne, sumOfOther).reduced(by: spentAfter), to: budget, time: time))
+                let returning = max(sumOfOne, sumOfOther).reduced(by: spentAfter)
+                slots.append(CarriedCharge(Charge(returning, to: budget), returnsIn: time))
             }
         }
         return CarriedCounts(slots: slots)
     }
 
-    private func amountsByTime(of budget: Budget.Identity) -> [Int64: WholeUnits] {
-        Dictionary(slots.filter { $0.budget == budget }.map { ($0.time ?? 0, $0.amount) }, uniquingKeysWith: +)
+    private func amountsByTime(of budget: Budget.Identity) -> [TimeSpan: WholeUnits] {
+        let amounts = slots.filter { $0.charge.budget == budget }.map { ($0.returnsIn, $0.charge.amount) }
+        return Dictionary(amounts, uniquingKeysWith: +)
     }
 }

@@ -6,13 +6,14 @@ import EnclaveCore
 import Intent
 import Protocol
 import Rules
+import TextFormats
 import Wallets
 
 /// Decides when a run with the key writes its counts, and what it writes.
 struct GrantKeeper: Sendable {
     /// A caller may repeat these after a restart, and they do not count again.
     private static let rememberedOperations = 64
-    private static let rewriteMilliseconds: Int64 = 60_000
+    private static let rewriteAfter = TimeSpan(milliseconds: 60_000)
 
     /// What each budget may still sign without a write. The disk always has at least this as its reserve.
     private var room: [Budget.Identity: WholeUnits] = [:]
@@ -21,8 +22,7 @@ struct GrantKeeper: Sendable {
     /// Of a grant that this machine has lost.
     private var lostCounts: Ledger?
     private var lastSeen: Clocks
-    /// By the clock that cannot be set.
-    private var writtenAt: Int64
+    private var writtenAt: Uptime
 
     /// Begins when the key arrives.
     ///
@@ -42,7 +42,8 @@ struct GrantKeeper: Sendable {
 
     /// Whether the record must be written again to stay fresh.
     func isDue(_ record: CountsRecord, _ now: Clocks) -> Bool {
-        now.uptime - writtenAt >= Self.rewriteMilliseconds || abs(now.wall - record.time) >= Self.rewriteMilliseconds
+        let wallHasMoved = max(now.wall - record.time, record.time - now.wall)
+        return now.uptime - writtenAt >= Self.rewriteAfter || wallHasMoved >= Self.rewriteAfter
     }
 
     /// Members may have replaced the grant of a machine that stood still. In a paused virtual machine, only the wall
@@ -52,7 +53,7 @@ struct GrantKeeper: Sendable {
     mutating func dropIfSuspended(_ grant: inout Grant?, _ now: Clocks) -> Bool {
         let pause = max(now.uptime - lastSeen.uptime, now.wall - lastSeen.wall)
         lastSeen = now
-        guard pause > Limits.storedStateMilliseconds, let lost = grant.take() else { return false }
+        guard pause > .freshState, let lost = grant.take() else { return false }
         lostCounts = lost.ledger
         return true
     }
@@ -88,12 +89,12 @@ struct GrantKeeper: Sendable {
         with writer: inout StateWriter
     ) throws(EnclaveError) {
         var record = CountsRecord()
-        record.time = max(0, now.wall)
+        record.time = max(Moment(milliseconds: 0), now.wall)
         record.reserve = reserve
         if let grant {
             // A grant from a peer has the true counts.
             lostCounts = nil
-            record.grant = CountsRecord.StoredGrant(terms: grant.terms, endsIn: max(0, grant.endsAt - now.uptime))
+            record.grant = CountsRecord.StoredGrant(terms: grant.terms, endsIn: max(.zero, grant.endsAt - now.uptime))
             record.counts = CarriedCounts(grant.ledger, operations: Array(Set(recentOperations)), at: now.uptime)
         } else if let lostCounts {
             record.counts = CarriedCounts(lostCounts, operations: [], at: now.uptime)

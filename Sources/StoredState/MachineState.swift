@@ -7,6 +7,7 @@ import EnclaveCore
 import Logging
 import Protocol
 import Quorum
+import TextFormats
 
 /// All that a server knows about its state, under the one lock of ``ServerStore``.
 struct MachineState: Sendable {
@@ -24,9 +25,8 @@ struct MachineState: Sendable {
     var writer: StateWriter
     /// nil while the enclave is locked.
     var keeper: GrantKeeper?
-    /// By the clock that cannot be set.
-    var startedAt: Int64 = 0
-    var droppedGrantAt: Int64?
+    var startedAt = Uptime(milliseconds: 0)
+    var droppedGrantAt: Uptime?
     var awaitsFloor = false
     var hasUnlockedItself = false
     var obstacle: UnlockObstacle?
@@ -36,9 +36,9 @@ struct MachineState: Sendable {
     /// Marks a state that is too old or from the future, for good. A run with the key has a fresh one.
     mutating func judgeAge(_ now: Clocks) {
         guard keeper == nil, writer.holdings != nil, writer.counts.flaw == nil else { return }
-        if now.wall > writer.counts.freshUntil || now.uptime - startedAt > Limits.storedStateMilliseconds {
+        if now.wall > writer.counts.freshUntil || now.uptime - startedAt > .freshState {
             writer.counts.invalidate(for: .tooOld)
-        } else if writer.counts.time > now.wall + Limits.clockSkewMilliseconds {
+        } else if writer.counts.time > now.wall + .clockSkew {
             writer.counts.invalidate(for: .fromFuture)
         }
     }
@@ -97,7 +97,7 @@ struct MachineState: Sendable {
     // MARK: The status
 
     func status(of holdings: Holdings, _ now: Clocks) -> MachineStatus {
-        var status = MachineStatus(time: max(0, now.wall))
+        var status = MachineStatus(time: max(0, now.wall.milliseconds))
         if holdings.key != nil { status.run = holdings.bootKeys?.live.publicKey.run }
         if writer.mayHaveWrittenGrant || writer.counts.grant != nil { status.grant = keeper == nil ? .stored : .held }
         if let record = writer.writtenHoldings {
@@ -106,7 +106,7 @@ struct MachineState: Sendable {
                 manifestNonce: record.newest.nonce)
             stored.rulesVersion = Int64(clamping: record.floor.version)
             stored.isFrozen = record.floor.isFrozen
-            stored.freshUntil = writer.counts.flaw == nil ? writer.counts.freshUntil : nil
+            stored.freshUntil = writer.counts.flaw == nil ? writer.counts.freshUntil.milliseconds : nil
             status.stored = stored
         }
         status.autoUnlock = level == .unlocksItself
@@ -123,7 +123,7 @@ struct MachineState: Sendable {
         if let flaw = writer.counts.flaw { return flaw.words }
         guard keeper != nil else { return obstacle?.words }
         // In a fleet, the next grant may go to a peer, so the notice ends by itself.
-        guard let droppedGrantAt, now.uptime - droppedGrantAt < Limits.storedStateMilliseconds else { return nil }
+        guard let droppedGrantAt, now.uptime - droppedGrantAt < .freshState else { return nil }
         return Self.suspension
     }
 }

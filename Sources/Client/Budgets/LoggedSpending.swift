@@ -37,9 +37,11 @@ struct LoggedSpending: Sendable {
         }
     }
 
-    var charges: [Charge] {
+    var charges: [SignedCharge] {
         slots.sorted { $0.key.name < $1.key.name }.flatMap { budget, slots in
-            slots.sorted { $0.key < $1.key }.map { Charge($0.value, to: budget, time: $0.key) }
+            slots.sorted { $0.key < $1.key }.map { time, amount in
+                SignedCharge(Charge(amount, to: budget), signedAt: Moment(milliseconds: time))
+            }
         }
     }
 }
@@ -49,7 +51,7 @@ package struct LoggedFigures: Sendable {
     /// The start of the window, in milliseconds since 1970.
     package let since: Int64
     /// Not verified if there are flaws.
-    package let charges: [Charge]
+    package let charges: [SignedCharge]
     /// What is wrong in the logs that were read. Each is a sentence.
     package var flaws: [String] = []
     /// The logs that could not be fetched. Each is a sentence.
@@ -60,7 +62,7 @@ package struct LoggedFigures: Sendable {
     var firstGrantAt: Int64?
     private var sources: [String: (first: Int64, last: Int64)] = [:]
 
-    init(since: Int64, charges: [Charge]) {
+    init(since: Int64, charges: [SignedCharge]) {
         self.since = since
         self.charges = charges
     }
@@ -104,7 +106,7 @@ extension GrantTerms.Loss {
             return "every budget in full, at \(Moment(milliseconds: end).text), when the last grant ended"
         case .everything: return "every budget in full, from now on for one window"
         case .logged(let charges):
-            let sums = Dictionary(charges.map { ($0.budget, $0.amount) }, uniquingKeysWith: +)
+            let sums = Dictionary(charges.map { ($0.charge.budget, $0.charge.amount) }, uniquingKeysWith: +)
             let parts = sums.map { "\($0.text($1)) of \($0.name.quoted)" }.sorted()
             return "as the audit log says: " + (parts.isEmpty ? "nothing" : parts.joined(separator: ", "))
         }

@@ -15,7 +15,7 @@ struct ApprovedGrant: Sendable {
     /// The highest that a member names.
     let rulesVersion: UInt64
     /// The earliest that a member names, so that each member's tool knows an end that is no earlier.
-    let validUntil: Int64
+    let validUntil: Moment
     private let terms: [GrantTerms]
 
     init(_ approvals: [SignedText], under manifest: CheckedManifest) throws {
@@ -34,54 +34,60 @@ struct ApprovedGrant: Sendable {
         identifier = first.grant
         isRenewal = first.kind == .renewal
         rulesVersion = terms.map(\.rulesVersion).max() ?? first.rulesVersion
-        validUntil = terms.map(\.validUntil).min() ?? first.validUntil
+        validUntil = Moment(milliseconds: terms.map(\.validUntil).min() ?? first.validUntil)
     }
 
     /// Refuses a new grant before the end of the one that it replaces, and after the time of its approvals.
-    func requireTimely(at now: Int64) throws(RequestError) {
+    func requireTimely(at now: Moment) throws(RequestError) {
         for case .new(_, let notBefore, let before) in terms.map(\.kind) {
-            guard now >= notBefore else {
-                throw RequestError(
-                    .grantInForce,
-                    message: "The grant before this one lasts until \(Moment(milliseconds: notBefore).text).")
+            let (start, end) = (Moment(milliseconds: notBefore), Moment(milliseconds: before))
+            guard now >= start else {
+                throw RequestError(.grantInForce, message: "The grant before this one lasts until \(start.text).")
             }
-            guard now < before else {
+            guard now < end else {
                 throw RequestError(
-                    .grantEnded, message: "An approval of this grant ended at \(Moment(milliseconds: before).text).",
+                    .grantEnded, message: "An approval of this grant ended at \(end.text).",
                     hint: "members run renclave budget grant")
             }
         }
     }
 
-    /// What counts as spent at the start, each with the milliseconds until it returns. For each slot of a budget, that
-    /// is the most that any member names.
-    func charges(to budgets: [Budget], at now: Int64) -> [Charge] {
-        var most: [Budget.Identity: [Int64: WholeUnits]] = [:]
+    /// What counts as spent at the start. For each slot of a budget, that is the most that any member names.
+    func charges(to budgets: [Budget], at now: Moment) -> [CarriedCharge] {
+        var most: [Budget.Identity: [TimeSpan: WholeUnits]] = [:]
         for case .new(let loss, _, _) in terms.map(\.kind) {
             for (budget, slots) in loss.slots(of: budgets, at: now) {
                 most[budget, default: [:]].merge(slots, uniquingKeysWith: max)
             }
         }
-        return most.flatMap { budget, slots in slots.map { Charge($1, to: budget, time: $0 - now) } }
+        return most.flatMap { budget, slots in
+            slots.map { returnsIn, amount in CarriedCharge(Charge(amount, to: budget), returnsIn: returnsIn) }
+        }
     }
 }
 
 extension GrantTerms.Loss {
-    /// By budget, and by the time since 1970 at which an amount returns.
-    fileprivate func slots(of budgets: [Budget], at now: Int64) -> [Budget.Identity: [Int64: WholeUnits]] {
-        let charges: [Charge] =
-            switch self {
-            case .none: []
-            case .endedAt(let end): budgets.map { Charge($0.limit, to: $0.identity, time: end) }
-            case .everything: budgets.map { Charge($0.limit, to: $0.identity, time: now) }
-            case .logged(let charges): charges
-            }
-        var slots: [Budget.Identity: [Int64: WholeUnits]] = [:]
-        for charge in charges {
-            let returnsAt = charge.budget.endOfSlot(at: min(charge.time ?? now, now)) + 1 + charge.budget.window
+    /// By budget, and by the time until an amount returns.
+    fileprivate func slots(of budgets: [Budget], at now: Moment) -> [Budget.Identity: [TimeSpan: WholeUnits]] {
+        var slots: [Budget.Identity: [TimeSpan: WholeUnits]] = [:]
+        for signed in charges(to: budgets, at: now) {
+            let budget = signed.charge.budget
+            let signedAt = min(signed.signedAt, now)
+            let nextSlot = Moment(milliseconds: budget.endOfSlot(at: signedAt.milliseconds) + 1)
+            let returnsAt = nextSlot + budget.windowSpan
             guard returnsAt > now else { continue }
-            slots[charge.budget, default: [:]].merge([returnsAt: charge.amount], uniquingKeysWith: +)
+            slots[budget, default: [:]].merge([returnsAt - now: signed.charge.amount], uniquingKeysWith: +)
         }
         return slots
+    }
+
+    private func charges(to budgets: [Budget], at now: Moment) -> [SignedCharge] {
+        let limits = budgets.map { Charge($0.limit, to: $0.identity) }
+        return switch self {
+        case .none: []
+        case .endedAt(let end): limits.map { SignedCharge($0, signedAt: Moment(milliseconds: end)) }
+        case .everything: limits.map { SignedCharge($0, signedAt: now) }
+        case .logged(let charges): charges
+        }
     }
 }

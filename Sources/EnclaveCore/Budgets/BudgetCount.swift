@@ -4,11 +4,11 @@
 import Intent
 import Rules
 
-/// What one budget has spent, in about 50 slots. All times are milliseconds of a clock that cannot be set.
+/// What one budget has spent, in about 50 slots.
 struct BudgetCount: Sendable {
     /// Amounts that return together.
     struct Slot: Sendable {
-        let returnsAt: Int64
+        let returnsAt: Uptime
         var amount: WholeUnits
     }
 
@@ -18,42 +18,36 @@ struct BudgetCount: Sendable {
     private(set) var spent = WholeUnits.zero
 
     /// Gives back what was spent more than a window ago.
-    mutating func expire(at now: Int64) {
+    mutating func expire(at now: Uptime) {
         while let first = slots.first, first.returnsAt <= now {
             spent = spent.reduced(by: first.amount)
             slots.removeFirst()
         }
     }
 
-    /// What has not returned by now.
-    mutating func spent(at now: Int64) -> WholeUnits {
-        expire(at: now)
-        return spent
-    }
-
     /// Counts an amount that is signed now. It returns after its window, and at most one slot later.
     ///
     /// - Returns: when it returns.
-    mutating func spend(_ amount: WholeUnits, of budget: Budget.Identity, at now: Int64) -> Int64 {
-        let open = slots.last.flatMap { $0.returnsAt > now + budget.window ? $0.returnsAt : nil }
-        let returnsAt = open ?? now + budget.window + budget.slot
-        add(amount, returningAt: returnsAt)
+    mutating func spend(_ charge: Charge, at now: Uptime) -> Uptime {
+        var returnsAt = now + charge.budget.longestSpan
+        if let last = slots.last, last.returnsAt > now + charge.budget.windowSpan { returnsAt = last.returnsAt }
+        add(charge.amount, returningAt: returnsAt)
         return returnsAt
     }
 
-    mutating func add(_ amount: WholeUnits, returningAt time: Int64) {
+    mutating func add(_ amount: WholeUnits, returningAt time: Uptime) {
         guard !amount.isZero else { return }
-        let place = slots.lastIndex { $0.returnsAt <= time }
-        if let place, slots[place].returnsAt == time {
-            slots[place].amount = slots[place].amount + amount
-        } else {
-            slots.insert(Slot(returnsAt: time, amount: amount), at: place.map { $0 + 1 } ?? 0)
+        let slot = Slot(returnsAt: time, amount: amount)
+        switch slots.lastIndex(where: { $0.returnsAt <= time }) {
+        case let same? where slots[same].returnsAt == time: slots[same].amount = slots[same].amount + amount
+        case let earlier?: slots.insert(slot, at: earlier + 1)
+        case nil: slots.insert(slot, at: 0)
         }
         spent = spent + amount
     }
 
     /// Takes back an amount that was not signed after all, unless it has returned.
-    mutating func remove(_ amount: WholeUnits, returningAt time: Int64) {
+    mutating func remove(_ amount: WholeUnits, returningAt time: Uptime) {
         guard let place = slots.lastIndex(where: { $0.returnsAt == time }) else { return }
         slots[place].amount = slots[place].amount.reduced(by: amount)
         spent = spent.reduced(by: amount)
@@ -61,7 +55,7 @@ struct BudgetCount: Sendable {
     }
 
     /// When enough has returned for an amount to fit; nil if it never fits.
-    func time(toFit amount: WholeUnits, within limit: WholeUnits) -> Int64? {
+    func time(toFit amount: WholeUnits, within limit: WholeUnits) -> Uptime? {
         var rest = spent
         for slot in slots {
             rest = rest.reduced(by: slot.amount)

@@ -2,99 +2,109 @@
 // Copyright (c) the renclave authors
 
 import Intent
-import Protocol
 import Rules
 import Wallets
 
-/// What some operations have taken of their budgets.
-///
-/// All of it lies in four blocks of memory. Small blocks that outlive their call would break up the heap, and slow
-/// every allocation of a signature.
+/// A charge in this run's counts.
+struct CountedCharge: Sendable {
+    var charge: Charge
+    let returnsAt: Uptime
+}
+
+/// What one request asks of one budget.
+struct Claim: Sendable {
+    let budget: Budget
+    /// What its operation has taken already.
+    let taken: WholeUnits
+    /// What it costs beyond that; zero for a repeat.
+    let added: WholeUnits
+}
+
+/// What an operation, with all its replacements, has taken of its budgets.
+struct CountedOperation: Sendable {
+    /// For each budget, the most that one of them costs, and when the first of that returns. From then on, the
+    /// operation counts again.
+    var charges: [CountedCharge] = []
+    /// The serial of the last reservation that relies on it; 0 if another run made that.
+    var lastReservation: UInt64 = 0
+    var unlogged = UnloggedAmounts()
+
+    /// One claim for each budget that the request costs anything.
+    func claims(for costs: [(budget: Budget, amount: WholeUnits)]) -> [Claim] {
+        costs.filter { !$0.amount.isZero }.map { budget, cost in
+            let taken = amountTaken(of: budget.identity)
+            return Claim(budget: budget, taken: taken, added: cost.reduced(by: taken))
+        }
+    }
+
+    private func amountTaken(of budget: Budget.Identity) -> WholeUnits {
+        guard let counted = charges.first(where: { $0.charge.budget == budget }) else { return .zero }
+        return counted.charge.amount
+    }
+
+    mutating func add(_ added: Charge, returningAt time: Uptime) {
+        if let place = charges.firstIndex(where: { $0.charge.budget == added.budget }) {
+            charges[place].charge = Charge(charges[place].charge.amount + added.amount, to: added.budget)
+        } else {
+            charges.append(CountedCharge(charge: added, returnsAt: time))
+        }
+    }
+}
+
+/// The latest operations, in two generations. When the young one is full, the old one is forgotten. That is safe,
+/// because an operation that is forgotten counts again.
 struct CountedOperations: Sendable {
-    /// An operation in 32 bytes.
-    typealias Name = InlineDigest
+    /// In charges.
+    static let generationSize = 8192
 
-    /// A ``Ledger/Counted`` whose budget is in ``budgets``, and whose amount is in ``digits``.
-    private struct Entry: Sendable {
-        let budget: Int32
-        let decimals: Int32
-        let digits: Places
-        let returnsAt: Int64
-        var serial: UInt64
-        var logging: Ledger.Logging
+    private var young: [InlineDigest: CountedOperation] = [:]
+    private var old: [InlineDigest: CountedOperation] = [:]
+    private var chargesOfYoung = 0
+
+    /// How many charges it keeps.
+    var size: Int { [young, old].joined().reduce(0) { $0 + $1.value.charges.count } }
+
+    /// Without the charges that have returned by now. An unknown operation has none.
+    func counted(_ name: InlineDigest, at now: Uptime) -> CountedOperation {
+        guard var operation = young[name] ?? old[name] else { return CountedOperation() }
+        operation.charges.removeAll { $0.returnsAt <= now }
+        return operation
     }
 
-    /// A range in half the memory.
-    private struct Places: Sendable {
-        private let start: Int32
-        private let end: Int32
+    /// nil if the operation is not young, so that its reservation is never taken back.
+    func lastReservation(of name: InlineDigest) -> UInt64? { young[name]?.lastReservation }
 
-        init(_ range: Range<Int>) { (start, end) = (Int32(range.lowerBound), Int32(range.upperBound)) }
-
-        var range: Range<Int> { Int(start)..<Int(end) }
+    mutating func remember(_ operation: CountedOperation, as name: InlineDigest) {
+        guard !operation.charges.isEmpty else { return }
+        if chargesOfYoung >= Self.generationSize {
+            old = young
+            young = [:]
+            chargesOfYoung = 0
+        }
+        replace(name, with: operation)
     }
 
-    private var places: [Name: Places] = [:]
-    private var entries: [Entry] = []
-    private var budgets: [Budget.Identity] = []
-    private var digits: [UInt8] = []
+    /// Changes the young generation only. A repeated operation takes no more room, so it pushes no others out.
+    mutating func replace(_ name: InlineDigest, with operation: CountedOperation) {
+        if let former = young[name] { chargesOfYoung -= former.charges.count }
+        young[name] = operation.charges.isEmpty ? nil : operation
+        chargesOfYoung += operation.charges.count
+    }
 
-    /// The entries in memory, also those that were replaced.
-    var size: Int { entries.count }
-
-    var names: some Collection<Name> { places.keys }
-
-    /// nil for an unknown operation.
-    func counted(_ name: Name) -> [Ledger.Counted]? {
-        places[name].map { place in
-            entries[place.range].map { entry in
-                let amount = WholeUnits(Amount(bytes: Array(digits[entry.digits.range])), decimals: Int(entry.decimals))
-                return Ledger.Counted(
-                    budget: budgets[Int(entry.budget)], amount: amount, returnsAt: entry.returnsAt,
-                    serial: entry.serial, logging: entry.logging)
-            }
+    mutating func noteEntry(of name: InlineDigest, in call: UInt64) {
+        if young[name] != nil {
+            young[name]?.unlogged.noteEntry(of: call)
+        } else {
+            old[name]?.unlogged.noteEntry(of: call)
         }
     }
 
-    mutating func set(_ counted: [Ledger.Counted], of name: Name) {
-        // A repeated operation changes no amount, and must not push others out.
-        if let place = places[name], self.counted(name)?.elementsEqual(counted, by: Self.isSameCharge) == true {
-            for (index, one) in zip(place.range, counted) {
-                entries[index].serial = one.serial
-                entries[index].logging = one.logging
-            }
-            return
+    /// The names of the newest operations that still count, the oldest first.
+    func newest(_ count: Int, at now: Uptime) -> [InlineDigest] {
+        let all = Set(young.keys).union(old.keys).compactMap { name in
+            let operation = counted(name, at: now)
+            return operation.charges.isEmpty ? nil : (name: name, serial: operation.lastReservation)
         }
-        // A list that grows leaves its earlier blocks in the heap.
-        entries.reserveCapacity(Ledger.generationSize + Limits.budgets)
-        places[name] = Places(entries.count..<entries.count + counted.count)
-        for one in counted {
-            let (budget, start) = (place(of: one.budget), digits.count)
-            digits += one.amount.smallestUnits.bytes
-            entries.append(
-                Entry(
-                    budget: Int32(budget), decimals: Int32(one.amount.decimals),
-                    digits: Places(start..<digits.count), returnsAt: one.returnsAt, serial: one.serial,
-                    logging: one.logging))
-        }
-    }
-
-    /// - Returns: false for an unknown operation.
-    @discardableResult mutating func noteEntry(of name: Name, in call: UInt64) -> Bool {
-        guard let place = places[name] else { return false }
-        for index in place.range where entries[index].logging == .pending(call: call) {
-            entries[index].logging = .done
-        }
-        return true
-    }
-
-    private mutating func place(of budget: Budget.Identity) -> Int {
-        if let place = budgets.lastIndex(of: budget) { return place }
-        budgets.append(budget)
-        return budgets.count - 1
-    }
-
-    private static func isSameCharge(_ one: Ledger.Counted, _ other: Ledger.Counted) -> Bool {
-        one.budget == other.budget && one.amount == other.amount && one.returnsAt == other.returnsAt
+        return all.sorted { $0.serial < $1.serial }.suffix(count).map(\.name)
     }
 }

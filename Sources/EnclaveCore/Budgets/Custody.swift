@@ -8,31 +8,26 @@ import Protocol
 import Rules
 import TextFormats
 
-/// Both clocks of the enclave, in milliseconds.
-package struct Clocks: Sendable {
-    /// Since 1970, UTC.
-    package let wall: Int64
-    /// Cannot be set.
-    package let uptime: Int64
-}
-
 /// The right to spend the budgets, with their counts. At most one run has it (`docs/decisions/0013-one-grant.md`).
 package struct Grant: Sendable {
     package var terms: RunStatus.Grant
     /// The end by the clock that cannot be set, so that a slow wall clock does not prolong it.
-    package var endsAt: Int64
+    package var endsAt: Uptime
     /// No older rules may spend it.
     var lowestVersion: UInt64
     package var ledger: Ledger
 
-    package init(terms: RunStatus.Grant, endsAt: Int64, lowestVersion: UInt64, ledger: Ledger) {
+    package init(terms: RunStatus.Grant, endsAt: Uptime, lowestVersion: UInt64, ledger: Ledger) {
         self.terms = terms
         self.endsAt = endsAt
         self.lowestVersion = lowestVersion
         self.ledger = ledger
     }
 
-    func hasEnded(_ now: Clocks) -> Bool { now.wall >= terms.validUntil || now.uptime >= endsAt }
+    /// The end by the wall clock.
+    var validUntil: Moment { Moment(milliseconds: terms.validUntil) }
+
+    func hasEnded(_ now: Clocks) -> Bool { now.wall >= validUntil || now.uptime >= endsAt }
 }
 
 /// One run's part in the grant. It begins empty at each start, and is never copied with the key.
@@ -48,13 +43,16 @@ package struct Custody: Sendable {
 
     /// Only the reason of a refusal depends on former tickets.
     private static let rememberedTickets = 64
+    /// How long a challenge waits for its handover.
+    private static let challengeLife = TimeSpan(milliseconds: Limits.handoverMilliseconds)
+    private static let halfChallengeLife = TimeSpan(milliseconds: Limits.handoverMilliseconds / 2)
 
     /// A grant or a handover must name this, and uses it up. So each is taken once, and by one run.
     private(set) var ticket: [UInt8]
     private var formerTickets: [(ticket: [UInt8], use: Use)] = []
-    /// The uptime at which the ticket became a challenge.
-    private var challengedAt: Int64?
-    private var latestWall: Int64 = 0
+    /// When the ticket became a challenge.
+    private var challengedAt: Uptime?
+    private var latestWall = Moment(milliseconds: 0)
     package var grant: Grant?
 
     /// - Parameter ticket: the fingerprint of the setup key, which is random, and which members verify as they unlock.
@@ -64,11 +62,11 @@ package struct Custody: Sendable {
 
     func standing(_ now: Clocks) -> RunStatus.Custody {
         if let grant, !grant.hasEnded(now) { return .held }
-        if challengeAge(now).map({ $0 <= Limits.handoverMilliseconds }) == true { return .expected }
+        if let age = challengeAge(now), age <= Self.challengeLife { return .expected }
         return grant == nil ? .none : .ended
     }
 
-    private func challengeAge(_ now: Clocks) -> Int64? { challengedAt.map { now.uptime - $0 } }
+    private func challengeAge(_ now: Clocks) -> TimeSpan? { challengedAt.map { now.uptime - $0 } }
 
     private mutating func useTicket(for use: Use) {
         formerTickets = (formerTickets + [(ticket, use)]).suffix(Self.rememberedTickets)
@@ -80,10 +78,10 @@ package struct Custody: Sendable {
 
     /// The ends of grants and rules are times of the wall clock, so one that goes back is not trusted.
     private mutating func requireSteadyClock(_ now: Clocks) throws(RequestError) {
-        guard now.wall >= latestWall - Limits.clockSkewMilliseconds else {
+        guard now.wall + .clockSkew >= latestWall else {
             throw RequestError(
                 .clockWentBack,
-                message: "The enclave's clock has gone back from \(Moment(milliseconds: latestWall).text).",
+                message: "The enclave's clock has gone back from \(latestWall.text).",
                 hint: "correct the machine's clock; if it is right now, restart the instance")
         }
         latestWall = max(latestWall, now.wall)
@@ -115,7 +113,7 @@ package struct Custody: Sendable {
         try requireSteadyClock(now)
         guard now.wall < approved.validUntil else {
             throw RequestError(
-                .grantEnded, message: "This grant ended at \(Moment(milliseconds: approved.validUntil).text).")
+                .grantEnded, message: "This grant ended at \(approved.validUntil.text).")
         }
         guard !approved.isRenewal else { return try renew(approved, now) }
         guard approved.identifier == ticket, challengedAt == nil else {
@@ -127,22 +125,22 @@ package struct Custody: Sendable {
         guard standing(now) != .held else { throw RequestError.grantInForce }
         try approved.requireTimely(at: now.wall)
         var ledger = grant?.ledger ?? Ledger()
-        for charge in approved.charges(to: budgets, at: now.wall) {
-            ledger.add(charge.amount, to: charge.budget, returningAt: now.uptime + (charge.time ?? 0))
-        }
+        for spent in approved.charges(to: budgets, at: now.wall) { ledger.add(spent.counted(from: now.uptime)) }
         useTicket(for: .grant)
+        let terms = RunStatus.Grant(
+            identifier: approved.identifier, since: now.wall.milliseconds, validUntil: approved.validUntil.milliseconds)
         grant = Grant(
-            terms: RunStatus.Grant(identifier: approved.identifier, since: now.wall, validUntil: approved.validUntil),
-            endsAt: now.uptime + approved.validUntil - now.wall, lowestVersion: approved.rulesVersion, ledger: ledger)
+            terms: terms, endsAt: now.uptime + (approved.validUntil - now.wall), lowestVersion: approved.rulesVersion,
+            ledger: ledger)
     }
 
     private mutating func renew(_ approved: ApprovedGrant, _ now: Clocks) throws(RequestError) {
         guard var held = grant, held.terms.identifier == approved.identifier else {
             throw RequestError(.otherRun, message: "This run does not hold the grant that is renewed.")
         }
-        guard approved.validUntil > held.terms.validUntil else { throw .grantUsed }
-        held.terms.validUntil = approved.validUntil
-        held.endsAt = now.uptime + approved.validUntil - now.wall
+        guard approved.validUntil > held.validUntil else { throw .grantUsed }
+        held.terms.validUntil = approved.validUntil.milliseconds
+        held.endsAt = now.uptime + (approved.validUntil - now.wall)
         held.lowestVersion = max(held.lowestVersion, approved.rulesVersion)
         grant = held
     }
@@ -159,14 +157,14 @@ package struct Custody: Sendable {
     /// Makes a new ticket a challenge. One that is open for less than half its time stays.
     mutating func openChallenge(_ now: Clocks) throws(RequestError) {
         guard standing(now) != .held else { throw .grantInForce }
-        if let age = challengeAge(now), age < Limits.handoverMilliseconds / 2 { return }
+        if let age = challengeAge(now), age < Self.halfChallengeLife { return }
         useTicket(for: .lapse)
         challengedAt = now.uptime
     }
 
     /// Lets a challenge lapse whose time is over, so that members can use the next ticket.
     mutating func closeLateChallenge(_ now: Clocks) {
-        if let age = challengeAge(now), age > Limits.handoverMilliseconds { useTicket(for: .lapse) }
+        if let age = challengeAge(now), age > Self.challengeLife { useTicket(for: .lapse) }
     }
 
     /// Refuses a handover that does not answer the open challenge.

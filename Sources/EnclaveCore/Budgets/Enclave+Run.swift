@@ -93,7 +93,7 @@ extension Enclave {
         var status = keys.custody.with(clocks) { custody, now in
             custody.grant?.ledger.tidy(at: now.uptime)
             var status = RunStatus(
-                run: keys.live.publicKey.run, time: max(0, now.wall), ticket: custody.ticket,
+                run: keys.live.publicKey.run, time: max(0, now.wall.milliseconds), ticket: custody.ticket,
                 custody: custody.standing(now),
                 grant: custody.grant?.terms)
             status.budgets = (rules?.budgets ?? []).map { budget in
@@ -123,7 +123,7 @@ extension Enclave {
             try custody.take(approved, budgets: rules.budgets, now)
             store?.applyLostCounts(to: &custody.grant, now)
         }
-        let (end, members) = (Moment(milliseconds: approved.validUntil).text, approved.members.joined(separator: ", "))
+        let (end, members) = (approved.validUntil.text, approved.members.joined(separator: ", "))
         let (verb, name) = (approved.isRenewal ? "renewed" : "took", Hex.encode(approved.identifier).prefix(8))
         note(
             "\(verb) the grant \(name) until \(end), approved by \(members)",
@@ -205,13 +205,13 @@ extension Enclave {
 
 extension RunStatus.Budget {
     /// - Parameter count: nil without the grant.
-    fileprivate init(_ budget: Budget, _ count: BudgetCount?, at now: Int64) {
+    fileprivate init(_ budget: Budget, _ count: BudgetCount?, at now: Uptime) {
         let identity = budget.identity
         self.init(name: budget.name, limit: identity.text(budget.limit), window: budget.window)
         left = count.map { identity.text(budget.limit.reduced(by: $0.spent)) }
         returning = count?.slots.first.map { identity.text($0.amount) }
-        returnsIn = count?.slots.first.map { $0.returnsAt - now }
-        fullIn = count?.slots.last.map { $0.returnsAt - now }
+        returnsIn = count?.slots.first.map { ($0.returnsAt - now).milliseconds }
+        fullIn = count?.slots.last.map { ($0.returnsAt - now).milliseconds }
     }
 }
 

@@ -13,20 +13,20 @@ struct Handover: Sendable {
     let challenge: [UInt8]
     let floor: RulesFloor
     private let terms: RunStatus.Grant
-    private let endsIn: Int64
+    private let endsIn: TimeSpan
     private var counts: CarriedCounts
 
-    init(_ grant: Grant, floor: RulesFloor, to challenge: [UInt8], at now: Int64) {
+    init(_ grant: Grant, floor: RulesFloor, to challenge: [UInt8], at now: Uptime) {
         self.challenge = challenge
         self.floor = floor
         terms = grant.terms
-        endsIn = max(0, grant.endsAt - now)
-        let newest = grant.ledger.newest(CarriedCounts.mostOperations, at: now)
+        endsIn = max(.zero, grant.endsAt - now)
+        let newest = grant.ledger.operations.newest(CarriedCounts.mostOperations, at: now)
         counts = CarriedCounts(grant.ledger, operations: newest, at: now)
     }
 
     /// The grant in the receiver's time.
-    func grant(at now: Int64) -> Grant {
+    func grant(at now: Uptime) -> Grant {
         Grant(terms: terms, endsAt: now + endsIn, lowestVersion: floor.lowestVersion, ledger: counts.ledger(at: now))
     }
 
@@ -43,7 +43,7 @@ struct Handover: Sendable {
     var text: [UInt8] {
         JSONValue.fields([
             "challenge": .hex(challenge), "grant": .hex(terms.identifier), "since_ms": .number(terms.since),
-            "valid_until_ms": .number(terms.validUntil), "ends_in_ms": .number(endsIn),
+            "valid_until_ms": .number(terms.validUntil), "ends_in_ms": .number(endsIn.milliseconds),
             "floor_version": .string("\(floor.version)"), "floor_hash": .hex(floor.hash),
             "slots": counts.slotsJSON, "operations": counts.operationsJSON,
         ]).compact()
@@ -62,7 +62,7 @@ struct Handover: Sendable {
         terms = try RunStatus.Grant(
             identifier: object.required("grant").hex(count: 32), since: object.required("since_ms").milliseconds(),
             validUntil: object.required("valid_until_ms").milliseconds())
-        endsIn = try object.required("ends_in_ms").milliseconds()
+        endsIn = TimeSpan(milliseconds: try object.required("ends_in_ms").milliseconds())
         counts = try CarriedCounts(object)
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
 import Intent
 import Protocol
 package import Rules
@@ -14,168 +13,140 @@ struct OverBudget: Error {
     let needed: String
 }
 
-/// What all budgets have spent. All times are milliseconds of a clock that cannot be set.
+/// What all budgets have spent. It keeps the guarantee that at most a budget's limit is signed in any period of its
+/// window:
+///
+/// - An amount is counted before it is signed, and only if it fits beside all that has not returned.
+/// - It returns only after a whole window (``BudgetCount``), or if it was not signed after all.
+/// - Of an operation and its replacements, only one can be executed. So together they count as much as the most
+///   expensive one (``CountedOperation``).
+///
+/// What the audit log must say is a separate question, which ``UnloggedAmounts`` answers. It never changes a count.
 package struct Ledger: Sendable {
-    /// Whether the audit log tells an amount.
-    enum Logging: Equatable, Sendable {
-        /// This run has made its entry. No later entry reaches the log without that one.
-        case done
-        /// This call will make its entry, unless it fails.
-        case pending(call: UInt64)
-        /// Another run has made its entry, which may never have reached a disk.
-        case byOtherRun
-    }
-
-    /// What an operation, with all its replacements, has taken of one budget.
-    struct Counted: Sendable {
-        let budget: Budget.Identity
-        /// The most that one of them costs.
-        var amount: WholeUnits
-        /// When the first of it returns. From then on, the operation counts again.
-        let returnsAt: Int64
-        /// Of the last reservation that relies on it.
-        var serial: UInt64
-        var logging: Logging
-    }
-
     /// Amounts that are counted, for a signature that is being made.
     package struct Reservation: Sendable {
         package let operation: InlineDigest
-        let serial: UInt64
-        /// Each with the time at which it returns.
-        package let charges: [Charge]
-        /// What its entry in the audit log must say. That is more than the charges if it relies on an amount whose own
-        /// entry may never reach the log.
+        /// What its entry in the audit log must say. That can be more than ``charges``.
         let logged: [Charge]
-        fileprivate let call: UInt64?
+        fileprivate let counted: [CountedCharge]
+        fileprivate let serial: UInt64
+        fileprivate let call: UInt64
         /// What the operation had taken before.
-        fileprivate let before: [Counted]
+        fileprivate let before: CountedOperation
+
+        /// What it has added to the counts.
+        package var charges: [Charge] { counted.map(\.charge) }
     }
 
-    /// Of ``Counted``, in each of two generations. An operation that is forgotten counts again.
-    static let generationSize = 8192
-
     private(set) var counts: [Budget.Identity: BudgetCount] = [:]
-    private var young = CountedOperations()
-    private var old = CountedOperations()
+    private(set) var operations = CountedOperations()
+    /// Of the last reservation.
     private var serial: UInt64 = 0
+
+    // MARK: Spending
 
     /// Counts what an operation adds to each budget: to all of them, or if one is short, to none.
     ///
     /// - Parameters:
     ///   - operation: equal for operations of which only one can be executed.
-    ///   - call: the number of the call, whose entries are made together; nil if it makes none.
+    ///   - call: the number of the call, whose entries in the audit log are made together.
     mutating func reserve(
-        _ costs: [(budget: Budget, amount: WholeUnits)], for operation: [UInt8], in call: UInt64? = nil, at now: Int64
+        _ costs: [(budget: Budget, amount: WholeUnits)], for operation: [UInt8], in call: UInt64, at now: Uptime
     ) throws(OverBudget) -> Reservation {
-        let name = CountedOperations.Name(operation)
-        let before = counted(name, at: now)
-        try requireRoom(for: costs, beyond: before, at: now)
-        serial += 1
-        var (after, charges, logged) = (before, [Charge](), [Charge]())
-        let logging = call.map(Logging.pending) ?? .done
-        for (budget, cost) in costs where !cost.isZero {
-            let identity = budget.identity
-            let place = after.firstIndex { $0.budget == identity }
-            let added = cost.reduced(by: place.map { after[$0].amount } ?? .zero)
-            var unlogged = added
-            if let place, after[place].logging != .done, after[place].logging != logging {
-                unlogged = added + after[place].amount
-            }
-            guard !unlogged.isZero else { continue }
-            logged.append(Charge(unlogged, to: identity))
-            if let place { after[place].logging = logging }
-            guard !added.isZero else { continue }
-            let returnsAt = counts[identity, default: BudgetCount()].spend(added, of: identity, at: now)
-            charges.append(Charge(added, to: identity, time: returnsAt))
-            if let place {
-                after[place].amount = cost
-            } else {
-                after.append(
-                    Counted(budget: identity, amount: cost, returnsAt: returnsAt, serial: serial, logging: logging))
-            }
-        }
-        for place in after.indices { after[place].serial = serial }
-        remember(after, of: name)
-        return Reservation(
-            operation: name, serial: serial, charges: charges, logged: logged, call: call, before: before)
-    }
+        let name = InlineDigest(operation)
+        let before = operations.counted(name, at: now)
+        let claims = before.claims(for: costs)
+        try requireRoom(for: claims, at: now)
 
-    /// Takes note that the entry of a reservation is made.
-    mutating func noteEntry(of reservation: Reservation) {
-        guard let call = reservation.call else { return }
-        if !young.noteEntry(of: reservation.operation, in: call) { old.noteEntry(of: reservation.operation, in: call) }
+        var after = before
+        var counted: [CountedCharge] = []
+        for claim in claims where !claim.added.isZero {
+            let charge = Charge(claim.added, to: claim.budget.identity)
+            let returnsAt = counts[charge.budget, default: BudgetCount()].spend(charge, at: now)
+            counted.append(CountedCharge(charge: charge, returnsAt: returnsAt))
+            after.add(charge, returningAt: returnsAt)
+        }
+        serial += 1
+        after.lastReservation = serial
+
+        let logged = after.unlogged.assign(claims, to: call)
+        operations.remember(after, as: name)
+        return Reservation(
+            operation: name, logged: logged, counted: counted, serial: serial, call: call, before: before)
     }
 
     /// The same check, without counting anything.
     mutating func requireRoom(
-        for costs: [(budget: Budget, amount: WholeUnits)], operation: [UInt8], at now: Int64
+        for costs: [(budget: Budget, amount: WholeUnits)], operation: [UInt8], at now: Uptime
     ) throws(OverBudget) {
-        try requireRoom(for: costs, beyond: counted(CountedOperations.Name(operation), at: now), at: now)
+        try requireRoom(for: operations.counted(InlineDigest(operation), at: now).claims(for: costs), at: now)
     }
 
     /// Of several short budgets, it names the one with the longest wait.
-    private mutating func requireRoom(
-        for costs: [(budget: Budget, amount: WholeUnits)], beyond counted: [Counted], at now: Int64
-    ) throws(OverBudget) {
+    private mutating func requireRoom(for claims: [Claim], at now: Uptime) throws(OverBudget) {
         var shortages: [OverBudget] = []
-        for (budget, cost) in costs {
-            let added = cost.reduced(by: counted.first { $0.budget == budget.identity }?.amount ?? .zero)
-            let spent = counts[budget.identity]?.spent(at: now) ?? .zero
-            guard !added.isZero, spent + added > budget.limit else { continue }
-            let count = count(of: budget.identity, at: now)
-            let short = ShortBudget(
-                name: budget.name, left: budget.identity.text(budget.limit.reduced(by: count.spent)),
-                wait: count.time(toFit: added, within: budget.limit).map { $0 - now })
-            shortages.append(OverBudget(budget: short, needed: budget.identity.text(added)))
+        for claim in claims where !claim.added.isZero {
+            let count = count(of: claim.budget.identity, at: now)
+            let fits = count.spent + claim.added <= claim.budget.limit
+            if !fits { shortages.append(OverBudget(claim, beside: count, at: now)) }
         }
-        if let longest = shortages.max(by: { $0.budget.wait ?? .max < $1.budget.wait ?? .max }) { throw longest }
+        if let longest = shortages.max(by: { $0.endsSooner(than: $1) }) { throw longest }
     }
 
     /// Takes back a reservation whose signature was not made. If a replacement has relied on it since, it stays.
     mutating func release(_ reservation: Reservation) {
-        guard young.counted(reservation.operation)?.first?.serial == reservation.serial else { return }
-        for charge in reservation.charges {
-            counts[charge.budget]?.remove(charge.amount, returningAt: charge.time ?? 0)
+        guard operations.lastReservation(of: reservation.operation) == reservation.serial else { return }
+        for counted in reservation.counted {
+            counts[counted.charge.budget]?.remove(counted.charge.amount, returningAt: counted.returnsAt)
         }
-        young.set(reservation.before, of: reservation.operation)
+        operations.replace(reservation.operation, with: reservation.before)
     }
 
-    mutating func count(of budget: Budget.Identity, at now: Int64) -> BudgetCount {
+    /// Takes note that the entry of a reservation is made.
+    mutating func noteEntry(of reservation: Reservation) {
+        operations.noteEntry(of: reservation.operation, in: reservation.call)
+    }
+
+    // MARK: Returning
+
+    /// Without the amounts that have returned by now.
+    mutating func count(of budget: Budget.Identity, at now: Uptime) -> BudgetCount {
         counts[budget]?.expire(at: now)
-        return counts[budget] ?? BudgetCount()
-    }
-
-    /// Counts what another run has signed, or may have.
-    mutating func add(_ amount: WholeUnits, to budget: Budget.Identity, returningAt time: Int64) {
-        counts[budget, default: BudgetCount()].add(amount, returningAt: time)
+        return counts[budget, default: BudgetCount()]
     }
 
     /// Drops the counts that have nothing left to return. Those of a budget that newer rules lack stay until then.
-    mutating func tidy(at now: Int64) {
+    mutating func tidy(at now: Uptime) {
         for budget in counts.keys where count(of: budget, at: now).slots.isEmpty { counts[budget] = nil }
     }
 
-    // MARK: Operations that are counted
+    // MARK: From another run
 
-    func counted(_ operation: CountedOperations.Name, at now: Int64) -> [Counted] {
-        (young.counted(operation) ?? old.counted(operation) ?? []).filter { $0.returnsAt > now }
+    /// Counts what another run has signed, or may have.
+    mutating func add(_ counted: CountedCharge) {
+        counts[counted.charge.budget, default: BudgetCount()].add(counted.charge.amount, returningAt: counted.returnsAt)
     }
 
-    mutating func remember(_ counted: [Counted], of operation: CountedOperations.Name) {
-        guard !counted.isEmpty else { return }
-        if young.size >= Self.generationSize { old = exchange(&young, with: CountedOperations()) }
-        young.set(counted, of: operation)
+    /// Remembers which of those amounts belong to one operation, so that a repeat does not count again.
+    mutating func remember(_ charges: [CountedCharge], of operation: InlineDigest) {
+        let unlogged = UnloggedAmounts(ofOtherRun: charges.map(\.charge.budget))
+        operations.remember(CountedOperation(charges: charges, unlogged: unlogged), as: operation)
+    }
+}
+
+extension OverBudget {
+    fileprivate init(_ claim: Claim, beside count: BudgetCount, at now: Uptime) {
+        let (identity, limit) = (claim.budget.identity, claim.budget.limit)
+        let wait = count.time(toFit: claim.added, within: limit).map { $0 - now }
+        budget = ShortBudget(
+            name: identity.name, left: identity.text(limit.reduced(by: count.spent)), wait: wait?.milliseconds)
+        needed = identity.text(claim.added)
     }
 
-    /// How many entries it keeps for operations.
-    var rememberedCount: Int { young.size + old.size }
-
-    /// The names of the newest operations, the oldest first.
-    func newest(_ count: Int, at now: Int64) -> [CountedOperations.Name] {
-        let all = Set(young.names).union(old.names).compactMap { name in
-            counted(name, at: now).first.map { (name: name, serial: $0.serial) }
-        }
-        return all.sorted { $0.serial < $1.serial }.suffix(count).map(\.name)
+    /// A shortage without a wait never ends.
+    fileprivate func endsSooner(than other: OverBudget) -> Bool {
+        guard let wait = budget.wait else { return false }
+        guard let otherWait = other.budget.wait else { return true }
+        return wait < otherWait
     }
 }

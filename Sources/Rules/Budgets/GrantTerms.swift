@@ -17,7 +17,7 @@ package struct GrantTerms: Equatable, Sendable {
         /// Everything, until now.
         case everything
         /// What an audit log says.
-        case logged([Charge])
+        case logged([SignedCharge])
     }
 
     /// What a run must have to take it.
@@ -63,7 +63,7 @@ package struct GrantTerms: Equatable, Sendable {
         switch node.kind {
         case .string: try node.one(of: [Loss.none, .everything]) { $0 == .none ? "nothing" : "everything" }
         case .number: .endedAt(try node.milliseconds())
-        default: .logged(try node.elements(atMost: 64 * Limits.budgets).map(Charge.init))
+        default: .logged(try node.elements(atMost: 64 * Limits.budgets).map(SignedCharge.init))
         }
     }
 

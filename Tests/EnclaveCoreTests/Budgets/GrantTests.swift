@@ -164,40 +164,4 @@ struct GrantTests {
         world.wall.advance(by: 61_000)
         #expect(pay(400, nonce: 1) == nil)
     }
-
-    @Test("the audit log gets every amount, also if the call that counted it first never makes its entry")
-    func logged() throws {
-        let budget = try #require(first.read { $0.holdings.rules?.rules.budgets.first })
-        var ledger = Ledger()
-        func reserve(_ wei: UInt64, in call: UInt64) throws -> (Ledger.Reservation, logged: [String]) {
-            let made = try ledger.reserve([(budget, WholeUnits(Amount(wei), decimals: 18))], for: [1], in: call, at: 0)
-            return (made, made.logged.map { $0.amount.amount(decimals: 18).description })
-        }
-        #expect(try reserve(5, in: 1).logged == ["5"])
-        #expect(try reserve(7, in: 1).logged == ["2"])
-        let (other, amounts) = try reserve(3, in: 2)
-        #expect(amounts == ["7"])
-        ledger.noteEntry(of: other)
-        #expect(try reserve(7, in: 3).logged == [])
-        for _ in 0..<2 {
-            let terms = RunStatus.Grant(identifier: [], since: 0, validUntil: 1)
-            let grant = Grant(terms: terms, endsAt: 1, lowestVersion: 1, ledger: ledger)
-            ledger = Handover(grant, floor: RulesFloor(), to: [], at: 0).grant(at: 0).ledger
-        }
-        #expect(try reserve(7, in: 3).logged == ["7"])
-        #expect(ledger.count(of: budget.identity, at: 0).spent.amount(decimals: 18) == Amount(7))
-    }
-
-    @Test("memory stays within its bound at any traffic")
-    func bounded() throws {
-        let budget = try #require(first.read { $0.holdings.rules?.rules.budgets.first })
-        var ledger = Ledger()
-        let tiny = WholeUnits(Amount(1), decimals: 24)
-        // Ten times the operations that it remembers, in one window.
-        for number in 0..<20 * Ledger.generationSize {
-            _ = try ledger.reserve([(budget, tiny)], for: number.littleEndianBytes, at: Int64(number / 17))
-        }
-        #expect(ledger.rememberedCount <= 2 * Ledger.generationSize)
-        #expect(ledger.counts.values.allSatisfy { (45...52).contains($0.slots.count) })
-    }
 }

@@ -88,7 +88,8 @@ private struct HostileHost {
         for _ in 1...2 {
             let amount = WholeUnits(Amount(UInt64(wei)), decimals: 18)
             _ = try run.tamper {
-                $0.grant?.ledger.add(amount, to: budget.identity, returningAt: $1.uptime + Self.window + 1)
+                let returnsAt = $1.uptime + TimeSpan(milliseconds: Self.window + 1)
+                $0.grant?.ledger.add(CountedCharge(charge: Charge(amount, to: budget.identity), returnsAt: returnsAt))
             }
             nextNonce += 1
             note(wei, nonce: nextNonce)

@@ -7,6 +7,7 @@ import Quorum
 import Rules
 import Synchronization
 import Testing
+import TextFormats
 import VectorKit
 
 @testable import EnclaveCore
@@ -96,7 +97,7 @@ private struct UnluckyFleet {
             count("rotten")
         }
         if weakness == .reserveNotCounted { try server.editCounts { $0.reserve = [:] } }
-        if weakness == .noAgeLimit { try server.editCounts { [world] in $0.time = world.now } }
+        if weakness == .noAgeLimit { try server.editCounts { [world] in $0.time = Moment(milliseconds: world.now) } }
         try server.start()
         if !server.hasKey { try server.unlock() }
         if try server.enclave.holdings.rules == nil { try server.load(version: 1) }

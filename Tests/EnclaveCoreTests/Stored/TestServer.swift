@@ -10,6 +10,7 @@ import Rules
 import SecretMemory
 import Synchronization
 import Testing
+import TextFormats
 
 @testable import EnclaveCore
 @testable import StoredState
@@ -160,7 +161,10 @@ final class TestServer {
     /// What an audit log with these payments says.
     func logged(_ payments: [(wei: Int, time: Int64)]) -> GrantTerms.Loss {
         .logged(
-            payments.map { Charge(WholeUnits(Amount(UInt64($0.wei)), decimals: 18), to: Self.budget, time: $0.time) })
+            payments.map { wei, time in
+                let charge = Charge(WholeUnits(Amount(UInt64(wei)), decimals: 18), to: Self.budget)
+                return SignedCharge(charge, signedAt: Moment(milliseconds: time))
+            })
     }
 
     /// In wei; nil without the grant.
