@@ -230,8 +230,7 @@ let package = Package(
             name: "HostGateway",
             dependencies: [
                 "CLinux", "CTokenHash", "Contract", "GatewayAPI", "Networks", "ProcessStart", "Protocol", "Settings",
-                "StructuredLog",
-                "HTTPClient", "Prometheus", "TAPNetwork", "TextFormats",
+                "StructuredLog", "HTTPClient", "Prometheus", "TAPNetwork", "TextFormats",
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -264,9 +263,8 @@ let package = Package(
             name: "Client",
             dependencies: [
                 "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "GatewayAPI", "Intent",
-                "MemberFormats", "Networks", "Primitives",
-                "HTTPClient", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
-                "CClock", "MachineCreation", "MachineIdentity", "Wallets",
+                "MemberFormats", "Networks", "Primitives", "HTTPClient", "Protocol", "Quorum", "Rules", "SecretMemory",
+                "SeedWords", "TAPNetwork", "TextFormats", "CClock", "MachineCreation", "MachineIdentity", "Wallets",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -300,8 +298,7 @@ let package = Package(
             name: "Signer",
             dependencies: [
                 "CRecovery", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent", "Networks",
-                "Primitives",
-                "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
+                "Primitives", "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -314,9 +311,8 @@ let package = Package(
             name: "MemberCommands",
             dependencies: [
                 "Attestation", "CLinux", "Contract", "GatewayAPI", "MemberFormats", "Primitives", "Protocol", "Quorum",
-                "SecretMemory", "SeedWords",
-                "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
-                "Console", "Settings", "Signer", "StructuredLog",
+                "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent",
+                "Networks", "Rules", "Wallets", "Console", "Settings", "Signer", "StructuredLog",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
@@ -415,8 +411,7 @@ let package = Package(
             name: "EnclaveCommandTests",
             dependencies: [
                 "Attestation", "EnclaveCommand", "EnclaveCore", "MemberFormats", "Primitives", "ProcessStart",
-                "Protocol", "Quorum",
-                "SecretMemory", "Settings",
+                "Protocol", "Quorum", "SecretMemory", "Settings",
             ]
         ),
         .testTarget(
@@ -438,9 +433,8 @@ let package = Package(
             name: "MemberCommandsTests",
             dependencies: [
                 "Attestation", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "GatewayAPI",
-                "MemberCommands",
-                "MemberFormats", "Primitives", "Protocol", "Quorum",
-                "Chains", "Client", "Intent", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
+                "MemberCommands", "MemberFormats", "Primitives", "Protocol", "Quorum", "Chains", "Client", "Intent",
+                "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
