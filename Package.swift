@@ -209,6 +209,7 @@ let package = Package(
         // MARK: The REST contract and HTTP, for the gateway and its clients
 
         .target(name: "Contract", dependencies: ["Networks", "Protocol", "TextFormats"]),
+        .target(name: "GatewayAPI", dependencies: ["Contract", "Protocol", "TextFormats"]),
 
         .target(
             name: "HTTPClient",
@@ -232,8 +233,8 @@ let package = Package(
         .target(
             name: "HostGateway",
             dependencies: [
-                "CLinux", "CTokenHash", "Contract", "Networks", "ProcessStart", "Protocol", "Settings", "StructuredLog",
-                "HTTPClient", "Prometheus", "TAPNetwork", "TextFormats",
+                "CLinux", "CTokenHash", "Contract", "GatewayAPI", "Networks", "ProcessStart", "Protocol", "Settings",
+                "StructuredLog", "HTTPClient", "Prometheus", "TAPNetwork", "TextFormats",
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -261,11 +262,13 @@ let package = Package(
         // MARK: The operator's tool
 
         .target(
+            name: "MemberFormats", dependencies: ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+        .target(
             name: "Client",
             dependencies: [
-                "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
-                "HTTPClient", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
-                "CClock", "MachineCreation", "MachineIdentity", "RuleAnalysis", "Wallets",
+                "ABI", "Attestation", "AuditLog", "CClock", "CLinux", "Chains", "Contract", "GatewayAPI", "HTTPClient",
+                "Intent", "MachineCreation", "MachineIdentity", "MemberFormats", "Networks", "Primitives", "Protocol",
+                "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats", "Wallets",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -286,7 +289,8 @@ let package = Package(
         .target(
             name: "Console",
             dependencies: [
-                "CConsolePage", "Client", "Contract", "LocalServer", "Primitives", "SecretMemory", "TextFormats",
+                "CConsolePage", "Client", "Contract", "GatewayAPI", "LocalServer", "Primitives", "SecretMemory",
+                "TextFormats",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -297,8 +301,8 @@ let package = Package(
         .target(
             name: "Signer",
             dependencies: [
-                "CRecovery", "Chains", "Client", "Contract", "HTTPClient", "Intent", "Networks", "Primitives",
-                "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
+                "CRecovery", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent", "Networks",
+                "Primitives", "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -310,9 +314,10 @@ let package = Package(
         .target(
             name: "MemberCommands",
             dependencies: [
-                "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
-                "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
-                "Console", "RuleAnalysis", "Settings", "Signer", "StructuredLog",
+                "Attestation", "AuditLog", "CLinux", "Chains", "Client", "Console", "Contract", "GatewayAPI", "Intent",
+                "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
+                "SecretMemory", "SeedWords", "Settings", "Signer", "StructuredLog", "TAPNetwork", "TextFormats",
+                "Wallets",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
@@ -347,7 +352,8 @@ let package = Package(
             linkerSettings: standalone
         ),
         .testTarget(name: "TextFormatsTests", dependencies: ["TextFormats", "VectorKit"]),
-        .testTarget(name: "ContractTests", dependencies: ["Contract", "Networks", "Protocol", "TextFormats"]),
+        .testTarget(
+            name: "ContractTests", dependencies: ["Contract", "GatewayAPI", "Networks", "Protocol", "TextFormats"]),
         .testTarget(name: "ProtocolTests", dependencies: ["ProcessKit", "Protocol", "TextFormats", "VectorKit"]),
         .testTarget(
             name: "HTTPClientTests",
@@ -367,9 +373,10 @@ let package = Package(
         .testTarget(name: "SecretMemoryTests", dependencies: ["SecretMemory"]),
         .testTarget(
             name: "PrimitivesTests",
-            dependencies: ["CReference", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
+            dependencies: ["CReference", "MemberFormats", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
         .testTarget(
-            name: "QuorumTests", dependencies: ["Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
+            name: "QuorumTests",
+            dependencies: ["MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
         .testTarget(name: "IntentTests", dependencies: ["Intent", "Networks", "VectorKit"]),
         .testTarget(name: "ChainsTests", dependencies: signing + ["VectorKit"]),
         .testTarget(name: "RulesTests", dependencies: signing + ["VectorKit"]),
@@ -408,14 +415,15 @@ let package = Package(
         .testTarget(
             name: "EnclaveCommandTests",
             dependencies: [
-                "Attestation", "EnclaveCommand", "EnclaveCore", "Primitives", "ProcessStart", "Protocol", "Quorum",
-                "SecretMemory", "Settings",
+                "Attestation", "EnclaveCommand", "EnclaveCore", "MemberFormats", "Primitives", "ProcessStart",
+                "Protocol", "Quorum", "SecretMemory", "Settings",
             ]
         ),
         .testTarget(
             name: "HostGatewayTests",
             dependencies: [
-                "Contract", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings", "TAPNetwork",
+                "Contract", "GatewayAPI", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings",
+                "TAPNetwork",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Logging", package: "swift-log"),
@@ -429,9 +437,9 @@ let package = Package(
         .testTarget(
             name: "MemberCommandsTests",
             dependencies: [
-                "Attestation", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "MemberCommands",
-                "AuditLog", "Primitives", "Protocol", "Quorum", "Rules",
-                "Chains", "Client", "Intent", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
+                "Attestation", "AuditLog", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "GatewayAPI",
+                "MemberCommands", "MemberFormats", "Primitives", "Protocol", "Quorum", "Rules", "Chains", "Client", "Intent",
+                "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -458,7 +466,7 @@ var fuzzTargets: [Target] = [
     .executableTarget(
         name: "FuzzJSONBody",
         dependencies: [
-            "Contract", "FuzzKit", "Protocol", "TextFormats",
+            "Contract", "FuzzKit", "GatewayAPI", "Protocol", "TextFormats",
             .product(name: "NIOCore", package: "swift-nio"),
         ]
     ),
@@ -476,28 +484,30 @@ var fuzzTargets: [Target] = [
     .executableTarget(name: "FuzzSealedSeed", dependencies: ["EnclaveCore", "FuzzKit", "Protocol", "SecretMemory"]),
     .executableTarget(name: "FuzzSettings", dependencies: ["FuzzKit", "Settings"]),
     .executableTarget(name: "FuzzCanonicalJSON", dependencies: ["FuzzKit", "Quorum", "TextFormats"]),
-    .executableTarget(name: "FuzzManifest", dependencies: ["FuzzKit", "Quorum", "TextFormats"]),
+    .executableTarget(name: "FuzzManifest", dependencies: ["FuzzKit", "MemberFormats", "Quorum", "TextFormats"]),
     .executableTarget(name: "FuzzGenesisOutput", dependencies: ["FuzzKit", "Primitives", "Quorum", "TextFormats"]),
     .executableTarget(name: "FuzzAttestation", dependencies: ["Attestation", "FuzzKit"]),
     .executableTarget(name: "FuzzIdentity", dependencies: ["FuzzKit", "MachineIdentity"]),
     .executableTarget(name: "FuzzNSM", dependencies: ["Attestation", "FuzzKit", "NitroAttestation"]),
     .executableTarget(name: "FuzzNetwork", dependencies: ["FuzzKit", "TAPNetwork"]),
     .executableTarget(
-        name: "FuzzEnvelope", dependencies: ["FuzzKit", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+        name: "FuzzEnvelope",
+        dependencies: ["FuzzKit", "MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
     .executableTarget(name: "FuzzProfile", dependencies: ["Client", "FuzzKit"]),
     .executableTarget(name: "FuzzRPC", dependencies: ["Chains", "Contract", "FuzzKit", "Signer"]),
     .executableTarget(name: "FuzzShares", dependencies: ["FuzzKit", "Quorum", "SecretMemory"]),
     .executableTarget(
         name: "FuzzQuorumRequests",
         dependencies: [
-            "Contract", "FuzzKit", "HostGateway", "Protocol", "TextFormats",
+            "Contract", "FuzzKit", "GatewayAPI", "HostGateway", "Protocol", "TextFormats",
             .product(name: "NIOCore", package: "swift-nio"),
         ]
     ),
     .executableTarget(
         name: "FuzzMemberAnswers",
         dependencies: [
-            "Attestation", "Client", "Contract", "FuzzKit", "MemberCommands", "Protocol", "Quorum", "TextFormats",
+            "Attestation", "Client", "Contract", "FuzzKit", "GatewayAPI", "MemberCommands", "Protocol", "Quorum",
+            "TextFormats",
             .product(name: "NIOCore", package: "swift-nio"),
         ]
     ),
@@ -511,7 +521,7 @@ for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "
     fuzzTargets.append(
         .executableTarget(
             name: "Fuzz\(name)",
-            dependencies: signing + ["FuzzKit"]))
+            dependencies: signing + ["FuzzKit", "GatewayAPI"]))
 }
 
 if Context.environment["RENCLAVE_FUZZ"] != nil {

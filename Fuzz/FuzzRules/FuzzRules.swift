@@ -5,6 +5,7 @@ import AuditLog
 import Chains
 import Contract
 import FuzzKit
+import GatewayAPI
 import Intent
 import RuleAnalysis
 
