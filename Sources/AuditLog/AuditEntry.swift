@@ -5,10 +5,12 @@ package import Protocol
 package import Quorum
 package import TextFormats
 
-/// What an entry tells of a signature, an export or a refusal, for programs.
+/// What an entry tells of a request, for programs.
 package struct AuditFacts: Equatable, Sendable {
     /// A signature with more actions has further entries before its own.
     package static let mostActions = 16
+    /// A line is short, so a signature with more approvers has no ``approvedBy``. Each has an entry before it.
+    package static let mostApprovers = 16
     /// For an entry about anything else.
     package static let none = AuditFacts(wallet: nil, intent: nil, note: nil)
 
@@ -21,6 +23,15 @@ package struct AuditFacts: Equatable, Sendable {
     package var transaction: String?
     /// What a signature took of each budget.
     package var charged: JSONValue?
+    /// The `key` of the request in the inbox. It joins a wait with its rejection or its signature.
+    package var requestKey: [UInt8]?
+    /// Why a request waits.
+    package var because: JSONValue?
+    /// Whose approvals a signature or an export had.
+    package var approvedBy: [String]?
+    package var rejectedBy: String?
+    /// That person's own text.
+    package var rejectionReason: String?
 
     package init(wallet: [UInt8]?, intent: JSONValue?, note: String?, transaction: String? = nil) {
         self.wallet = wallet
@@ -37,6 +48,10 @@ package struct AuditEvent: Equatable, Sendable {
         /// Begins a run, or its part in a new file, with the attestation document of its live key.
         case start
         case state, rules, grant, freeze, approval, signature, export, refusal
+        /// A request lacks approvals.
+        case wait
+        /// A person has rejected a request.
+        case rejection
         /// The first actions of the signature that follows.
         case actions
         /// The number of calls that have no entries of their own.
@@ -51,6 +66,9 @@ package struct AuditEvent: Equatable, Sendable {
     package let decision: Decision
     package let facts: AuditFacts
     package let document: [UInt8]?
+    /// Set if a repeated call would tell the same again. Of events with one key, only the first is entered. It is not
+    /// in the entry.
+    package var repeatKey: [UInt8]?
 
     package init(
         _ kind: Kind, at time: Int64, _ text: String, _ decision: Decision = Decision(), facts: AuditFacts = .none,
@@ -96,6 +114,13 @@ package struct AuditEntry: Sendable {
             wallet: text("wallet_id").flatMap(Hex.decode), intent: value.member("intent"), note: text("note"),
             transaction: text("transaction_id"))
         facts.charged = value.member("charged")
+        facts.requestKey = text("request_key").flatMap(Hex.decode)
+        facts.because = value.member("because")
+        if case .array(let names) = value.member("approved_by") {
+            facts.approvedBy = names.compactMap { if case .string(let name) = $0 { name } else { nil } }
+        }
+        facts.rejectedBy = text("rejected_by")
+        facts.rejectionReason = text("rejection_reason")
         let event = AuditEvent(
             kind, at: Int64(clamping: time.magnitude), text("text") ?? "", decision, facts: facts,
             document: digits.isEmpty ? nil : Base64.decode(digits.span))

@@ -9,6 +9,8 @@ import TextFormats
 package struct EntryFields: Sendable {
     /// Each member follows a comma.
     fileprivate var json: [UInt8] = []
+    /// As its event has it.
+    package fileprivate(set) var repeatKey: [UInt8]?
 
     /// At least as many bytes as the whole line has.
     package var lineBytes: Int { json.count + 400 }
@@ -54,8 +56,14 @@ extension AuditEvent {
         fields.add("transaction_id", text: facts.transaction)
         fields.add("intent", value: facts.intent)
         fields.add("charged", value: facts.charged)
+        fields.add("request_key", hex: facts.requestKey)
+        fields.add("because", value: facts.because)
+        fields.add("approved_by", value: facts.approvedBy.map { .array($0.map(JSONValue.string)) })
+        fields.add("rejected_by", text: facts.rejectedBy)
+        fields.add("rejection_reason", text: facts.rejectionReason)
         fields.add("note", text: facts.note)
         fields.add("document", text: document.map { Base64.encode($0) })
+        fields.repeatKey = repeatKey
         return fields
     }
 }

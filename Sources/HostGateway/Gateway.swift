@@ -44,7 +44,8 @@ package enum Gateway {
         let peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
         let budgets = BudgetServices(enclave: own, peers: peers, file: file?.freeze, audit: audit, settings: settings)
         let approvals = try ApprovalServices(
-            settings, file: file, enclave: own, peers: peers, on: eventLoopGroup, registry: registry, logger: logger)
+            settings, file: file, audit: audit, enclave: own, peers: peers, on: eventLoopGroup, registry: registry,
+            logger: logger)
         let table = routes(
             settings, networkRoutes(settings, network, eventLoopGroup.next(), registry, logger), registry,
             enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports), budgets, approvals,
@@ -153,12 +154,12 @@ package enum Gateway {
         )
         var members = MemberCalls(timeout: timeout)
         if let peers { members.announce = { await peers.announce($0) } }
-        let passage = WalletPassage(
+        let wallets = WalletServices(
             timeout: timeout, holder: budgets.holder, resumption: budgets.resumption, inbox: approvals.inbox,
             webhook: approvals.webhook)
         return RouteTable(
             service.routes + SeedCalls(timeout: timeout).routes
-                + WalletRoutes(timeout: timeout, passage: passage, freeze: budgets.freeze, watcher: approvals.watcher)
+                + WalletRoutes(timeout: timeout, services: wallets, freeze: budgets.freeze, watcher: approvals.watcher)
                 .routes
                 + RulesOffers().routes + budgets.routes + approvals.routes
                 + GenesisCalls(timeout: timeout).routes + members.routes

@@ -35,6 +35,9 @@ package struct ApproverSignature: Codable, Equatable, Sendable {
 
 /// Approvals from the inbox, which travel beside a call's body.
 package struct InboxApprovals: Codable, Equatable, Sendable {
+    /// For the repeat of a request that no one has approved.
+    package static let empty = InboxApprovals(validUntil: 0, signatures: [])
+
     /// The end that their text names, in milliseconds since 1970.
     package let validUntil: Int64
     package let signatures: [ApproverSignature]
@@ -54,6 +57,27 @@ package struct RulesStamp: Codable, Equatable, Sendable {
     package init(version: UInt64, digest: [UInt8]) {
         self.version = version
         self.digest = digest
+    }
+}
+
+/// Why a request needs approvals: what an earlier rule has against it. It is not in the text that approvers sign, so a
+/// budget that fills again voids no approval.
+package struct WaitingCause: Codable, Equatable, Sendable {
+    /// The reason with which that rule alone would refuse, as the REST API names it.
+    package let reason: String
+    package let rule: String
+    /// For people.
+    package let text: String
+    /// The budget that is short, and what it has left.
+    package var budget: String?
+    package var left: String?
+    /// The first condition that fails.
+    package var condition: String?
+
+    package init(reason: String, rule: String, text: String) {
+        self.reason = reason
+        self.rule = rule
+        self.text = text
     }
 }
 

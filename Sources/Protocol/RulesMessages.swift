@@ -32,7 +32,7 @@ package struct Decision: Codable, Equatable, Sendable {
     /// The hash of the operation.
     package var operation: [UInt8]?
     package var receipt: Receipt?
-    /// Set if budgets would have decided, but another run may hold their grant.
+    /// Set if nothing was signed, budgets would have decided, and another run may hold their grant.
     package var lacksGrant: Bool?
     /// For a request with `flexible`: the hash of its fixed bytes, and its id.
     package var fixedHash: [UInt8]?
@@ -49,6 +49,8 @@ package struct WantedOperation: Codable, Equatable, Sendable {
     package let validUntil: Int64
     /// nil unless it can wait in the inbox.
     package var request: InboxRequest?
+    /// nil if no earlier rule concerns the request, and from an enclave of an earlier release.
+    package var because: WaitingCause?
 
     package init(json: [UInt8], threshold: UInt32, validUntil: Int64) {
         self.json = json

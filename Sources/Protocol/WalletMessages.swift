@@ -49,6 +49,21 @@ package struct WalletResult: Codable, Equatable, Sendable {
         usesKey = false
         self.refusal = refusal
     }
+
+    /// What has become of the call.
+    package enum Outcome: Sendable {
+        case answered
+        /// It lacks approvals, and can wait for them in the inbox.
+        case waits(InboxRequest, RefusalMessage)
+        case refused(RefusalMessage)
+    }
+
+    /// The one reading of the optional fields, in which a message carries its outcome.
+    package var outcome: Outcome {
+        guard let refusal else { return .answered }
+        guard let request = refusal.wanted?.request else { return .refused(refusal) }
+        return .waits(request, refusal)
+    }
 }
 
 /// A refusal in the enclave's own words, because only the enclave reads wallets, transactions and rules.

@@ -187,10 +187,14 @@ package final class SigningRules: Sendable {
     }
 
     /// Of the caller's rules for this chain, the one that gets furthest; nil if it has no such rule.
-    package func nearest(to use: WalletUse, by caller: String) -> (rule: Rule, failure: Rule.Failure)? {
+    ///
+    /// - Parameter end: the name of a rule, if only those before it count.
+    package func nearest(
+        to use: WalletUse, by caller: String, before end: String? = nil
+    ) -> (rule: Rule, failure: Rule.Failure)? {
         if let barrier = barrier(to: use, by: caller) { return barrier }
         var nearest: (rule: Rule, failure: Rule.Failure)?
-        for rule in rules where rule.isFor(use) {
+        for rule in rules.prefix(while: { $0.name != end }) where rule.isFor(use) {
             guard let failure = rule.firstFailure(for: use, by: caller), failure.condition != Callers.name else {
                 continue
             }

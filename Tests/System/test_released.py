@@ -58,8 +58,15 @@ def decisions(instance, members, rules, requests):
     answers = [post(instance, request["path"], request["body"], members) for request in requests]
     log = map(json.loads, (members.trial.folder / "first.jsonl").read_text().splitlines())
     entries = [entry for entry in log if "caller" in entry][-len(requests):]
-    return [[answer["status"], answer.get("error"), entry["kind"], entry.get("rule"), entry["text"]]
+    return [[answer["status"], answer.get("error"), *as_recorded(entry)]
             for answer, entry in zip(answers, entries, strict=True)]
+
+
+def as_recorded(entry):
+    """The kind, the rule and the text of an entry. The recorded logs tell a wait as a refusal."""
+    if entry["kind"] == "wait":
+        return "refusal", entry["rule"], "was refused: approval_required"
+    return entry["kind"], entry.get("rule"), entry["text"]
 
 
 def each_line(name):

@@ -22,6 +22,8 @@ function readProgress(entry) {
     transaction: asText(entry.transaction_id),
     // A longer one could push the summary away from the button.
     warning: visible(asText(entry.warning)).slice(0, MOST_WARNING_CHARACTERS),
+    because: visible(asText(asObject(entry.because).text)).slice(0, MOST_WARNING_CHARACTERS),
+    isOverBudget: asObject(entry.because).reason === "over_budget",
   };
 }
 
@@ -85,12 +87,14 @@ class Card {
     summary.id = `summary-${approval.id}`;
     const warning = entry.warning && el("p.notice.bad.warning", el("strong", "The gateway warns, unchecked: "),
       foreign(entry.warning));
+    const because = entry.because && el(entry.isOverBudget ? "p.notice.wait.because" : "p.notice.because",
+      el("strong", "Why it waits, unchecked: "), foreign(entry.because));
     this.element = el("article.card.entry", { "data-request": approval.id, "aria-labelledby": `by-${approval.id}` },
       el("div.context", el("h3", { id: `by-${approval.id}` }, foreign(approval.caller), " asks"), termsOf(approval),
         callersWords(approval), this.progress, detailsOf(approval)),
       el("div.decision", el("p.checked", "You sign this, and the enclave checks it"), summary,
         approval.flexible && el("p.muted", "This approval pays at most once. Only the order and the fee stay open."),
-        warning, this.actions, this.outcome));
+        because, warning, this.actions, this.outcome));
     this.show(entry);
   }
 

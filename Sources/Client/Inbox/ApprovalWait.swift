@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 /// Decides when a caller asks again for an operation that waits in the inbox, and when it gives up. Each asking
-/// writes an audit entry and counts against the caller's rate, so the pauses grow.
+/// counts against the caller's rate, so the pauses grow.
 package struct ApprovalWait: Sendable {
     /// Why more waiting is of no use.
     package struct Obstacle: Error {

@@ -46,6 +46,7 @@ package struct ErrorAnswer: FieldSet {
         "Until when their approvals are valid, in milliseconds since 1970. Send it with `approvals`.")
     package let inboxRequest = Field(
         "request", Digits(16).optional, "For `approval_required` and `rejected`: the operation's id in the inbox.")
+    package let because = WaitingCause.field
     package let rejectedBy = Field("rejected_by", Text().optional, "For `rejected`: the approver's name.")
     package let rejectionReason = Field("rejection_reason", Text().optional, "That person's own words.")
     package let budget = Field("budget", Text().optional, "For `over_budget`: the budget's name.")

@@ -204,7 +204,7 @@ package enum WalletCalls {
                 answer.signature, answer.psbt, answer.publicKey, answer.address, answer.transaction,
                 answer.transactionID,
                 answer.remark, RulesCalls.receipt, answer.intent, answer.words, answer.decision, answer.rule,
-                answer.explanation,
+                answer.explanation, WaitingCause.field,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,

@@ -59,6 +59,8 @@ package struct InboxEntry: Equatable, Sendable {
     package var transaction: String?
     /// Set if approving may pay a second time.
     package var warning: String?
+    /// Why it needs approvals.
+    package var because: WaitingCause?
     /// nil if an earlier release has made it.
     package var rules: RulesStamp?
     /// Not stored: the gateway finds it out each time.
@@ -114,6 +116,7 @@ extension InboxEntry {
         let signedAt = Field("signed_ms", Whole<Int64>(ApprovalText.times).optional, "When it was first signed.")
         let transaction = Field("transaction_id", Text(1...128).optional, "The id on the chain.")
         let warning = Field("warning", Text(1...512).optional, "Present if approving it may pay a second time.")
+        let because = WaitingCause.field
         let rules = Field("rules", Object(StampKeys.keys).optional, "The rules under which its text was written.")
     }
 
@@ -161,6 +164,7 @@ extension InboxEntry {
         signedAt = try body[keys.signedAt]
         transaction = try body[keys.transaction]
         warning = try body[keys.warning]
+        because = try body[keys.because].map { body throws(RequestError) in try WaitingCause(body) }
         rules = try body[keys.rules].map { body throws(RequestError) in
             try RulesStamp(version: UInt64(body[StampKeys.keys.version]), digest: body[StampKeys.keys.digest])
         }
@@ -190,6 +194,7 @@ extension InboxEntry {
         object.write(keys.signedAt, signedAt)
         object.write(keys.transaction, transaction)
         object.write(keys.warning, warning)
+        object.write(because: because)
         if let rules {
             object.write(keys.rules) { object in
                 object.write(StampKeys.keys.version, Int64(clamping: rules.version))

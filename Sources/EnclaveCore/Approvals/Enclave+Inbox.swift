@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import AuditLog
 import Contract
+import Primitives
 import Protocol
 import Quorum
 import Rules
+import TextFormats
 
 // What the gateway asks for its inbox and its console. It cannot read rules, or verify a signature.
 
@@ -17,7 +20,7 @@ extension Enclave {
     }
 
     /// Tells a person at once if their approval or rejection would not count. The text is the gateway's, so this
-    /// permits nothing: each signature verifies its approvals again.
+    /// permits nothing: each signature verifies its approvals again. A rejection gets an entry in the audit log.
     func verifyForInbox(_ json: [UInt8]) throws -> [UInt8] {
         let body = try JSONBody(json, InboxCalls.verification)
         let (bytes, signature) = (Array(try body[InboxCalls.text].utf8), try ApproverSignature(body))
@@ -31,6 +34,7 @@ extension Enclave {
             let terms = rules.rules.first { $0.name == text.rule }?.approvalTerms
             let message = ApprovalText.rejection(of: bytes, reason: reason)
             if let objection = try roster.objectors(terms).objection(to: signature, of: message) { throw objection }
+            noteRejection(of: text, by: signature.name, reason: reason, rules)
             return []
         }
         guard let rule = rules.rules.first(where: { $0.name == text.rule }) else {
@@ -43,6 +47,24 @@ extension Enclave {
                 .badApproval, message: "No passkey counts for this operation.", hint: "run renclave inbox approve")
         }
         return []
+    }
+
+    /// The person has signed the text and the reason. The text's caller and rule are named only if the rules have them.
+    private func noteRejection(of text: ApprovalText, by name: String, reason: String, _ rules: SigningRules) {
+        let digest = SHA256.digest(text.bytes)
+        var decision = Decision()
+        decision.caller = rules.callers.first { $0.name == text.caller }?.name
+        decision.rule = rules.rules.first { $0.name == text.rule }?.name
+        // The hash in a flexible text is that of many operations.
+        if text.flexible == nil { decision.operation = text.hash }
+        var facts = AuditFacts(wallet: nil, intent: nil, note: text.note)
+        facts.requestKey = text.requestKey
+        facts.rejectedBy = name
+        facts.rejectionReason = reason
+        let words = "\(name) rejected the request \(Hex.encode(Array(digest.prefix(16))))"
+        var event = AuditEvent(.rejection, at: wallMilliseconds, words, decision, facts: facts)
+        event.repeatKey = SHA256.digest(digest + Array(name.utf8))
+        audit.note(event)
     }
 
     /// The rules in words, and all who can approve.

@@ -42,7 +42,8 @@ final class AuditTrail: Sendable {
         var unwritten: [EntryGroup] = []
         var unwrittenBytes = 0
         var waiting: [AuditEvent] = []
-        var (refusals, dropped) = (0, 0)
+        var recent = RecentEvents()
+        var (refusals, withoutGrant, dropped) = (0, 0, 0)
         var countedAt: Int64 = 0
 
         var hasRoom: Bool { unwritten.count < AuditTrail.backlog && unwrittenBytes < AuditTrail.backlogBytes }
@@ -100,13 +101,20 @@ final class AuditTrail: Sendable {
                 append([event.fields], signing: .each, after: hash)
             }
             guard live != nil, hasRoom else { return false }
-            if refusals + dropped > 0, now - countedAt >= 60_000 {
-                let lost = dropped > 0 ? "; \(dropped) events were lost, because no gateway fetched them" : ""
-                waiting.append(AuditEvent(.count, at: now, "calls refused without an entry: \(refusals)\(lost)"))
-                (refusals, dropped, countedAt) = (0, 0, now)
+            if refusals + withoutGrant + dropped > 0, now - countedAt >= 60_000 {
+                waiting.append(AuditEvent(.count, at: now, counts))
+                (refusals, withoutGrant, dropped, countedAt) = (0, 0, 0, now)
             }
             if !waiting.isEmpty { append(exchange(&waiting, with: []).map(\.fields), signing: .each, after: hash) }
             return true
+        }
+
+        private var counts: String {
+            var parts: [String] = []
+            if refusals > 0 { parts.append("calls refused without an entry: \(refusals)") }
+            if withoutGrant > 0 { parts.append("calls that needed the holder of the grant: \(withoutGrant)") }
+            if dropped > 0 { parts.append("\(dropped) events were lost, because no gateway fetched them") }
+            return parts.joined(separator: "; ")
         }
 
         mutating func requireRoom(after hash: [UInt8], at now: Int64, _ begin: Beginning) throws {
@@ -122,21 +130,28 @@ final class AuditTrail: Sendable {
 
     /// Keeps an event for the next time that entries are made or fetched.
     func note(_ event: AuditEvent) {
-        state.withLock { if $0.waiting.count < Self.backlog { $0.waiting.append(event) } else { $0.dropped += 1 } }
+        state.withLock { state in
+            guard state.waiting.count < Self.backlog else { return state.dropped += 1 }
+            if state.recent.admit(event.repeatKey, at: event.time) { state.waiting.append(event) }
+        }
     }
 
     func countRefusal() { state.withLock { $0.refusals += 1 } }
 
-    /// Makes entries, which follow each other in the log.
+    func countLackOfGrant() { state.withLock { $0.withoutGrant += 1 } }
+
+    /// Makes entries, which follow each other in the log. It leaves out those that repeat a recent one.
     ///
     /// - Parameter hash: of the last entry in the gateway's file, which a new run follows.
-    /// - Returns: the receipt of the last entry.
+    /// - Returns: the receipt of the last entry; nil if all were repeats.
     func enter(
         _ entries: [EntryFields], signing: Signing, after hash: [UInt8], at now: Int64, _ begin: Beginning
     ) throws -> Receipt? {
-        try state.withLock { state in
+        try state.withLock { state -> EntryGroup? in
             try state.requireRoom(after: hash, at: now, begin)
-            state.append(entries, signing: signing, after: hash)
+            let new = entries.filter { state.recent.admit($0.repeatKey, at: now) }
+            guard !new.isEmpty else { return nil }
+            state.append(new, signing: signing, after: hash)
             return state.unwritten.last
         }?.receipt()
     }

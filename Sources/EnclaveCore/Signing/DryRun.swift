@@ -5,7 +5,6 @@ import Chains
 import Contract
 import Intent
 import Protocol
-import Synchronization
 import TextFormats
 
 /// What would become of a request to sign.
@@ -20,22 +19,42 @@ struct DryRun {
 
 extension SigningPipeline {
     /// Decides as ``perform(_:walletID:approvals:withoutRules:_:)`` does, but signs and records nothing.
-    func rehearse(_ operation: WalletOperation, approvals: BroughtApprovals) throws -> DryRun {
-        var refusal: RefusalMessage?
+    func rehearse(_ operation: WalletOperation, approvals: BroughtApprovals) -> CallOutcome<DryRun> {
+        let ruling = decide(operation, approvals: approvals, withoutRules: .asPolicySays, spends: false)
+        let findings = ruling.findings
+        let refusal: RefusalMessage?
         do {
-            _ = try decide(operation, approvals: approvals, withoutRules: .asPolicySays, spends: false)
-            _ = try lastEntry()
+            refusal = try refusalInWords(for: ruling.verdict)
         } catch {
-            guard let message = RefusalMessage(error) else { throw error }
-            refusal = message
+            return CallOutcome(end: .refused(error), record: recordRefusal(error, findings))
         }
-        return progress.withLock { progress in
-            let rule = refusal?.reason == Reason.notPermitted.rawValue ? nil : progress.decision.rule
-            // The gateway must not count it as an operation.
-            progress.decision.rule = nil
-            progress.decision.operation = nil
-            progress.decision.fixedHash = nil
-            return DryRun(use: progress.use ?? operation.use, names: progress.names, refusal: refusal, rule: rule)
+        let rule = refusal?.reason == Reason.notPermitted.rawValue ? nil : findings.decision.rule
+        // The gateway must not count it as an operation, but the holder of the grant may answer otherwise.
+        var decision = bareDecision
+        decision.lacksGrant = findings.decision.lacksGrant
+        let run = DryRun(use: findings.use, names: findings.names, refusal: refusal, rule: rule)
+        return CallOutcome(end: .done(run), record: CallRecord(decision: decision))
+    }
+
+    /// nil if it would be signed.
+    ///
+    /// - Throws: an error that travels as a code. It refuses the dry run itself.
+    private func refusalInWords(for verdict: Verdict) throws -> RefusalMessage? {
+        func words(_ error: any Error) throws -> RefusalMessage {
+            guard let message = RefusalMessage(error) else { throw error }
+            return message
+        }
+        switch verdict {
+        case .needsApprovals(let needed): return RefusalMessage(needed)
+        case .needsGrant(let missing): return RefusalMessage(missing: missing)
+        case .refuse(let error): return try words(error)
+        case .sign:
+            do {
+                _ = try lastEntry()
+                return nil
+            } catch {
+                return try words(error)
+            }
         }
     }
 }
@@ -46,6 +65,7 @@ extension JSONObject {
         write(keys.decision, run.refusal?.reason ?? "sign")
         write(keys.rule, run.rule)
         write(keys.explanation, run.refusal?.message)
+        write(because: run.refusal?.wanted?.because)
         write(keys.intent, run.use.intent?.json(names: run.names).compact())
         write(keys.words, Screen.words(of: run.use, names: run.names))
     }

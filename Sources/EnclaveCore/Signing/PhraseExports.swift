@@ -26,18 +26,18 @@ extension SigningPipeline {
     func export(
         _ seed: SeedOrder, _ delivery: PhraseDelivery, approvals: BroughtApprovals, withoutRules: WithoutRules,
         _ scratch: inout SecretBuffer
-    ) throws -> SealedPhrase {
+    ) throws -> CallOutcome<SealedPhrase> {
         // The phrase also opens the wallet without the passphrase, so that is the one whose export must be permitted.
         let walletID = try enclave.wallet(of: seed, passphrase: nil, &scratch).names.identifier
         let operation = WalletOperation(exportTo: delivery.recipient, origin: delivery.origin, walletID: walletID)
-        return try perform(operation, walletID: walletID, approvals: approvals, withoutRules: withoutRules) {
+        return perform(operation, walletID: walletID, approvals: approvals, withoutRules: withoutRules) {
             (try enclave.seal(seed, delivery, &scratch), nil)
         }
     }
 
     /// `POST /generate-seed` with a recipient; only on a worker. A derived phrase is an export. A random one belongs to
     /// no one yet, and needs no permission.
-    func generateSeed(_ call: SealedSeedCall, _ scratch: inout SecretBuffer) throws -> SealedPhrase {
+    func generateSeed(_ call: SealedSeedCall, _ scratch: inout SecretBuffer) throws -> CallOutcome<SealedPhrase> {
         let origin = call.delivery.origin
         let holdings = try enclave.read { state throws(EnclaveError) in
             try state.machine.admit(.sealSeed)
@@ -49,8 +49,9 @@ extension SigningPipeline {
             throw EnclaveError(.noManifest)
         }
         guard let origin else {
-            return try enclave.seal(
+            let phrase = try enclave.seal(
                 SeedOrder(source: .fresh, strength: call.strength, language: .english), call.delivery, &scratch)
+            return CallOutcome(end: .done(phrase), record: CallRecord(decision: bareDecision))
         }
         guard let key = holdings.key else { throw EnclaveError(.internalFailure) }
         // The enclave signs with the English phrase, so the audit log names that wallet, whatever words are asked for.

@@ -13,6 +13,9 @@ import Synchronization
 ///
 /// Nothing leaves before all entries are made. A batch that ends otherwise gives back what budgets have counted.
 final class SigningBatch: Sendable {
+    /// Does the work of a request; nil if this thread must not do it.
+    typealias Answering = (WalletWork) throws -> CallOutcome<WalletResult>?
+
     private struct Request: Sendable {
         let call: Result<WalletCall, any Error>
         let byteCount: Int
@@ -27,24 +30,34 @@ final class SigningBatch: Sendable {
         var entries: [EntryFields] = []
         var reservations: [HeldReservation] = []
         var hasSignature = false
-        /// The requests that have met the caller's rate, without the first, which has as the call itself.
-        var counted: [SigningPipeline] = []
+        /// How many requests have met the caller's rate. The first has, as the call itself.
+        var ratedCount = 1
+        /// When they counted against it, without the first.
+        var countedAt: [Int64] = []
 
         /// An answer is seldom more than three times as long as its request.
         func hasRoom(for request: Request) -> Bool {
             byteCount == 0 || byteCount + 3 * request.byteCount <= Limits.batchResultBytes
         }
 
-        mutating func add(_ outcome: BatchResult.Outcome, of pipeline: SigningPipeline) {
-            outcomes.append(outcome)
-            let wanted = outcome.result?.refusal?.wanted
-            byteCount += (outcome.result?.answer.count ?? 0) + (wanted?.json.count ?? 0)
-            byteCount += wanted?.request?.text.count ?? 0
-            pipeline.progress.withLock { progress in
-                entries += progress.entries
-                if let reservation = progress.reservation { reservations.append(reservation) }
-                if progress.decision.chain != nil { hasSignature = true }
+        mutating func add(_ outcome: CallOutcome<WalletResult>) {
+            let record = outcome.record
+            switch outcome.reply {
+            case .done(let result):
+                outcomes.append(BatchResult.Outcome(result: result, failure: nil))
+                byteCount += result.answer.count
+            case .inWords(let refusal):
+                outcomes.append(BatchResult.Outcome(result: WalletResult(refusal, record.summary), failure: nil))
+                if let wanted = refusal.wanted {
+                    byteCount += wanted.json.count + (wanted.request?.text.count ?? 0)
+                    byteCount += wanted.because?.text.utf8.count ?? 0
+                }
+            case .asCode(let failure):
+                outcomes.append(BatchResult.Outcome(result: nil, failure: failure))
             }
+            entries += record.entries
+            if let reservation = record.reservation { reservations.append(reservation) }
+            if record.decision.chain != nil { hasSignature = true }
         }
     }
 
@@ -53,7 +66,7 @@ final class SigningBatch: Sendable {
         hint: "send it in another batch, or alone")
 
     /// That of the whole call, which has found the caller.
-    private let whole: SigningPipeline
+    let whole: SigningPipeline
     private let requests: [Request]
     private let stopsWithoutGrant: Bool
     private let secrets: SecretsShare
@@ -63,7 +76,7 @@ final class SigningBatch: Sendable {
     /// Finds the caller, and then reads the requests.
     ///
     /// - Parameter arena: receives the secrets; nil if the text is not in locked memory, and so must not have any.
-    init(_ batch: BatchRequest, _ text: Span<UInt8>, arena: SecretArena?, _ whole: SigningPipeline) throws {
+    init(_ batch: BatchRequest, _ text: Span<UInt8>, arena: SecretArena?, _ whole: inout SigningPipeline) throws {
         guard !whole.isRepeat, batch.repeats == nil || batch.context != nil else {
             throw EnclaveError(.malformedMessage)
         }
@@ -107,25 +120,40 @@ final class SigningBatch: Sendable {
     ///
     /// - Parameters:
     ///   - isAwaited: false ends the batch early. What it has signed by then is entered, but does not leave.
-    ///   - answer: does the work of a request; nil if this thread must not do it.
-    /// - Returns: nil if it has paused before such a request. The next run goes on there, or ``abandon()`` ends it.
-    /// - Throws: the refusal of the whole batch.
-    func run(while isAwaited: () -> Bool, _ answer: (WalletWork) throws -> WalletResult?) throws -> BatchResult? {
+    ///   - answer: does the work of each request.
+    /// - Returns: nil if it has paused before a request that `answer` has left to another thread.
+    ///   The next run goes on there, or ``abandon()`` ends it.
+    /// - Throws: a failure of the whole batch.
+    func run(while isAwaited: () -> Bool, _ answer: Answering) throws -> CallOutcome<[BatchResult.Outcome]>? {
         var harvest = self.harvest.withLock { exchange(&$0, with: Harvest()) }
-        do {
-            while harvest.outcomes.count < requests.count, isAwaited() {
-                guard try judgeNext(into: &harvest, answer) else {
-                    self.harvest.withLock { $0 = harvest }
-                    return nil
-                }
+        while harvest.outcomes.count < requests.count, isAwaited() {
+            guard let outcome = judgeNext(after: &harvest, answer) else {
+                self.harvest.withLock { $0 = harvest }
+                return nil
             }
-            try enter(harvest)
+            // If the grant has left in the middle of the batch, it has taken the counts so far with it.
+            if outcome.record.decision.lacksGrant == true, stopsWithoutGrant, harvest.reservations.isEmpty {
+                return stopForGrant(after: harvest)
+            }
+            harvest.add(outcome)
+        }
+        var record = CallRecord(decision: whole.bareDecision)
+        do {
+            record.decision.receipt = try enter(harvest)
         } catch {
             release(harvest)
             throw error
         }
         guard harvest.outcomes.count == requests.count else { throw EnclaveError(.deadlineExceeded) }
-        return BatchResult(outcomes: harvest.outcomes, refusal: nil, decision: whole.decision)
+        return CallOutcome(end: .done(harvest.outcomes), record: record)
+    }
+
+    /// The batch comes again, here or at the holder. It counts against the rate then, and gets its entries.
+    private func stopForGrant(after harvest: Harvest) -> CallOutcome<[BatchResult.Outcome]> {
+        whole.withdrawFromRate([whole.countedAt].compactMap(\.self) + harvest.countedAt)
+        var decision = whole.bareDecision
+        decision.lacksGrant = true
+        return CallOutcome(end: .refused(NoGrant(endedAt: nil)), record: CallRecord(decision: decision))
     }
 
     /// Ends a batch that has paused, and cannot go on.
@@ -135,57 +163,33 @@ final class SigningBatch: Sendable {
         for reservation in harvest.reservations.reversed() { reservation.release(enclave.clocks) }
     }
 
-    private func enter(_ harvest: Harvest) throws {
+    /// - Returns: the receipt of the last entry; nil if none was made.
+    private func enter(_ harvest: Harvest) throws -> Receipt? {
         // A freeze must also stop the signatures that the batch has made before it.
         guard try !harvest.hasSignature || !enclave.read({ $0.holdings.isFrozen }) else { throw RequestError.frozen }
+        var receipt: Receipt?
         if let last = whole.context?.lastEntry, !harvest.entries.isEmpty {
-            let receipt = try enclave.enter(harvest.entries, signing: .last, after: last)
-            whole.progress.withLock { $0.decision.receipt = receipt }
+            receipt = try enclave.enter(harvest.entries, signing: .last, after: last)
         }
         for reservation in harvest.reservations { reservation.noteEntry(enclave.clocks) }
+        return receipt
     }
 
-    /// - Returns: false if `answer` has left the request to another thread.
-    private func judgeNext(into harvest: inout Harvest, _ answer: (WalletWork) throws -> WalletResult?) throws -> Bool {
+    /// - Returns: nil if `answer` has left the request to another thread.
+    private func judgeNext(after harvest: inout Harvest, _ answer: Answering) -> CallOutcome<WalletResult>? {
         let index = harvest.outcomes.count
         let request = requests[index]
-        let pipeline = SigningPipeline(inBatchOf: whole, approvals: request.approvals)
-        let result: Result<WalletResult, any Error>
+        let pipeline = whole.forRequest(approvals: request.approvals)
         do {
-            if harvest.counted.count < index {
-                harvest.counted.append(pipeline)
-                try pipeline.requireWithinRate()
+            if harvest.ratedCount <= index {
+                harvest.ratedCount += 1
+                if let time = try pipeline.countAgainstRate() { harvest.countedAt.append(time) }
             }
             guard harvest.hasRoom(for: request) else { throw Self.noRoom }
-            guard let answered = try answer(WalletWork(request.call.get(), pipeline)) else { return false }
-            result = .success(answered)
+            return try answer(WalletWork(request.call.get(), pipeline))
         } catch {
-            result = .failure(error)
-        }
-        let lacksGrant = pipeline.progress.withLock { $0.decision.lacksGrant == true && $0.decision.chain == nil }
-        // If the grant has left in the middle of the batch, it has taken the counts so far with it.
-        if lacksGrant, stopsWithoutGrant, harvest.reservations.isEmpty {
-            whole.progress.withLock { $0.decision.lacksGrant = true }
-            // The batch comes again, here or at the holder, and counts then.
-            for counted in [whole] + harvest.counted { counted.withdrawFromRate() }
-            throw NoGrant(endedAt: nil)
-        }
-        harvest.add(outcome(result, pipeline), of: pipeline)
-        return true
-    }
-
-    private func outcome(_ result: Result<WalletResult, any Error>, _ pipeline: SigningPipeline) -> BatchResult.Outcome
-    {
-        do {
-            return BatchResult.Outcome(result: try result.get(), failure: nil)
-        } catch {
-            pipeline.recordRefusal(Reason(of: error))
-            if let refusal = RefusalMessage(error) {
-                return BatchResult.Outcome(result: WalletResult(refusal, pipeline.decision), failure: nil)
-            }
-            var failure = EnclaveError(any: error)
-            failure.entered = pipeline.decision
-            return BatchResult.Outcome(result: nil, failure: failure)
+            let refusal: CallOutcome<WalletResult> = pipeline.refusal(error)
+            return refusal
         }
     }
 }

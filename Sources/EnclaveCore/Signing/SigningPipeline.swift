@@ -1,80 +1,66 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import AuditLog
 import Chains
 import Contract
 import Intent
 import Networks
-import Primitives
 import Protocol
 import Rules
 import Synchronization
-import Wallets
 
 /// The way of one call to a wallet: authenticate, read, decide, sign, record.
 ///
-/// The handler calls ``authenticate(_:bodyDigest:)`` and reads the body. Every signature and every export then goes
-/// through ``perform(_:walletID:approvals:withoutRules:_:)``, which does the other three steps.
-final class SigningPipeline: Sendable {
-    /// What the steps so far have found.
-    struct Progress {
-        var caller: KnownCaller?
-        /// When the call counted against the caller's rate, in nanoseconds of uptime; nil if it has not.
-        var countedAt: Int64?
-        var decision = Decision()
-        /// The operation with what the rules know of its method.
-        var use: WalletUse?
-        /// Those of the rules that have decided.
-        var names = Names.none
-        /// In a batch: the entries that wait for its end, and what budgets have counted for them.
-        var entries: [EntryFields] = []
-        var reservation: HeldReservation?
-    }
-
+/// The handler calls ``authenticate(_:bodyDigest:counts:)`` and reads the body. Every signature and every export then
+/// goes through ``perform(_:walletID:approvals:withoutRules:_:)``, which does the other three steps.
+struct SigningPipeline: Sendable {
     let enclave: Enclave
     /// From the gateway, and not trusted.
-    let context: CallContext?
+    private(set) var context: CallContext?
+    /// nil until it is authenticated, and without rules.
+    private(set) var caller: KnownCaller?
     /// Whether a ``SigningBatch`` makes the entries, together with those of its other requests.
-    let isInBatch: Bool
+    private(set) var isInBatch = false
     /// The requests of a batch share it.
     let callNumber: UInt64
-    let progress = Mutex(Progress())
+    /// When the call counted against the caller's rate, in nanoseconds of uptime; nil if it has not.
+    private(set) var countedAt: Int64?
 
-    init(_ enclave: Enclave, _ context: CallContext?) {
+    init(_ enclave: Enclave, _ context: CallContext?, caller: KnownCaller? = nil) {
         self.enclave = enclave
         self.context = context
-        isInBatch = false
+        self.caller = caller
         callNumber = enclave.calls.add(1, ordering: .relaxed).newValue
     }
 
-    /// For one request of a batch, whose caller has been found.
+    /// For one request of this batch.
     ///
     /// - Parameter approvals: from the inbox, if the gateway repeats the request.
-    init(inBatchOf whole: SigningPipeline, approvals: InboxApprovals?) {
-        var context = whole.context
-        context?.approvals = approvals
-        self.context = context
-        enclave = whole.enclave
-        isInBatch = true
-        callNumber = whole.callNumber
-        if let caller = whole.progress.withLock({ $0.caller }) { note(caller) }
+    func forRequest(approvals: InboxApprovals?) -> SigningPipeline {
+        var pipeline = self
+        pipeline.context?.approvals = approvals
+        pipeline.isInBatch = true
+        return pipeline
     }
 
-    /// For the gateway's metrics and the receipt; nil if nothing was decided.
-    var decision: Decision? { progress.withLock { $0.decision == Decision() ? nil : $0.decision } }
+    /// All that is known before an operation is judged.
+    var bareDecision: Decision {
+        var decision = Decision()
+        decision.caller = caller?.name
+        return decision
+    }
 
-    /// Whether the gateway repeats a call, with approvals from its inbox. The first time has counted against the
+    /// Whether the gateway repeats a call, with the approvals in its inbox. The first time has counted against the
     /// caller's rate, so a repeat does not. In return, only approvals can permit it.
     var isRepeat: Bool { context?.approvals != nil }
 
     /// The symbols and names in the rules.
     func names() throws -> Names { try enclave.read { $0.holdings.rules?.rules }?.names ?? .none }
 
-    /// Finds the caller. With rules, every call needs one.
+    /// Finds the caller. With rules, every call needs one. It stays known if its call is refused here.
     ///
     /// - Parameter counts: false for the repeat of a batch, whose requests have counted against the rate.
-    func authenticate(_ call: Call, bodyDigest: [UInt8], counts: Bool = true) throws {
+    mutating func authenticate(_ call: Call, bodyDigest: [UInt8], counts: Bool = true) throws {
         guard let rules = try enclave.read({ $0.holdings.rules?.rules }) else {
             guard context?.needsCaller == true else { return }
             // A locked enclave cannot load rules, so its state is the cause to name.
@@ -85,39 +71,32 @@ final class SigningPipeline: Sendable {
                 hint: RequestError.howToLoadRules)
         }
         let now = enclave.wallMilliseconds
-        let caller = try rules.caller(of: context, path: call.path, bodyDigest: bodyDigest, at: now)
-        note(caller)
-        if counts { try requireWithinRate() }
+        caller = try rules.caller(of: context, path: call.path, bodyDigest: bodyDigest, at: now)
+        if counts { countedAt = try countAgainstRate() }
         try rules.requireValid(at: now)
     }
 
-    private func note(_ caller: KnownCaller) {
-        progress.withLock { progress in
-            progress.caller = caller
-            progress.decision.caller = caller.name
-        }
-    }
-
-    /// Counts the call against its caller's `calls_per_minute`.
-    func requireWithinRate() throws {
-        guard !isRepeat, let caller = progress.withLock({ $0.caller }), let limit = caller.callsPerMinute else {
-            return
-        }
-        let countedAt: Int64? = enclave.callRates.withLock { rates in
+    /// Counts one request against its caller's `calls_per_minute`.
+    ///
+    /// - Returns: when, in nanoseconds of uptime; nil if no limit applies.
+    func countAgainstRate() throws -> Int64? {
+        guard !isRepeat, let caller, let limit = caller.callsPerMinute else { return nil }
+        let time: Int64? = enclave.callRates.withLock { rates in
             let time = WallClock.uptimeMilliseconds() * 1_000_000
             return rates[caller.name, default: RateLimit()].admits(perMinute: limit, at: time) ? time : nil
         }
-        guard let countedAt else {
+        guard let time else {
             throw RequestError(.rateLimited, message: "The rules allow this caller \(limit) calls a minute.")
         }
-        progress.withLock { $0.countedAt = countedAt }
+        return time
     }
 
-    /// Takes back what ``requireWithinRate()`` has counted. Nothing of this call may leave the enclave.
-    func withdrawFromRate() {
-        let (caller, time) = progress.withLock { ($0.caller, $0.countedAt.take()) }
-        guard let caller, let time else { return }
-        enclave.callRates.withLock { $0[caller.name]?.withdraw(callAt: time) }
+    /// Takes back what ``countAgainstRate()`` has counted. Nothing of those requests may leave the enclave.
+    func withdrawFromRate(_ times: [Int64]) {
+        guard let caller else { return }
+        enclave.callRates.withLock { rates in
+            for time in times { rates[caller.name]?.withdraw(callAt: time) }
+        }
     }
 
     /// How many accounts the rules would have to derive to decide.
@@ -131,27 +110,36 @@ final class SigningPipeline: Sendable {
         return try enclave.read { $0.holdings.rules?.rules }?.permits(.foreignInputs) ?? false
     }
 
-    /// Decides, acts and records. If any step throws, the product does not leave.
+    /// Decides, acts and records. The product leaves only if all three succeed.
     ///
     /// - Parameter act: gives the product, and for a transaction its id on the chain.
     func perform<Product>(
         _ operation: WalletOperation, walletID: [UInt8], approvals: BroughtApprovals, withoutRules: WithoutRules,
         _ act: () throws -> (product: Product, transaction: String?)
-    ) throws -> Product {
-        progress.withLock { $0.use = operation.use }
-        let permission = try decide(operation, approvals: approvals, withoutRules: withoutRules, spends: true)
-        do {
-            let done = try act()
-            try record(operation, walletID: walletID, permission, transaction: done.transaction)
-            if isInBatch {
-                progress.withLock { $0.reservation = permission.reservation }
-            } else {
-                permission.reservation?.noteEntry(enclave.clocks)
+    ) -> CallOutcome<Product> {
+        let ruling = decide(operation, approvals: approvals, withoutRules: withoutRules, spends: true)
+        let findings = ruling.findings
+        switch ruling.verdict {
+        case .sign(let permission):
+            do {
+                let (product, transaction) = try act()
+                let record = try recordDeed(operation, walletID, permission, findings, transaction: transaction)
+                return CallOutcome(end: .done(product), record: record)
+            } catch {
+                permission.reservation?.release(enclave.clocks)
+                return CallOutcome(end: .refused(error), record: recordRefusal(error, findings))
             }
-            return done.product
-        } catch {
-            permission.reservation?.release(enclave.clocks)
-            throw error
+        case .needsApprovals(let needed):
+            return CallOutcome(end: .needsApprovals(needed), record: recordWait(needed, findings))
+        case .needsGrant(let missing):
+            return CallOutcome(end: .refused(missing), record: recordLackOfGrant(findings))
+        case .refuse(let error):
+            return CallOutcome(end: .refused(error), record: recordRefusal(error, findings))
         }
+    }
+
+    /// Ends a call that has failed before any operation was judged.
+    func refusal<Product>(_ error: any Error) -> CallOutcome<Product> {
+        CallOutcome(end: .refused(error), record: recordRefusal(error, nil))
     }
 }

@@ -17,7 +17,6 @@ extension Reason {
     init(of error: any Error) {
         switch error {
         case let error as RequestError: self = error.reason
-        case is ApprovalsNeeded: self = .approvalRequired
         case is OverBudget: self = .overBudget
         case is NoGrant: self = .noGrant
         default: self = EnclaveError(any: error).code.reason
@@ -34,39 +33,67 @@ extension RefusalMessage {
             self.init(
                 reason: error.reason.rawValue, message: error.message, field: error.field, hint: error.hint, wanted: nil
             )
-        case let error as ApprovalsNeeded:
-            var wanted = WantedOperation(
-                json: error.operation.json(quorumKey: error.quorumKey, names: error.names),
-                threshold: UInt32(error.needed), validUntil: error.validUntil)
-            wanted.request = error.request
-            self.init(
-                reason: Reason.approvalRequired.rawValue,
-                message:
-                    "The rule \"\(error.rule ?? "")\" demands \(error.needed) approvals; the call has \(error.given)."
-                    + (error.request == nil ? " It is too long for the inbox." : ""),
-                field: nil,
-                hint: "each member runs renclave approve-operation with this answer; then send the same request with "
-                    + "\"approvals\" and \"valid_until_ms\"",
-                wanted: wanted)
         case let error as OverBudget:
             self.init(
                 reason: Reason.overBudget.rawValue,
-                message:
-                    "The budget \"\(error.budget.name)\" has \(error.budget.left) left, "
-                    + "and this needs \(error.needed).",
-                field: nil,
+                message: error.sentence, field: nil,
                 hint: error.budget.wait == nil
                     ? "that is more than its whole limit; pay in parts, or use a rule with approvals"
                     : "ask again after retry_after_ms",
                 wanted: nil)
             budget = error.budget
-        case let error as NoGrant:
-            self.init(
-                reason: Reason.noGrant.rawValue,
-                message: error.endedAt.map { "The grant for the budgets ended at \(Moment(milliseconds: $0).text)." }
-                    ?? "The rule has budgets, and the enclave holds no grant for them.",
-                field: nil, hint: "members run renclave budget grant", wanted: nil)
+        case let error as NoGrant: self.init(missing: error)
         default: return nil
+        }
+    }
+
+    init(missing: NoGrant) {
+        self.init(
+            reason: Reason.noGrant.rawValue,
+            message: missing.endedAt.map { "The grant for the budgets ended at \(Moment(milliseconds: $0).text)." }
+                ?? "The rule has budgets, and the enclave holds no grant for them.",
+            field: nil, hint: "members run renclave budget grant", wanted: nil)
+    }
+
+    init(_ lack: ApprovalsNeeded) {
+        var wanted = WantedOperation(
+            json: lack.operation.json(quorumKey: lack.quorumKey, names: lack.names), threshold: UInt32(lack.needed),
+            validUntil: lack.validUntil)
+        wanted.request = lack.request
+        wanted.because = lack.because
+        self.init(
+            reason: Reason.approvalRequired.rawValue,
+            message: "The rule \"\(lack.rule ?? "")\" demands \(lack.needed) approvals; the call has \(lack.given)."
+                + (lack.request == nil ? " It is too long for the inbox." : ""),
+            field: nil,
+            hint: "each member runs renclave approve-operation with this answer; then send the same request with "
+                + "\"approvals\" and \"valid_until_ms\"",
+            wanted: wanted)
+    }
+}
+
+extension OverBudget {
+    var sentence: String { "The budget \"\(budget.name)\" has \(budget.left) left, and this needs \(needed)." }
+}
+
+/// What the gateway gets for a call.
+enum CallReply<Product> {
+    case done(Product)
+    case inWords(RefusalMessage)
+    case asCode(EnclaveError)
+}
+
+extension CallOutcome {
+    /// A refusal travels in the enclave's words if it has any, otherwise as a code.
+    var reply: CallReply<Product> {
+        switch end {
+        case .done(let product): return .done(product)
+        case .needsApprovals(let needed): return .inWords(RefusalMessage(needed))
+        case .refused(let error):
+            if let message = RefusalMessage(error) { return .inWords(message) }
+            var failure = EnclaveError(any: error)
+            failure.entered = record.summary
+            return .asCode(failure)
         }
     }
 }

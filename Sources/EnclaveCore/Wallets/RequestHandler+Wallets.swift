@@ -13,25 +13,28 @@ import SecretMemory
 extension RequestHandler {
     /// Answers a wallet call, on the thread that its cost calls for.
     func useWallet(_ request: WalletRequest, _ secrets: borrowing Span<UInt8>, for caller: Caller) {
-        let pipeline = SigningPipeline(enclave, request.context)
+        var pipeline = SigningPipeline(enclave, request.context)
         do {
             try enclave.admit(.wallet)
-            let work = try WalletWork(read(request, secrets, pipeline), pipeline)
+            let call = try read(request, secrets, &pipeline)
+            let work = try WalletWork(call, pipeline)
             let effort = try work.effort()
-            if effort == .small, let result = try work.resultIfOpen() {
-                return answer(.success(result), pipeline, caller)
-            }
-            try submit(to: effort == .large ? .long : .general, for: caller) { [self] scratch in
-                answer(Result { try work.result(scratch: &scratch) }, pipeline, caller)
+            if effort == .small, let outcome = try work.outcomeIfOpen() { return answer(outcome, caller) }
+            try submit(to: effort == .large ? .long : .general, for: caller) { [self, pipeline] scratch in
+                do {
+                    answer(try work.outcome(scratch: &scratch), caller)
+                } catch {
+                    answer(pipeline.refusal(error), caller)
+                }
             }
         } catch {
-            answer(Result<WalletResult, any Error>.failure(error), pipeline, caller)
+            answer(pipeline.refusal(error), caller)
         }
     }
 
     /// Finds the caller before anything of the body is read.
     private func read(
-        _ request: WalletRequest, _ secrets: borrowing Span<UInt8>, _ pipeline: SigningPipeline
+        _ request: WalletRequest, _ secrets: borrowing Span<UInt8>, _ pipeline: inout SigningPipeline
     ) throws -> WalletCall {
         func read(_ text: Span<UInt8>, _ arena: SecretArena?) throws -> WalletCall {
             let digest = SHA256.digest(text)
@@ -44,12 +47,28 @@ extension RequestHandler {
         return try read(body.span, nil)
     }
 
-    private func answer(_ outcome: Result<WalletResult, any Error>, _ pipeline: SigningPipeline, _ caller: Caller) {
-        do {
-            caller.send(Payload(.wallet, result: try outcome.get()))
+    private func answer(_ outcome: CallOutcome<WalletResult>, _ caller: Caller) {
+        send(outcome, to: caller) {
+            Payload(.wallet, result: $0)
+        } refused: {
+            Payload(.wallet, result: WalletResult($0, outcome.record.summary))
+        }
+    }
+
+    /// Sends an outcome as the result of its operation, or as a code.
+    func send<Product>(
+        _ outcome: CallOutcome<Product>, to caller: Caller, done: (Product) -> Payload,
+        refused: (RefusalMessage) -> Payload
+    ) {
+        switch outcome.reply {
+        case .done(let product):
+            caller.send(done(product))
             log(.debug, "answered", caller)
-        } catch {
-            refuse(error, pipeline, caller) { Payload(.wallet, result: WalletResult($0, pipeline.decision)) }
+        case .inWords(let refusal):
+            caller.send(refused(refusal))
+            log(.info, refusal.wanted == nil ? "refused" : "needs approvals", caller, ["reason": "\(refusal.reason)"])
+        case .asCode(let failure):
+            refuse(failure, caller)
         }
     }
 
@@ -57,7 +76,7 @@ extension RequestHandler {
 
     /// Encrypts a phrase on a worker, whose scratch memory a passphrase needs.
     func sealSeed(_ request: SealSeedRequest, _ secrets: borrowing Span<UInt8>, for caller: Caller) {
-        let pipeline = SigningPipeline(enclave, request.context)
+        var pipeline = SigningPipeline(enclave, request.context)
         do {
             try enclave.admit(.sealSeed)
             // Only the body tells whether the call concerns a wallet, and so needs a caller.
@@ -65,56 +84,41 @@ extension RequestHandler {
             if call.delivery.origin != nil || request.context?.needsCaller == true {
                 try pipeline.authenticate(GenerateSeed.call, bodyDigest: call.delivery.requestDigest)
             }
-            try submit(to: .general, for: caller) { [self] scratch in
+            try submit(to: .general, for: caller) { [self, pipeline] scratch in
                 do {
-                    answer(try pipeline.generateSeed(call, &scratch), to: call, pipeline, caller)
+                    let outcome = try pipeline.generateSeed(call, &scratch)
+                    answerSealedSeed(outcome, usesKey: call.delivery.origin != nil, caller)
+                    if case .done = outcome.end { logApprovers(of: call, caller) }
                 } catch {
-                    refuseSealedSeed(error, pipeline, caller)
+                    answerSealedSeed(pipeline.refusal(error), usesKey: false, caller)
                 }
             }
         } catch {
-            refuseSealedSeed(error, pipeline, caller)
+            answerSealedSeed(pipeline.refusal(error), usesKey: false, caller)
         }
     }
 
-    private func answer(_ phrase: SealedPhrase, to call: SealedSeedCall, _ pipeline: SigningPipeline, _ caller: Caller)
-    {
-        var result = SealSeedResult(phrase)
-        result.decision = pipeline.decision
-        result.usesKey = call.delivery.origin != nil
-        caller.send(Payload(.sealSeed, result: result))
-        log(.debug, "answered", caller)
+    private func answerSealedSeed(_ outcome: CallOutcome<SealedPhrase>, usesKey: Bool, _ caller: Caller) {
+        if case .needsApprovals(let needed) = outcome.end, let wanted = needed.ofManifestSet {
+            return caller.send(Payload(.sealSeed, result: SealSeedResult(wanted)))
+        }
+        send(outcome, to: caller) { phrase in
+            var result = SealSeedResult(phrase)
+            result.decision = outcome.record.summary
+            result.usesKey = usesKey
+            return Payload(.sealSeed, result: result)
+        } refused: { refusal in
+            var result = SealSeedResult(refusal)
+            result.decision = outcome.record.summary
+            return Payload(.sealSeed, result: result)
+        }
+    }
+
+    private func logApprovers(of call: SealedSeedCall, _ caller: Caller) {
         guard !call.approvals.list.isEmpty else { return }
         // They are members of the manifest set, so the names are not any text from a caller.
         log(
             .notice, "a derived phrase was encrypted to an approved recipient", caller,
             ["approved_by": "\(call.approvals.list.map(\.memberAlias))"])
-    }
-
-    private func refuseSealedSeed(_ error: any Error, _ pipeline: SigningPipeline, _ caller: Caller) {
-        if let wanted = (error as? ApprovalsNeeded)?.ofManifestSet {
-            return caller.send(Payload(.sealSeed, result: SealSeedResult(wanted)))
-        }
-        refuse(error, pipeline, caller) { refusal in
-            var result = SealSeedResult(refusal)
-            result.decision = pipeline.decision
-            return Payload(.sealSeed, result: result)
-        }
-    }
-
-    // MARK: Refusals
-
-    /// Records a refusal, and sends it: in the enclave's words if it has any, otherwise as a code.
-    func refuse(
-        _ error: any Error, _ pipeline: SigningPipeline, _ caller: Caller, payload: (RefusalMessage) -> Payload
-    ) {
-        pipeline.recordRefusal(Reason(of: error))
-        guard let refusal = RefusalMessage(error) else {
-            var failure = EnclaveError(any: error)
-            failure.entered = pipeline.decision
-            return refuse(failure, caller)
-        }
-        caller.send(payload(refusal))
-        log(.info, "refused", caller, ["reason": "\(refusal.reason)"])
     }
 }

@@ -56,32 +56,40 @@ final class WalletWork: Sendable {
         }
     }
 
-    /// The answer, if the wallet is open.
-    func resultIfOpen() throws -> WalletResult? {
-        try opener.keptWallet().map { try result(answer(with: $0)) }
+    /// The outcome, if the wallet is open.
+    ///
+    /// - Throws: what fails before an operation is judged.
+    func outcomeIfOpen() throws -> CallOutcome<WalletResult>? {
+        try opener.keptWallet().map(outcome(with:))
     }
 
-    /// The answer; only on a worker.
-    func result(scratch: inout SecretBuffer) throws -> WalletResult {
+    /// The same for any wallet; only on a worker.
+    func outcome(scratch: inout SecretBuffer) throws -> CallOutcome<WalletResult> {
         switch call.task {
-        case .create(let label): try result(create(label: label, &scratch))
-        case .export(let recipient): try result(export(to: recipient, &scratch))
-        case .addresses, .account, .sign: try result(answer(with: opener.wallet(&scratch)))
+        case .create(let label): try done(create(label: label, &scratch))
+        case .export(let recipient): try export(to: recipient, &scratch)
+        case .addresses, .account, .sign: try outcome(with: opener.wallet(&scratch))
         }
     }
 
-    private func result(_ answer: consuming JSONObject) -> WalletResult {
-        WalletResult(answer: answer.finished(), usesKey: !call.source.isPlain, pipeline.decision)
-    }
-
-    private func answer(with wallet: Wallet) throws -> JSONObject {
+    private func outcome(with wallet: Wallet) throws -> CallOutcome<WalletResult> {
         switch call.task {
         case .addresses(let network, let path, let count, let curve):
-            try addresses(of: wallet, on: network, from: path, count: count, curve: curve)
-        case .account(let network, let path): try account(of: wallet, on: network, at: path)
+            try done(addresses(of: wallet, on: network, from: path, count: count, curve: curve))
+        case .account(let network, let path): try done(account(of: wallet, on: network, at: path))
         case .sign(let request): try sign(request, with: wallet)
         case .create, .export: throw EnclaveError(.internalFailure)
         }
+    }
+
+    /// For a call that needs no permission.
+    private func done(_ answer: consuming JSONObject) -> CallOutcome<WalletResult> {
+        let record = CallRecord(decision: pipeline.bareDecision)
+        return CallOutcome(end: .done(result(answer, record)), record: record)
+    }
+
+    private func result(_ answer: consuming JSONObject, _ record: CallRecord) -> WalletResult {
+        WalletResult(answer: answer.finished(), usesKey: !call.source.isPlain, record.summary)
     }
 
     // MARK: What rules decide on
@@ -94,7 +102,7 @@ final class WalletWork: Sendable {
         return try request.read()
     }
 
-    private func sign(_ request: SigningRequest, with wallet: Wallet) throws -> JSONObject {
+    private func sign(_ request: SigningRequest, with wallet: Wallet) throws -> CallOutcome<WalletResult> {
         let signable = try read(request, with: wallet)
         let keychain = Keychain(wallet, for: request.network)
         let key = try signable.key(in: keychain)
@@ -105,42 +113,52 @@ final class WalletWork: Sendable {
         operation.use.note = call.note
         if let terms = call.flexible { try operation.leaveOrderOpen(terms, of: signable, names: pipeline.names()) }
 
-        var answer = JSONObject(capacity: 1024)
+        let publicKey = try key.publicKey()
         guard !call.isDryRun else {
-            answer.write(try pipeline.rehearse(operation, approvals: call.approvals))
-            answer.write(keys.publicKey, try key.publicKey())
-            answer.write(keys.address, address.description)
-            answer.write(keys.remark, signable.hint)
-            return answer
+            return pipeline.rehearse(operation, approvals: call.approvals).map { run, record in
+                var answer = JSONObject(capacity: 1024)
+                answer.write(run)
+                answer.write(keys.publicKey, publicKey)
+                answer.write(keys.address, address.description)
+                answer.write(keys.remark, signable.hint)
+                return result(answer, record)
+            }
         }
-        let texts = try pipeline.perform(
+        let outcome = pipeline.perform(
             operation, walletID: walletID, approvals: call.approvals, withoutRules: .asPolicySays
         ) {
             let texts = try signable.sign(with: keychain, entropy: enclave.entropy)
             return (texts, texts.identifier)
         }
-        answer.write(keys.signature, texts.signature)
-        answer.write(keys.psbt, texts.psbt)
-        answer.write(keys.publicKey, try key.publicKey())
-        answer.write(keys.address, address.description)
-        answer.write(keys.transaction, texts.transaction)
-        answer.write(keys.transactionID, texts.identifier)
-        answer.write(keys.remark, signable.hint)
-        answer.write(RulesCalls.receipt, pipeline.decision?.receipt?.json.compact())
-        return answer
+        return outcome.map { texts, record in
+            var answer = JSONObject(capacity: 1024)
+            answer.write(keys.signature, texts.signature)
+            answer.write(keys.psbt, texts.psbt)
+            answer.write(keys.publicKey, publicKey)
+            answer.write(keys.address, address.description)
+            answer.write(keys.transaction, texts.transaction)
+            answer.write(keys.transactionID, texts.identifier)
+            answer.write(keys.remark, signable.hint)
+            answer.write(RulesCalls.receipt, record.decision.receipt?.json.compact())
+            return result(answer, record)
+        }
     }
 
-    private func export(to recipient: QuorumPublicKey, _ scratch: inout SecretBuffer) throws -> JSONObject {
+    private func export(
+        to recipient: QuorumPublicKey, _ scratch: inout SecretBuffer
+    ) throws -> CallOutcome<WalletResult> {
         let seed = try opener.seed()
         if call.source.expectedID != nil { _ = try opener.wallet(&scratch) }
         let delivery = PhraseDelivery(
             recipient: recipient, language: seed.language, passphrase: call.source.passphrase,
             origin: call.source.origin, requestDigest: call.digest)
-        let sealed = try pipeline.export(
+        let outcome = try pipeline.export(
             seed, delivery, approvals: call.approvals, withoutRules: .asPolicySays, &scratch)
-        var answer = JSONObject()
-        answer.write(sealed, receipt: pipeline.decision?.receipt)
-        return answer
+        return outcome.map { sealed, record in
+            var answer = JSONObject()
+            answer.write(sealed, receipt: record.decision.receipt)
+            return result(answer, record)
+        }
     }
 
     // MARK: What any caller may ask

@@ -5,9 +5,8 @@ import Contract
 import NIOCore
 import Protocol
 
-/// The way of a wallet call through the gateway. Usually the enclave answers at once. Two answers lead further: one
-/// that lacks approvals goes to the inbox, and one that lacks the grant to the peer that holds it.
-struct WalletPassage: Sendable {
+/// The parts of the gateway that a wallet call may need on its way.
+final class WalletServices: Sendable {
     let timeout: TimeAmount
     /// nil without peers.
     let holder: GrantHolder?
@@ -15,124 +14,149 @@ struct WalletPassage: Sendable {
     let inbox: SharedInbox
     let webhook: Webhook?
 
-    /// - Parameter isRepeat: whether the grant or the floor has come here since the enclave had this call.
-    func step(_ received: Received, _ call: WalletRequest.Call, isRepeat: Bool = false) throws -> Step {
-        try ask(received, call, approvals: nil) { result in
-            if !isRepeat, let refusal = result.refusal, refusal.reason == Reason.floorUnknown.rawValue {
-                return afterResuming(or: Refusal(refusal, result.decision)) { try step(received, call, isRepeat: true) }
-            }
-            // A later rule without budgets may have permitted it, although the grant is elsewhere.
-            let isSigned = result.refusal == nil && (result.decision?.receipt != nil || result.decision?.chain != nil)
-            guard !isSigned, result.refusal?.wanted?.request != nil || result.decision?.lacksGrant == true else {
-                return try answer(result, entry: nil)
-            }
-            return .continued { await step(after: result, received, call, isRepeat: isRepeat) }
-        }
+    init(timeout: TimeAmount, holder: GrantHolder?, resumption: Resumption, inbox: SharedInbox, webhook: Webhook?) {
+        self.timeout = timeout
+        self.holder = holder
+        self.resumption = resumption
+        self.inbox = inbox
+        self.webhook = webhook
+    }
+}
+
+/// The way of a single call or a batch through the gateway. Usually the enclave answers at once. Two answers lead
+/// further: one that lacks the grant goes to the peer that holds it, and one that lacks approvals to the inbox.
+///
+/// The caller's signature covers all requests of a batch, so they stay together on that way.
+struct WalletPassage: Sendable {
+    let services: WalletServices
+    let kind: WalletCallKind
+    let received: Received
+    /// Set once no peer can be asked for the grant.
+    private var missing: MissingGrant?
+    /// Whether the grant or the floor has come here since the enclave first had this call.
+    private var hasReturned = false
+
+    init(_ kind: WalletCallKind, _ received: Received, _ services: WalletServices) {
+        self.kind = kind
+        self.received = received
+        self.services = services
+        missing = services.holder == nil && !received.isPassed ? .lost : nil
     }
 
-    /// Repeats a call that has reached a restarted server before this gateway let it resume.
-    func afterResuming(or refusal: Refusal, _ repeated: @escaping @Sendable () throws -> Step) -> Answer {
-        .continued {
-            guard await resumption.resumeWithoutPeers(), let step = try? repeated() else {
-                return .outcome(.failure(refusal))
-            }
-            return step
-        }
-    }
-
-    private func answer(_ result: WalletResult, entry: [UInt8]?) throws -> Answer {
-        note(result, entry: entry)
-        return try Answer(result)
-    }
-
-    /// Tells the inbox and the webhook of a result.
+    /// Asks the enclave, and follows its answer.
     ///
-    /// - Parameter entry: the one in the inbox whose approvals the call had.
-    func note(_ result: WalletResult, entry: [UInt8]?) {
-        if let short = result.refusal?.budget { webhook?.note(short) }
-        guard result.refusal == nil, let decision = result.decision, decision.operation != nil,
-            let signed = inbox.noteSignature(result.answer, decision, used: entry)
-        else { return }
-        webhook?.send(.signed(signed))
+    /// - Parameter repeats: as for ``ask(repeats:_:)``.
+    func step(repeats: [BatchRequest.Repeat]? = nil) throws -> Step {
+        try ask(repeats: repeats) { round in
+            switch try round.get() {
+            case .judged(let results):
+                for part in results.parts { note(part, entry: nil) }
+                guard results.waitingRequests.isEmpty else { return .continued { await stepToInbox(results) } }
+                return try answer(results)
+            case .needsGrant(let otherwise):
+                return .continued { await stepToGrant(otherwise: otherwise) }
+            case .needsFloor(let refusal):
+                guard !hasReturned else { throw refusal }
+                return .continued { await services.resumption.resumeWithoutPeers() ? stepAgain() : .refusing(refusal) }
+            }
+        }
     }
+
+    /// For a call that has come before the grant, or before this gateway let a restarted server resume.
+    private func stepAgain() -> Step {
+        var passage = self
+        passage.hasReturned = true
+        return Step { try passage.step() }
+    }
+
+    /// - Parameter repeats: if set, only these requests are judged, and only approvals can permit them.
+    func ask(
+        repeats: [BatchRequest.Repeat]?, _ answer: @escaping @Sendable (Result<Round, any Error>) throws -> Answer
+    ) throws -> Step {
+        let body = try CarriedBody(received.body, of: kind.declaration, beside: repeats?.map(\.approvals) ?? [])
+        let request = kind.request(body, received.context, repeats: repeats, seeksGrant: missing == nil)
+        return body.call(request, within: services.timeout) { [kind] outcome in
+            try answer(Result { try kind.round(in: outcome.get(), isRepeat: repeats != nil) }.mapError(body.explained))
+        }
+    }
+
+    /// Tells the inbox and the webhook what has become of a request.
+    ///
+    /// - Parameter entry: the one in the inbox whose approvals it had.
+    func note(_ part: CallResults.Part, entry: [UInt8]?) {
+        switch part {
+        case .answered(let result):
+            guard let decision = result.decision, decision.operation != nil,
+                let signed = services.inbox.noteSignature(result.answer, decision, used: entry)
+            else { return }
+            services.webhook?.send(.signed(signed))
+        case .refused(let refusal):
+            if let short = refusal.budget { services.webhook?.note(short) }
+        case .waits:
+            return
+        }
+    }
+
+    /// - Throws: the refusal of a single call.
+    func answer(_ results: CallResults) throws -> Answer {
+        try results.answer(to: kind, requestIdentifier: received.requestIdentifier) { refusal in
+            if let missing { return missing.explain(refusal) }
+            // The grant has left in the middle of a batch.
+            return refusal.reason == Reason.noGrant.rawValue ? Refusal(RequestError.grantMoves) : refusal
+        }
+    }
+
+    // MARK: The grant
 
     /// Most calls that lack the grant are payments within a budget, which must not wait for a look into every peer's
-    /// inbox. One that is in the inbox goes there first, because approvals need no grant.
-    private func step(
-        after result: WalletResult, _ received: Received, _ call: WalletRequest.Call, isRepeat: Bool
-    ) async -> Step {
-        let (request, lacksGrant) = (result.refusal?.wanted?.request, result.decision?.lacksGrant == true)
-        let isInInbox = !inbox.own.entries { $0.key == request?.key }.isEmpty
-        var missing = MissingGrant.lost
-        /// nil if no instance holds the grant.
-        func stepToGrant() async -> Step? {
-            guard !received.isPassed else { return .outcome(.failure(RequestError.notTheHolder)) }
-            switch await holder?.pass(received, call.declaration, mayReturn: !isRepeat) {
-            case .answered(let answer): return .answer(answer)
-            case .isHere: return try? step(received, call, isRepeat: true)
-            case .unavailable(let error): return .outcome(.failure(error))
-            case .missing(let found): missing = found
-            case nil: break
-            }
-            return nil
+    /// inbox. One that is in this inbox goes there first, because approvals need no grant.
+    ///
+    /// - Parameter otherwise: the results if no instance holds the grant; nil for a batch, which has stopped.
+    private func stepToGrant(otherwise: CallResults?) async -> Step {
+        if let otherwise, isInOwnInbox(otherwise) {
+            let sorted = await sort(otherwise)
+            if !sorted.approved.isEmpty { return await stepToRepeat(sorted) }
         }
-        if lacksGrant, !isInInbox, let step = await stepToGrant() { return step }
-        guard let refusal = result.refusal else { return .outcome(Result { try Answer(result) }) }
-        guard let request else { return .outcome(.failure(missing.explain(Refusal(refusal, result.decision)))) }
-        let view = await inbox.view(key: request.key, requestIdentifier: received.requestIdentifier)
-        let waiting = WaitingCall(Refusal(refusal, result.decision), request, in: inbox, as: view, webhook: webhook)
-        if let entry = waiting.claimApproved() { return await step(with: entry, of: waiting, received, call) }
-        if lacksGrant, isInInbox, let step = await stepToGrant() { return step }
-        return .outcome(.failure(missing.explain(await waiting.wait())))
+        guard !received.isPassed else { return .refusing(RequestError.notTheHolder) }
+        switch await services.holder?.pass(received, kind.declaration, mayReturn: !hasReturned) ?? .missing(.lost) {
+        case .answered(let answer): return .answer(answer)
+        case .isHere: return stepAgain()
+        case .unavailable(let error): return .refusing(error)
+        case .missing(let missing):
+            var passage = self
+            passage.missing = missing
+            return Step { try passage.stepWithoutGrant(otherwise) }
+        }
     }
 
-    /// Repeats a call with its approvals: here, or at the peer whose run they name.
-    private func step(
-        with entry: InboxEntry, of waiting: WaitingCall, _ received: Received, _ call: WalletRequest.Call
-    ) async -> Step {
-        if let peer = waiting.peer(for: entry) {
-            if let answer = await holder?.answer(of: peer, to: received, call.declaration) { return .answer(answer) }
-            let busy = RequestError(.busy, message: "The run that must sign this does not answer.", hint: "try again")
-            return .outcome(.failure(busy))
-        }
+    private func isInOwnInbox(_ results: CallResults) -> Bool {
+        let keys = results.waitingRequests.map(\.key)
+        return !services.inbox.own.entries { keys.contains($0.key) }.isEmpty
+    }
+
+    /// The enclave enters a wait for lack of the grant only when the call comes again: until then, the holder might
+    /// have signed it.
+    private func stepWithoutGrant(_ results: CallResults?) throws -> Step {
+        guard let results else { return try step() }
+        guard results.waitingRequests.isEmpty else { return try step(repeats: [.init(place: 0, approvals: .empty)]) }
+        return .outcome(.success(try answer(results)))
+    }
+}
+
+extension Step {
+    /// The step of some work, or its refusal.
+    init(of work: () throws -> Step) {
         do {
-            return try ask(received, call, approvals: InboxApprovals(entry)) { result in
-                guard let second = result.refusal?.wanted?.request else {
-                    return try answer(result, entry: entry.identifier)
-                }
-                waiting.learn(from: second, of: entry)
-                return .continued { .outcome(.failure(await waiting.wait())) }
-            }
+            self = try work()
         } catch {
-            return .outcome(.failure(error))
+            self = .refusing(error)
         }
     }
 
-    private func ask(
-        _ received: Received, _ call: WalletRequest.Call, approvals: InboxApprovals?,
-        _ answer: @escaping @Sendable (WalletResult) throws -> Answer
-    ) throws -> Step {
-        let body = try CarriedBody(received.body, of: call.declaration, beside: approvals.map { [$0] } ?? [])
-        var context = received.context
-        context?.approvals = approvals
-        let request = WalletRequest(call, body: body.secretField, largeBody: body.largeBody, context: context)
-        return body.call(Payload(.wallet, request: request), within: timeout) { outcome in
-            do {
-                return try answer(outcome.get().result(of: .wallet))
-            } catch {
-                throw body.explained(error)
-            }
-        }
-    }
+    static func refusing(_ error: any Error) -> Step { .outcome(.failure(error)) }
 }
 
 extension RequestError {
     /// For a call that a peer has passed on. That peer then looks for the holder again.
-    static let notTheHolder = RequestError(.noGrant, message: "This peer does not hold the grant.")
-}
-
-extension InboxApprovals {
-    init(_ entry: InboxEntry) {
-        self.init(validUntil: entry.text.validUntil, signatures: entry.signatures)
-    }
+    fileprivate static let notTheHolder = RequestError(.noGrant, message: "This peer does not hold the grant.")
 }

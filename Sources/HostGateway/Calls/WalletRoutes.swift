@@ -11,13 +11,13 @@ import Protocol
 /// what the client wrote.
 struct WalletRoutes: Sendable {
     let timeout: TimeAmount
-    let passage: WalletPassage
+    let services: WalletServices
     let freeze: FreezeKeeper
     let watcher: EnclaveWatcher
 
     var routes: [Route] {
-        WalletRequest.Call.allCases.map { call in Route(call.declaration) { try passage.step($0, call) } } + [
-            Route(SignBatch.call) { try BatchPassage(passage, $0).step() },
+        let kinds = WalletRequest.Call.allCases.map(WalletCallKind.single) + [.batch]
+        return kinds.map { kind in Route(kind.declaration) { try WalletPassage(kind, $0, services).step() } } + [
             Route(RulesCalls.load) { received in
                 try RulesCalls.load.check(received.body)
                 let rules = RulesText(json: received.body, context: received.context)

@@ -99,6 +99,7 @@ struct Refusal: Error, Sendable {
         object.write(keys.approvalsNeeded, wanted?.threshold)
         object.write(keys.validUntil, wanted?.validUntil)
         if let inboxRequest { object.write(keys.inboxRequest, inboxRequest) }
+        object.write(because: wanted?.because)
         object.write(keys.rejectedBy, rejection?.name)
         object.write(keys.rejectionReason, rejection?.reason)
         object.write(keys.budget, budget?.name)

@@ -15,7 +15,7 @@ struct ApprovalServices: Sendable {
     let services: [any Service]
 
     init(
-        _ settings: GatewaySettings, file: AuditFile?, enclave: any JoiningEnclave, peers: Peers?,
+        _ settings: GatewaySettings, file: AuditFile?, audit: AuditWriter?, enclave: any JoiningEnclave, peers: Peers?,
         on group: any EventLoopGroup, registry: PrometheusRegistry, logger: Logger
     ) throws(FileProblem) {
         if file != nil, file?.inbox == nil {
@@ -27,7 +27,7 @@ struct ApprovalServices: Sendable {
         inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: peers, webhook: webhook, logger: logger)
         watcher = EnclaveWatcher(enclave: enclave, webhook: webhook, inbox: inbox, hadKey: file?.last != nil)
         routes =
-            InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook).routes
+            InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: group).routes
             + ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)).routes
             + AuditRoutes(file: file, peers: peers).routes
         // A single instance without an audit log is a trial. There, loading rules updates the origins.

@@ -58,6 +58,13 @@ extension InboxEntry {
         rules = stamp
     }
 
+    /// Keeps the first cause. Only a short budget takes the place of another one, because approvers must hear of it.
+    mutating func learn(_ cause: WaitingCause?) {
+        guard let cause else { return }
+        guard let known = because else { return because = cause }
+        if cause.isOverBudget, !known.isOverBudget { because = cause }
+    }
+
     func precedes(_ other: InboxEntry) -> Bool {
         askedAt == other.askedAt ? identifier.lexicographicallyPrecedes(other.identifier) : askedAt < other.askedAt
     }
@@ -83,6 +90,7 @@ extension InboxEntry {
         merged.signedAt = [signedAt, other.signedAt].compactMap(\.self).min()
         merged.transaction = transaction ?? other.transaction
         merged.warning = warning ?? other.warning
+        merged.learn(other.because)
         merged.renew(other.rules)
         return merged
     }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import NIOCore
 import Protocol
 import TextFormats
 
@@ -10,6 +11,8 @@ struct InboxRoutes: Sendable {
     let inbox: SharedInbox
     let enclave: any JoiningEnclave
     let webhook: Webhook?
+    let audit: AuditWriter?
+    let loops: any EventLoopGroup
 
     var routes: [Route] {
         func route(_ call: Call, _ work: @escaping @Sendable (Received, JSONBody) async throws -> Answer) -> Route {
@@ -61,6 +64,8 @@ struct InboxRoutes: Sendable {
             entry.rejection = InboxEntry.Rejection(name: signature.name, reason: reason, at: now)
         }
         webhook?.send(.rejected(after))
+        // A rejection stands although the disk is full. The enclave then keeps its entry until there is room.
+        try? await audit?.written(nil, on: loops.any()).get()
         return Answer(body: after.json)
     }
 
@@ -79,7 +84,8 @@ struct InboxRoutes: Sendable {
                 hint: "run renclave inbox")
         }
         // A run that does not answer may come back, so a stale entry can still be rejected.
-        if reason == nil { try entry.requireOpen() }
+        let rejectsStale = reason != nil && entry.state == .stale
+        if !rejectsStale { try entry.requireOpen() }
         var question = JSONObject()
         question.write(InboxCalls.text, String(decoding: entry.text.bytes, as: UTF8.self))
         question.write(InboxCalls.reason.optional, reason)

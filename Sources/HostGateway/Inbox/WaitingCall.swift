@@ -14,7 +14,7 @@ struct WaitingCall: Sendable {
     /// Milliseconds. A caller that chooses an early end must not get past the limits of the inbox.
     private static let shortestLife: Int64 = 600_000
 
-    private let refusal: Refusal
+    private var refusal: Refusal
     private let request: InboxRequest
     private let view: SharedInbox.View
     private let inbox: SharedInbox
@@ -66,17 +66,16 @@ struct WaitingCall: Sendable {
         if let changed, changed.before != changed.after { inbox.publishLater(changed.after) }
     }
 
-    /// The answer for the caller. The request enters the inbox, unless it is there or that is full.
-    func wait() async -> Refusal {
-        var unpublished: [InboxEntry] = []
-        let refusal = enter(adding: &unpublished)
-        await inbox.publish(unpublished)
-        return refusal
+    /// The same call, if a second round has made an entry in the audit log.
+    func following(_ receipt: Receipt?) -> WaitingCall {
+        var call = self
+        if let receipt { call.refusal.decision?.receipt = receipt }
+        return call
     }
 
-    /// The same without waiting for the disk and the peers.
+    /// The answer for the caller. The request enters the inbox, unless it is there or that is full.
     ///
-    /// - Parameter unpublished: receives a new entry.
+    /// - Parameter unpublished: receives an entry that the disk and the peers must get.
     func enter(adding unpublished: inout [InboxEntry]) -> Refusal {
         if let rejected = view.entries.last(where: { $0.state == .rejected }), let rejection = rejected.rejection {
             return refusal.rejected(rejection, of: rejected)
@@ -84,10 +83,15 @@ struct WaitingCall: Sendable {
         // Clocks of gateways differ, and an entry that seems older than its signed twin would be stale.
         let time = max(
             inbox.own.time, inbox.own.entries { $0.key == request.key }.compactMap(\.signedAt).max() ?? 0)
-        guard let new = try? InboxEntry(request, at: time), new.text.validUntil - time >= Self.shortestLife,
-            let (entry, isNew) = inbox.own.enter(
-                inbox.warningOfRecentSignature(new), runs: view.runs.union([new.text.flexible?.run].compactMap(\.self)))
-        else { return refusal }
+        guard var new = try? InboxEntry(request, at: time), new.text.validUntil - time >= Self.shortestLife else {
+            return refusal
+        }
+        let cause = refusal.wanted?.because
+        new.because = cause
+        let runs = view.runs.union([new.text.flexible?.run].compactMap(\.self))
+        guard let (entry, isNew) = inbox.own.enter(inbox.warningOfRecentSignature(new), runs: runs) else {
+            return refusal
+        }
         guard entry.signedAt == nil else { return refusal.signedBefore }
         if entry.approvers != request.approvers {
             _ = inbox.own.change(entry.identifier) { $0.approvers = request.approvers }
@@ -95,6 +99,8 @@ struct WaitingCall: Sendable {
         if isNew {
             webhook?.send(.waiting(entry))
             unpublished.append(entry)
+        } else if let changed = inbox.own.change(entry.identifier, { $0.learn(cause) }) {
+            if changed.before != changed.after { unpublished.append(changed.after) }
         }
         let shown = inbox.own.addingWarning(to: entry, runs: view.runs)
         return refusal.waiting(in: shown, given: entry.count(with: request.inBody))

@@ -49,10 +49,13 @@ extension WebhookEvent {
     static func waiting(_ entry: InboxEntry) -> WebhookEvent {
         let (text, until) = (entry.text, Moment(milliseconds: entry.text.validUntil).text)
         let needed = text.needed == 1 ? "1 approval" : "\(text.needed) approvals"
+        let end: [String?] = [
+            entry.because.map { "Why it waits: \($0.text)" }, entry.warning,
+            "To approve: renclave inbox approve \(Hex.encode(entry.identifier))",
+        ]
         var event = WebhookEvent(
             "approval.waiting", entry, "\(text.caller) needs \(needed) by \(until), under the rule \"\(text.rule)\".",
-            end: [entry.warning, "To approve: renclave inbox approve \(Hex.encode(entry.identifier))"].compactMap(
-                \.self))
+            end: end.compactMap(\.self))
         // Each start of a gateway tells it again. By this id, a receiver can drop the repeats.
         event.identifier = "msg_\(Hex.encode(entry.identifier))" + (entry.rules.map { "v\($0.version)" } ?? "")
         return event
@@ -85,7 +88,7 @@ extension WebhookEvent {
             data: [
                 "request": .hex(entry.identifier), "caller": .string(text.caller), "rule": .string(text.rule),
                 "flexible_id": text.flexible.map { .string($0.identifier) },
-                "transaction_id": entry.transaction.map(JSONValue.string),
+                "transaction_id": entry.transaction.map(JSONValue.string), "because": entry.because?.json,
             ])
     }
 }

@@ -26,6 +26,7 @@ struct InboxPage {
         rows += text.summary.map { ($0.label, $0.text) }
         if !text.details.isEmpty { rows.append(("Details", "left out here; renclave inbox approve ID shows them")) }
         if let note = text.note { rows.append(("Caller's note", ForeignText.quoted(note))) }
+        if let cause = entry.because { rows.append(("Why it waits", cause.text)) }
         rows += Self.progress(of: entry)
         if let warning = entry.warning { rows.append(("WARNING", warning)) }
         if !entry.isNamedByItsText { rows.append(("WARNING", "The id is not that of this text. The gateway lies.")) }
@@ -39,6 +40,7 @@ struct InboxPage {
         add("Request \(entry.name)", Self.terms(of: text) + Self.progress(of: entry))
         let note = text.note.map(Screen.rows(ofNote:)) ?? []
         add("Details, whose labels a caller can choose", note + text.details.map { ($0.label, $0.text) })
+        if let cause = entry.because { add("Why it waits, reported by the gateway", [("", cause.text)]) }
         add("What it does", text.summary.map { ($0.label, $0.text) })
         if let warning = entry.warning { add("WARNING from the gateway", [("", warning)]) }
     }

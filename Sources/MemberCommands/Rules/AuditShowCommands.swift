@@ -53,8 +53,7 @@ struct AuditShowCommand: MemberCommand {
             guard filter.isInPeriod(entry) else { return }
             if case .first(let parts) = outcome {
                 guard !csv else {
-                    return try session.output.lines(
-                        AuditTable.rows(of: parts, transaction: entry.event.facts.transaction))
+                    return try session.output.lines(AuditTable.rows(of: parts, signature: entry.event.facts))
                 }
                 for movement in parts.flatMap({ $0.movements }) { totals.add(movement) }
             }
@@ -74,9 +73,20 @@ struct AuditShowCommand: MemberCommand {
         let source = movements.first.map { "on \($0.place)" + ($0.payer.map { ", from \($0)" } ?? "") }
         let note = entry.event.facts.note.map { "note: \(ForeignText.quoted($0))" }
         var details = [source].compactMap(\.self) + movements.map(\.words) + [note].compactMap(\.self)
+        details += approvalLines(of: entry.event.facts)
         if entry.omitsContent { details.append("CUT: the log keeps no texts or data; the caller's request has them") }
         if case .repeated = outcome { details.append("signed before, so the totals do not count it again") }
         return [entry.words] + details.map { "    \($0)" }
+    }
+
+    /// The start of the key is enough to find the entries of one request.
+    private static func approvalLines(of facts: AuditFacts) -> [String] {
+        var lines: [String] = []
+        if case .string(let cause) = facts.because?.member("text") { lines.append("because: \(cause)") }
+        if let reason = facts.rejectionReason { lines.append("reason: \(ForeignText.quoted(reason))") }
+        if let names = facts.approvedBy { lines.append("approved by \(names.joined(separator: ", "))") }
+        if let key = facts.requestKey { lines.append("request key: \(Hex.encode(key).prefix(16))") }
+        return lines
     }
 }
 

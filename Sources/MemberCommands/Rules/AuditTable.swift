@@ -11,25 +11,28 @@ import TextFormats
 enum AuditTable {
     static let head =
         "time,entry,caller,rule,wallet_id,chain,chain_id,transaction_id,from,action,method,to,name,asset,symbol,amount,"
-        + "smallest_units,note,owner"
+        + "smallest_units,note,owner,approved_by"
 
     /// The rows of one signature. One of an earlier release has a row without amounts.
-    static func rows(of parts: [FirstSignatures.Part], transaction: String?) -> [String] {
+    ///
+    /// - Parameter signature: the facts of its last entry.
+    static func rows(of parts: [FirstSignatures.Part], signature: AuditFacts) -> [String] {
         parts.flatMap { entry, movements -> [String] in
-            guard !movements.isEmpty else { return [row(entry, nil, transaction: transaction)] }
-            return movements.map { row(entry, $0, transaction: transaction) }
+            guard !movements.isEmpty else { return [row(entry, nil, signature)] }
+            return movements.map { row(entry, $0, signature) }
         }
     }
 
-    private static func row(_ entry: AuditEntry, _ movement: Movement?, transaction: String?) -> String {
+    private static func row(_ entry: AuditEntry, _ movement: Movement?, _ signature: AuditFacts) -> String {
         let event = entry.event
         let cells: [String?] = [
             Moment(milliseconds: event.time).text, entry.receipt.name, text(event.decision.caller),
             text(event.decision.rule),
-            event.facts.wallet.map(Hex.encode), movement?.chain, movement?.chainID, transaction, movement?.payer,
+            event.facts.wallet.map(Hex.encode), movement?.chain, movement?.chainID, signature.transaction,
+            movement?.payer,
             movement?.action, text(movement?.method), movement?.receiver, text(movement?.name), movement?.asset,
             text(movement?.symbol), movement?.wholeUnits, movement?.amount?.description, text(event.facts.note),
-            movement?.owner,
+            movement?.owner, text(signature.approvedBy?.joined(separator: ", ")),
         ]
         return cells.map { quoted($0 ?? "") }.joined(separator: ",")
     }

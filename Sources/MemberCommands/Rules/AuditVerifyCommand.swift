@@ -51,7 +51,7 @@ struct AuditVerifyCommand: MemberCommand {
         guard check.count > 0 else { throw CommandFailure.failed("The audit log has no entries.") }
         let kinds: [(String, AuditEvent.Kind)] = [
             ("Runs", .start), ("Rules loaded", .rules), ("Signatures", .signature), ("Exports", .export),
-            ("Approvals", .approval), ("Refusals", .refusal),
+            ("Waits", .wait), ("Approvals", .approval), ("Rejections", .rejection), ("Refusals", .refusal),
         ]
         try session.output.lines(
             ["All \(check.count) entries are from your enclaves, and in an unbroken order."]

@@ -115,8 +115,8 @@ struct WalletSignCommand: MemberCommand {
         let rule = try run[keys.rule].map { ", by the rule \($0.quoted)" } ?? ""
         let line =
             decision == "sign" ? "The enclave would sign this\(rule)." : "The enclave would refuse this: \(decision)."
-        try format.json
-            ? output.json(run.answer.json ?? "") : output.lines([line] + [run[keys.explanation]].compactMap(\.self))
+        let reasons = try [run[keys.explanation], run[WaitingCause.field].map { try WaitingCause($0).text }]
+        try format.json ? output.json(run.answer.json ?? "") : output.lines([line] + reasons.compactMap(\.self))
         return decision == "sign" ? .done : .failed
     }
 

@@ -129,10 +129,7 @@ final class BudgetWorld {
 
     /// The pipeline of a caller whose key is stolen, and so always passes the authentication.
     func pipeline(_ enclave: Enclave) throws -> SigningPipeline {
-        let pipeline = SigningPipeline(enclave, nil)
-        let known = try enclave.read { $0.holdings.rules?.rules.callers.first }
-        pipeline.progress.withLock { $0.caller = known }
-        return pipeline
+        SigningPipeline(enclave, nil, caller: try enclave.read { $0.holdings.rules?.rules.callers.first })
     }
 
     /// Takes an operation through the pipeline, up to the step that makes the signature.
@@ -141,7 +138,18 @@ final class BudgetWorld {
         guard try enclave.read({ $0.holdings.hasHadRules }) else { throw RequestError(.rulesRequired, message: "") }
         try pipeline(enclave).perform(
             operation, walletID: [], approvals: BroughtApprovals(list: [], validUntil: nil), withoutRules: .asPolicySays
-        ) { (try signing(), nil) }
+        ) { (try signing(), nil) }.product()
+    }
+}
+
+extension CallOutcome {
+    /// - Throws: why there is none.
+    func product() throws -> Product {
+        switch end {
+        case .done(let product): return product
+        case .needsApprovals: throw RequestError(.approvalRequired, message: "")
+        case .refused(let error): throw error
+        }
     }
 }
 

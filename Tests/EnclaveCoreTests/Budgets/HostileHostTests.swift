@@ -83,7 +83,9 @@ private struct HostileHost {
         let none = BroughtApprovals(list: [], validUntil: nil)
         guard let budget = try run.read({ $0.holdings.rules?.rules.budgets.first }) else { return }
         for _ in 1...2 {
-            _ = try world.pipeline(run).decide(payment, approvals: none, withoutRules: .asPolicySays, spends: false)
+            let pipeline = try world.pipeline(run)
+            let ruling = pipeline.decide(payment, approvals: none, withoutRules: .asPolicySays, spends: false)
+            guard case .sign = ruling.verdict else { return }
         }
         for _ in 1...2 {
             let amount = WholeUnits(Amount(UInt64(wei)), decimals: 18)

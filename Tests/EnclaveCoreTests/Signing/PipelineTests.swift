@@ -63,7 +63,7 @@ private struct Signer {
         let header = CallSignature(caller: "app", time: time, signature: try caller.key.sign(signed))
         let context = CallContext(
             authorization: "\(header)", target: target, needsCaller: false, lastEntry: keepsLog ? Receipt.noEntry : nil)
-        let pipeline = SigningPipeline(enclave.enclave, context)
+        var pipeline = SigningPipeline(enclave.enclave, context)
         try pipeline.authenticate(call, bodyDigest: SHA256.digest(body))
         return pipeline
     }
@@ -83,10 +83,12 @@ private struct Signer {
 }
 
 extension WalletWork {
-    fileprivate func finish() throws -> WalletResult {
+    fileprivate func outcome() throws -> CallOutcome<WalletResult> {
         var scratch = try SecretBuffer(count: SeedStretching.scratchBytes)
-        return try result(scratch: &scratch)
+        return try outcome(scratch: &scratch)
     }
+
+    fileprivate func finish() throws -> WalletResult { try outcome().product() }
 }
 
 @Suite("the way from a request to a signature")
@@ -124,7 +126,7 @@ struct PipelineTests {
         try signer.load(Self.messages)
         #expect(reason { try signer.work(.sign, #""chain":"solana","message":"a""#).finish() } == .notPermitted)
         #expect(reason { try signer.work(.sign, Self.hello, keepsLog: false).finish() } == .auditUnavailable)
-        #expect(try signer.entries().isEmpty)
+        #expect(try signer.entries().map(\.text) == ["was refused: not_permitted"])
     }
 
     @Test("a call that waits for a worker is judged by the rules in force when it runs")
@@ -140,7 +142,10 @@ struct PipelineTests {
     @Test("a member counts once, approvals fit one operation, and each gets an entry before the signature's")
     func approvals() throws {
         try signer.load(Self.messages + #","approvals":2"#)
-        let needed = try #require(throws: ApprovalsNeeded.self) { try signer.work(.sign, Self.hello).finish() }
+        guard case .needsApprovals(let needed) = try signer.work(.sign, Self.hello).outcome().end else {
+            Issue.record("it needs no approvals")
+            return
+        }
         let message = needed.operation.message(quorumKey: signer.fingerprint, validUntil: needed.validUntil)
         func approved(_ fields: String, by places: [Int]) throws -> WalletResult {
             let list = String(decoding: try signer.approvals(of: message, by: places).compact(), as: UTF8.self)
@@ -150,7 +155,17 @@ struct PipelineTests {
         #expect(reason { try approved(Self.hello, by: [0, 0]) } == .approvalRequired)
         #expect(reason { try approved(#""chain":"ethereum","message":"other""#, by: [0, 1]) } == .badApproval)
         _ = try approved(Self.hello, by: [0, 1])
-        #expect(try signer.entries().map(\.kind) == [.approval, .approval, .signature])
+        #expect(try signer.entries().map(\.kind) == [.wait, .refusal, .approval, .approval, .signature])
+    }
+
+    @Test("an event is entered again after three days, or when two generations of others have followed it")
+    func recentEvents() {
+        var recent = RecentEvents(generationSize: 2)
+        let end = Limits.approvalMilliseconds
+        #expect([0, end - 1, end].map { recent.admit([0], at: $0) } == [true, false, true])
+        #expect([nil, nil].map { recent.admit($0, at: end) } == [true, true])
+        let keys: [UInt8] = [1, 2, 3, 0, 4, 0]
+        #expect(keys.map { recent.admit([$0], at: end) } == [true, true, true, false, true, true])
     }
 
     @Test("both exports of a derived phrase are the same operation, and their entries name its wallet")
@@ -163,7 +178,7 @@ struct PipelineTests {
             let body = Array(
                 #"{"seed_type":"hot","seed_data":"\#(data)","language":"czech","recipient":"\#(key)"}"#.utf8)
             let call = try SealedSeedCall(body.span, arena: signer.enclave.arena)
-            _ = try signer.pipeline(GenerateSeed.call, body).generateSeed(call, &scratch)
+            _ = try signer.pipeline(GenerateSeed.call, body).generateSeed(call, &scratch).product()
         }
         let entries = try signer.entries()
         #expect(entries.map(\.kind) == [.export, .export, .export])

@@ -69,10 +69,13 @@ extension TestEnclave {
             let call = try SealedSeedCall(body.span, arena: arena)
             let context = CallContext(
                 authorization: nil, target: "POST /generate-seed", needsCaller: false, lastEntry: Receipt.noEntry)
-            return SealSeedResult(try SigningPipeline(enclave, context).generateSeed(call, &scratch))
+            let outcome = try SigningPipeline(enclave, context).generateSeed(call, &scratch)
+            if case .needsApprovals(let needed) = outcome.end, let wanted = needed.ofManifestSet {
+                return SealSeedResult(wanted)
+            }
+            return SealSeedResult(try outcome.product())
         } catch {
-            guard let wanted = (error as? ApprovalsNeeded)?.ofManifestSet else { throw EnclaveError(any: error) }
-            return SealSeedResult(wanted)
+            throw EnclaveError(any: error)
         }
     }
 }

@@ -89,6 +89,7 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     summary = browser.text(f"{card(waiting)} .decision .summary")
     assert all(line["label"] + line["text"] in summary for line in office.inbox.text(waiting)["summary"])
     assert Treasury.ANN in summary and "rent" not in summary
+    assert office.inbox[waiting]["because"]["text"] in browser.text(f"{card(waiting)} .decision .because", "unchecked")
     assert "rent" in browser.text(f"{card(waiting)} .words", "unchecked")
     browser.click(f"{card(waiting)} .approve")
     assert browser.text(f"{card(waiting)} .outcome") == "You approved as fay."
@@ -180,9 +181,10 @@ def test_other_peoples_texts_stay_text(browser, office, console, gateway):
         "caller": hostile, "rule": hostile, "note": hostile,
         "details": [{"label": "Pay", "text": f"1 ETH {hostile}"}]})
     gateway.changes["/inbox"] = lambda _: {"requests": [
-        office.inbox[waiting] | {"text": text, "request": identifier(text), "warning": hostile * 99}]}
+        office.inbox[waiting] | {"text": text, "request": identifier(text), "warning": hostile * 99,
+                                 "because": {"text": hostile * 99}}]}
     browser.open(console.url)
-    for part in "h3", ".note", ".details[open]", ".decision .warning":
+    for part in "h3", ".note", ".details[open]", ".decision .warning", ".decision .because":
         browser.text(part, f"{MARKUP}[U+202E][U+200B][U+000A][U+3164]")
     assert "\u202e" not in browser.text("body") and MARKUP not in browser.text(".summary")
     assert not browser.texts("img, .details .amount") and len(browser.text(".warning")) < 600

@@ -103,6 +103,14 @@ def test_budgets_a_freeze_and_a_lost_key_are_told(office, receiver):
     receiver.take("enclave.lost_key")
 
 
+def test_the_event_of_a_wait_names_the_short_budget(office, receiver):
+    office.load_budget("1 ETH")
+    waiting = office.ask(payment(str(2 * 10**18), gasPrice=0))
+    event = receiver.take("approval.waiting")
+    assert event["data"]["because"] == office.inbox[waiting]["because"]
+    assert 'Why it waits: The budget "daily" has 1 ETH left, and this needs 2 ETH.' in event["text"]
+
+
 def test_an_event_is_repeated_with_its_id_and_the_log_does_not_have_the_url(office, receiver):
     office.load()
     receiver.statuses = [500]

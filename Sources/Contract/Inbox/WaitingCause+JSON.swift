@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Protocol
+package import TextFormats
+
+extension WaitingCause {
+    /// The most characters of its text. Each has up to four bytes.
+    package static let textCharacters = 250
+
+    /// `because`, wherever it appears.
+    package static let field = Field(
+        "because", Object(Keys.keys).optional,
+        "[Why it needs approvals](approvals.md#why-a-request-waits), if an earlier rule could have permitted it.")
+
+    private struct Keys: FieldSet {
+        static let keys = Keys()
+
+        let reason = Field("reason", Text(1...64), "`over_budget`, `no_grant` or `not_permitted`.")
+        let rule = Field("rule", Text(1...256), "The earlier rule.")
+        let budget = Field("budget", Text(1...256).optional, "For `over_budget`: the budget's name.")
+        let left = Field("left", Text(1...256).optional, "What that budget had left.")
+        let condition = Field("condition", Text(1...64).optional, "For `not_permitted`: the condition that fails.")
+        let text = Field("text", Text(1...1024), "The same for people.")
+    }
+
+    /// Whether a budget is short. That can be the sign of a stolen key.
+    package var isOverBudget: Bool { reason == Reason.overBudget.rawValue }
+
+    /// Reads the value of ``field``.
+    package init(_ body: JSONBody) throws(RequestError) {
+        let keys = Keys.keys
+        try self.init(reason: body[keys.reason], rule: body[keys.rule], text: body[keys.text])
+        budget = try body[keys.budget]
+        left = try body[keys.left]
+        condition = try body[keys.condition]
+    }
+
+    /// The value of ``field``.
+    package var json: JSONValue {
+        let keys = Keys.keys
+        return .fields([
+            keys.reason.name: .string(reason), keys.rule.name: .string(rule),
+            keys.budget.name: budget.map(JSONValue.string), keys.left.name: left.map(JSONValue.string),
+            keys.condition.name: condition.map(JSONValue.string), keys.text.name: .string(text),
+        ])
+    }
+}
+
+extension JSONObject {
+    /// Writes `because`, if there is a cause.
+    package mutating func write(because cause: WaitingCause?) {
+        write(WaitingCause.field.reading(Sealed().optional), cause?.json.compact())
+    }
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import NIOCore
+import Protocol
+
+// The way of requests that lack approvals: with enough in the inbox they go to the enclave again, otherwise they wait.
+
+extension WalletPassage {
+    /// A request for which the inbox has enough approvals.
+    struct Approved: Sendable {
+        let place: Int
+        let call: WaitingCall
+        let entry: InboxEntry
+    }
+
+    /// The results of the first round, with the requests that lacked approvals in it.
+    struct Sorted: Sendable {
+        var results: CallResults
+        var approved: [Approved] = []
+        var waiting: [(place: Int, call: WaitingCall)] = []
+    }
+
+    func stepToInbox(_ results: CallResults) async -> Step {
+        let sorted = await sort(results)
+        return sorted.approved.isEmpty ? await lastStep(sorted) : await stepToRepeat(sorted)
+    }
+
+    /// Looks into the fleet's inbox, and claims the approvals that are enough.
+    func sort(_ results: CallResults) async -> Sorted {
+        let keys = results.waitingRequests.map(\.key)
+        let view = await services.inbox.view(
+            key: keys.count == 1 ? keys[0] : nil, requestIdentifier: received.requestIdentifier)
+        var sorted = Sorted(results: results)
+        for case (let place, .waits(let request, let refusal)) in results.parts.enumerated() {
+            let call = WaitingCall(refusal, request, in: services.inbox, as: view, webhook: services.webhook)
+            if let entry = call.claimApproved() {
+                sorted.approved.append(Approved(place: place, call: call, entry: entry))
+            } else {
+                sorted.waiting.append((place, call))
+            }
+        }
+        return sorted
+    }
+
+    /// Repeats the approved requests: here, or for a single call at the peer whose run its approvals name.
+    func stepToRepeat(_ first: Sorted) async -> Step {
+        var rest = first
+        for request in first.approved {
+            guard let peer = request.call.peer(for: request.entry) else { continue }
+            if case .single = kind {
+                let answer = await services.holder?.answer(of: peer, to: received, kind.declaration)
+                return answer.map(Step.answer) ?? .refusing(RequestError.silentRun)
+            }
+            rest.approved.removeAll { $0.place == request.place }
+            rest.results.parts[request.place] = .refused(Refusal(RequestError.forAnotherRun))
+        }
+        let sorted = rest
+        guard !sorted.approved.isEmpty else { return await lastStep(sorted) }
+        let repeats = sorted.approved.map { request in
+            let (text, signatures) = (request.entry.text, request.entry.signatures)
+            return BatchRequest.Repeat(
+                place: UInt16(request.place),
+                approvals: InboxApprovals(validUntil: text.validUntil, signatures: signatures))
+        }
+        do {
+            return try ask(repeats: repeats) { round in
+                do {
+                    let merged = try merge(round.get(), into: sorted)
+                    return .continued { await lastStep(merged) }
+                } catch {
+                    return .continued { await step(afterFailedRepeat: error, sorted) }
+                }
+            }
+        } catch {
+            return await step(afterFailedRepeat: error, sorted)
+        }
+    }
+
+    /// Puts the results of the second round in their places.
+    private func merge(_ round: Round, into first: Sorted) throws -> Sorted {
+        let second: CallResults
+        switch round {
+        case .judged(let results): second = results
+        case .needsFloor(let refusal): throw refusal
+        case .needsGrant: throw EnclaveError(.internalFailure)
+        }
+        guard second.parts.count == first.approved.count else { throw EnclaveError(.internalFailure) }
+        var sorted = first
+        for (request, part) in zip(first.approved, second.parts) {
+            if case .waits(let lack, let refusal) = part {
+                request.call.learn(from: lack, of: request.entry)
+                sorted.waiting.append((request.place, request.call.following(refusal.decision?.receipt)))
+            } else {
+                note(part, entry: request.entry.identifier)
+                sorted.results.parts[request.place] = part
+            }
+        }
+        sorted.results.follow(with: second)
+        return sorted
+    }
+
+    /// The signatures of a batch's first round stand, whatever becomes of the second.
+    private func step(afterFailedRepeat error: any Error, _ first: Sorted) async -> Step {
+        guard case .batch = kind else { return .refusing(error) }
+        var (sorted, refusal) = (first, Refusal(error))
+        refusal.decision?.receipt = nil
+        for request in sorted.approved { sorted.results.parts[request.place] = .refused(refusal) }
+        return await lastStep(sorted)
+    }
+
+    /// Enters the waiting requests in the inbox, and answers.
+    private func lastStep(_ sorted: Sorted) async -> Step {
+        var (results, changed) = (sorted.results, [InboxEntry]())
+        for (place, call) in sorted.waiting { results.parts[place] = .refused(call.enter(adding: &changed)) }
+        await services.inbox.publish(changed)
+        return .outcome(Result { [results] in try answer(results) })
+    }
+}
+
+extension RequestError {
+    fileprivate static let silentRun = RequestError(
+        .busy, message: "The run that must sign this does not answer.", hint: "try again")
+    fileprivate static let forAnotherRun = RequestError(
+        .busy, message: "The approvals of this request are for another instance, which a batch cannot reach.",
+        hint: "send it alone to POST /sign")
+}
