@@ -127,7 +127,7 @@ def test_a_batch_enters_each_wait_once_and_no_refusal_for_what_it_signs(office):
 
 
 def test_a_missing_grant_is_told_until_a_budget_is_short_and_that_cause_outlives_restarts(own_office):
-    office, asked = own_office, dollars(5, 0)
+    office, asked = own_office, dollars(400, 0)
     office.load(*RULES, assets=ASSETS, budgets=BUDGETS)  # only the tool delivers the grant
     for _ in range(2):
         answer = office.wallet.refuses("approval_required", "/sign", **asked)
@@ -138,10 +138,11 @@ def test_a_missing_grant_is_told_until_a_budget_is_short_and_that_cause_outlives
     assert [entry["because"] for entry in story(office, waiting)] == [answer["because"]]
 
     office.instance.restart("enclave")
-    office.trial.unlock(office.instance)  # its grant counts the budgets as spent in full
+    office.trial.unlock(office.instance)  # with a grant
+    office.wallet.call("/sign", **dollars(700, 1))
     assert office.ask(asked) == waiting
     office.instance.restart("gateway")
-    assert office.inbox[waiting]["because"]["left"] == "0 USD" and office.ask(asked) == waiting
+    assert office.inbox[waiting]["because"]["left"] == "300 USD" and office.ask(asked) == waiting
     office.inbox.approve(waiting, office.dora, office.erik)
     office.wallet.call("/sign", **asked)
     assert kinds(story(office, waiting)) == ["wait", "wait", "signature"]
