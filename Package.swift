@@ -30,7 +30,7 @@ let standalone: [LinkerSetting] = [
 /// The modules from a request to a signature, for their tests and fuzz targets.
 let signing: [Target.Dependency] = [
     "ABI", "AuditLog", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum",
-    "Rules",
+    "AuditReader", "Rules",
     "SecretMemory", "TextFormats", "Wallets",
 ]
 
@@ -256,12 +256,13 @@ let package = Package(
 
         // MARK: The operator's tool
 
+        .target(name: "AuditReader", dependencies: ["AuditLog", "Contract", "Protocol", "Quorum"]),
         .target(
             name: "Client",
             dependencies: [
                 "ABI", "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives",
                 "HTTPClient", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
-                "CClock", "MachineCreation", "MachineIdentity", "Wallets",
+                "AuditReader", "CClock", "MachineCreation", "MachineIdentity", "Wallets",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -308,7 +309,7 @@ let package = Package(
             dependencies: [
                 "Attestation", "CLinux", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords",
                 "TAPNetwork", "TextFormats", "AuditLog", "Chains", "Client", "Intent", "Networks", "Rules", "Wallets",
-                "Console", "Settings", "Signer", "StructuredLog",
+                "AuditReader", "Console", "Settings", "Signer", "StructuredLog",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
@@ -320,8 +321,7 @@ let package = Package(
 
         // MARK: Benchmarks
 
-        .executableTarget(
-            name: "curve-floor", dependencies: ["CReference", "Primitives"], path: "Benchmarks/curve-floor"),
+        .executableTarget(name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor"),
 
         // MARK: Tests
 

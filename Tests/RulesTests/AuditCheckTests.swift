@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
-import Client
+import AuditReader
 import Contract
 import Protocol
 import Quorum

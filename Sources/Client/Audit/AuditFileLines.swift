@@ -1,27 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import AuditReader
 import Glibc
 
 /// The lines of a file, read piece by piece.
 package final class AuditFileLines {
-    /// A line, and where it stands.
-    package struct Line: Sendable {
-        /// Empty for a line that is longer than any entry.
-        package let bytes: [UInt8]
-        /// False for a last line without a line feed.
-        package let isWhole: Bool
-    }
-
-    /// Longer than any entry.
-    private static let pieceBytes = 65_536
+    /// So many pieces of a file are read at once, so that all cores have lines to check.
+    private static let mostPieces = 8
 
     private let path: String
     private let follows: Bool
     private var file: ReadableFile
-    private var rest: ArraySlice<UInt8> = []
-    /// Of the last line, in the file that has the name now.
-    package private(set) var number = 0
+    private var buffer = LineBuffer()
 
     /// - Parameter follows: whether to wait at the end, and to go on with a new file that gets the name.
     package init(_ path: String, follows: Bool) throws(CommandFailure) {
@@ -36,20 +27,15 @@ package final class AuditFileLines {
 
     deinit { file.close() }
 
-    /// The next line; nil at the end.
+    /// The next lines, at least one; nil at the end. They are numbered in the file that has the name now.
     ///
     /// - Parameter isInBatch: whether the line before needs another one.
-    package func next(isInBatch: Bool) async throws -> Line? {
+    package func next(isInBatch: Bool) async throws -> [LogLine]? {
         // A running gateway may be in the middle of a line, or of a batch.
         var hasWaited = false
-        var isTooLong = false
         while true {
-            if let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
-                defer { rest = rest[(end + 1)...] }
-                number += 1
-                return Line(bytes: isTooLong ? [] : Array(rest[..<end]), isWhole: true)
-            }
-            if rest.count > Self.pieceBytes { (rest, isTooLong) = ([], true) }
+            let lines = buffer.takeWholeLines()
+            guard lines.isEmpty else { return lines + linesAtHand() }
             // Looked for before the read, so that the last lines of the old file are not lost.
             let successor = follows ? successor() : nil
             guard try !readPiece() else {
@@ -58,26 +44,36 @@ package final class AuditFileLines {
             }
             if let successor {
                 file.close()
-                (file, rest, number) = (successor, [], 0)
+                (file, buffer) = (successor, LineBuffer())
                 continue
             }
-            if !follows, rest.isEmpty, !isTooLong, hasWaited || !isInBatch { return nil }
-            if !follows, hasWaited {
-                (rest, number) = ([], number + 1)
-                return Line(bytes: [], isWhole: false)
-            }
+            if !follows, buffer.isEmpty, hasWaited || !isInBatch { return nil }
+            if !follows, hasWaited { return [buffer.takeCutLine()] }
             try await Task.sleep(for: .milliseconds(200))
             hasWaited = true
         }
     }
 
+    /// Further lines that can be read without waiting. A read that fails here is repeated by the next call.
+    private func linesAtHand() -> [LogLine] {
+        var status = stat()
+        // The structure lives through the call.
+        guard unsafe fstat(file.descriptor.number, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return [] }
+        var lines: [LogLine] = []
+        for _ in 1..<Self.mostPieces {
+            guard (try? readPiece()) == true else { break }
+            lines += buffer.takeWholeLines()
+        }
+        return lines
+    }
+
     /// - Returns: false at the end of the file.
     private func readPiece() throws(CommandFailure) -> Bool {
-        var piece = [UInt8](repeating: 0, count: Self.pieceBytes)
+        var piece = [UInt8](repeating: 0, count: LineBuffer.pieceBytes)
         // The buffer has room for the count.
         let count = unsafe Glibc.read(file.descriptor.number, &piece, piece.count)
         guard count >= 0 else { throw .system("The audit log cannot be read", errno) }
-        rest = (Array(rest) + piece.prefix(count))[...]
+        buffer.append(piece[..<count])
         return count > 0
     }
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
+import AuditReader
 import Contract
 import Protocol
 import Quorum

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import AuditReader
 import Contract
 import Protocol
 import TextFormats
@@ -36,7 +37,9 @@ package struct WindowReader {
     package mutating func read(file path: String) async throws {
         let lines = try AuditFileLines(path, follows: false)
         check.begin(path)
-        while let line = try await lines.next(isInBatch: false) { try await check.take(line.bytes) }
+        while let next = try await lines.next(isInBatch: false) {
+            for line in next { try await check.take(line.bytes) }
+        }
         try await check.end()
     }
 

@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import AuditLog
+import AuditReader
 import Client
 import Glibc
 import Protocol
@@ -21,11 +22,11 @@ struct AuditOptions: ParsableArguments {
 
     /// Checks each line, and passes it on.
     func read(
-        expecting receipts: [Receipt] = [], follows: Bool = false, in session: CommandSession,
-        _ take: (AuditLine) throws -> Void
+        expecting receipts: [Receipt] = [], follows: Bool = false, period: PeriodSelection? = nil,
+        in session: CommandSession, _ take: (AuditLine) throws -> Void
     ) async throws -> AuditCheck {
         try await AuditFiles(files: files, manifests: own.manifests(in: session), accepted: accepted)
-            .read(expecting: receipts, follows: follows, in: session, take)
+            .read(expecting: receipts, follows: follows, period: period, in: session, take)
     }
 }
 
@@ -47,30 +48,41 @@ struct AuditFiles {
 
     /// Checks each line, and passes it on. The files can be larger than the memory.
     ///
-    /// - Parameter follows: whether to wait for more at the end of the last file, and to follow its name.
+    /// - Parameters:
+    ///   - follows: whether to wait for more at the end of the last file, and to follow its name.
+    ///   - period: leaves out the lines that it does not select.
     func read(
-        expecting receipts: [Receipt] = [], follows: Bool = false, in session: CommandSession,
-        _ take: (AuditLine) throws -> Void
+        expecting receipts: [Receipt] = [], follows: Bool = false, period: PeriodSelection? = nil,
+        in session: CommandSession, _ take: (AuditLine) throws -> Void
     ) async throws -> AuditCheck {
         guard !manifests.isEmpty else { throw QuorumOptions.missing }
         let attestation = try RunAttestation(under: manifests, accepted, in: session)
         var check = AuditCheck(expecting: receipts)
+        var period = period
         for (index, path) in files.enumerated() {
-            let lines = try AuditFileLines(path, follows: follows && index == files.count - 1)
             func pass(_ findings: [AuditCheck.Finding]) throws {
                 for finding in findings { try take(Self.line(finding, of: path)) }
             }
-            while let line = try await lines.next(isInBatch: check.isInBatch) {
-                // Another file may have got the name.
-                if lines.number == 1 { try pass(check.endFile()) }
-                guard line.isWhole, let entry = AuditEntry(line: line.bytes) else {
-                    try pass(check.skip(line: lines.number, isWhole: line.isWhole))
-                    continue
+            func verify(_ lines: [LogLine]) async throws {
+                for line in await ParsedLine.all(lines, for: check) {
+                    var key: QuorumPublicKey?
+                    if let entry = line.entry, entry.event.document != nil {
+                        key = await attestation.liveKey(in: entry)
+                    }
+                    try pass(check.take(line, attested: key))
                 }
-                let key = await attestation.liveKey(in: entry)
-                try pass(check.take(entry, line: lines.number, attested: key))
             }
-            try pass(check.endFile())
+            func endFile() async throws {
+                try await verify(period?.endFile() ?? [])
+                try pass(check.endFile())
+            }
+            let file = try AuditFileLines(path, follows: follows && index == files.count - 1)
+            while let lines = try await file.next(isInBatch: check.isInBatch) {
+                // Another file may have got the name.
+                if lines.first?.number == 1 { try await endFile() }
+                try await verify(period?.select(lines) ?? lines)
+            }
+            try await endFile()
         }
         return check
     }

@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import AuditLog
+import AuditReader
 import Client
 import Intent
 import Protocol
@@ -27,8 +28,18 @@ struct AuditShowCommand: MemberCommand {
     @Flag(help: "Print one row of CSV for each signed action and fee.")
     var csv = false
 
+    @Flag(help: "Verify only the period of --since and --until. This is faster, but proves nothing about the rest.")
+    var periodOnly = false
+
+    private static let periodNotice =
+        "PERIOD ONLY: the rest of the log is not verified, and a transaction that was also signed there counts here "
+        + "too. To check it all, run renclave audit verify."
+
     func validate() throws {
         guard !json || !csv else { throw ValidationError("Use either --json or --csv.") }
+        guard !periodOnly || filter.since != nil || filter.until != nil else {
+            throw ValidationError("--period-only needs --since or --until.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus { try await tell(follows: false, in: session) }
@@ -38,7 +49,11 @@ struct AuditShowCommand: MemberCommand {
         var totals = MovementTotals()
         var signatures = FirstSignatures()
         if csv { try session.output.lines([AuditTable.head]) }
-        _ = try await log.read(follows: follows, in: session) { line in
+        if periodOnly {
+            try json || csv ? session.output.remark(Self.periodNotice) : session.output.lines([Self.periodNotice])
+        }
+        let period = PeriodSelection(since: filter.since?.milliseconds, until: filter.until?.milliseconds)
+        _ = try await log.read(follows: follows, period: periodOnly ? period : nil, in: session) { line in
             if let flaw = line.flaw {
                 first = first ?? flaw
                 let mark = "FLAW: \(flaw.sentence)"

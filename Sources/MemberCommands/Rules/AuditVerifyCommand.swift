@@ -4,6 +4,7 @@
 import ArgumentParser
 import Attestation
 import AuditLog
+import AuditReader
 import Client
 import Contract
 import Protocol

@@ -96,6 +96,14 @@ def test_forged_entries_at_the_end_are_not_shown(log, count, words):
     assert words in log.flaw() and log.shown(1) == [0, 1, 2, 3, 4]
 
 
+def test_a_false_signature_is_found_far_from_the_start_of_a_file(log):
+    """There, all cores verify the signatures before the chain is checked."""
+    log.write([*log.lines[:-1], *["x" * 60_000] * 20, log.lines[-1][:-130] + "11" * 64 + '"}', log.lines[-1]])
+    shown = log.trial.run("", "renclave audit show copy", 1).stdout
+    assert f"Line {len(log.lines) + 20} of copy was changed" in shown
+    assert shown.split("FLAW")[-1].count(log.paid[-1]) == shown.count(log.paid[-1]) == 1
+
+
 def test_a_start_without_its_signature_proves_nothing(log):
     log.write([log.lines[0][:log.lines[0].index(',"signature":"')] + "}", *log.lines[1:]])
     assert "Line 1 of copy begins a run, but has no signature" in log.flaw() and log.shown(1) == []

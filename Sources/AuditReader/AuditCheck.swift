@@ -39,6 +39,8 @@ package struct AuditCheck {
     private var before: [UInt8]?
     /// After a crash, a new file can begin with the last entries of the old one.
     private var mayRepeat = true
+    /// Whether the lines before the next entry were left out on purpose.
+    private var beginsStretch = false
     /// The lines since the last entry that were not proven. A gap of as many entries is the same flaw.
     private var unproven: UInt64 = 0
     /// Entries without a signature, of which each follows the one before.
@@ -52,15 +54,29 @@ package struct AuditCheck {
         missing = receipts
     }
 
-    package var runCount: Int { runs.count }
+    /// The live keys so far, by their runs.
+    var keys: [[UInt8]: QuorumPublicKey] { runs.mapValues(\.key) }
 
     /// Whether entries wait for the signature of their batch.
     package var isInBatch: Bool { !held.isEmpty }
 
     /// Ends a file. A batch never goes on in the next one.
     package mutating func endFile() -> [Finding] {
-        defer { (before, mayRepeat) = (nil, true) }
+        defer { (before, mayRepeat, beginsStretch) = (nil, true, false) }
         return dropHeld(as: .unfinishedBatch)
+    }
+
+    /// Takes the next line.
+    ///
+    /// - Parameter attested: as for an entry.
+    package mutating func take(_ parsed: ParsedLine, attested: QuorumPublicKey?) -> [Finding] {
+        let line = parsed.line
+        if line.beginsStretch {
+            beginsStretch = true
+            before = nil
+        }
+        guard let entry = parsed.entry else { return skip(line: line.number, isWhole: line.isWhole) }
+        return take(entry, line: line.number, attested: attested, signer: parsed.signer)
     }
 
     /// Takes a line that is not an entry.
@@ -74,9 +90,16 @@ package struct AuditCheck {
     /// - Returns: the lines that it settles, in order. It leaves out entries that an earlier file had, and all but the
     ///   first of a run without a start.
     package mutating func take(_ entry: AuditEntry, line: Int, attested: QuorumPublicKey?) -> [Finding] {
+        take(entry, line: line, attested: attested, signer: nil)
+    }
+
+    /// - Parameter signer: a key with which the entry's signature is verified already.
+    private mutating func take(
+        _ entry: AuditEntry, line: Int, attested: QuorumPublicKey?, signer: QuorumPublicKey?
+    ) -> [Finding] {
         let continuesBatch = held.last.map { entry.follows($0.entry.receipt) } ?? true
         let broken = continuesBatch ? [] : dropHeld(as: .brokenBatch)
-        return broken + (entry.hasSignature ? close(with: entry, line, attested) : hold(entry, line))
+        return broken + (entry.hasSignature ? close(with: entry, line, attested, signer: signer) : hold(entry, line))
     }
 
     // MARK: Batches
@@ -89,7 +112,9 @@ package struct AuditCheck {
     }
 
     /// Settles a signed entry, and those that it covers.
-    private mutating func close(with entry: AuditEntry, _ line: Int, _ attested: QuorumPublicKey?) -> [Finding] {
+    private mutating func close(
+        with entry: AuditEntry, _ line: Int, _ attested: QuorumPublicKey?, signer: QuorumPublicKey?
+    ) -> [Finding] {
         let (receipt, run) = (entry.receipt, runs[entry.receipt.run])
         guard let key = run?.key ?? attested else {
             let lines = (releaseHeld().first?.line ?? line)...line
@@ -98,7 +123,7 @@ package struct AuditCheck {
             let isFirst = unstarted.updateValue(receipt.hash, forKey: receipt.run) == nil
             return isFirst ? [reject(lines.lowerBound...lines.lowerBound, as: .noStart)] : []
         }
-        guard receipt.isSigned(by: key) else {
+        guard signer == key || receipt.isSigned(by: key) else {
             return dropHeld(as: .brokenBatch) + [reject(line...line, as: run == nil ? .foreign : .changed)]
         }
         return (releaseHeld() + [(line, entry)]).compactMap { settle($0.entry, $0.line, key) }
@@ -141,6 +166,7 @@ package struct AuditCheck {
     /// - Returns: false if an earlier file had the entry.
     private mutating func extendChain(with entry: AuditEntry, _ key: QuorumPublicKey) throws(Flaw) -> Bool {
         let receipt = entry.receipt
+        let mayFollowAny = exchange(&beginsStretch, with: false)
         if let last = runs[receipt.run]?.last {
             guard receipt.number > last.number else {
                 guard mayRepeat, before ?? entry.previous == entry.previous else { throw .doubled }
@@ -148,8 +174,8 @@ package struct AuditCheck {
                 return false
             }
             let absent = receipt.number - last.number - 1
-            guard entry.follows(last) || absent > 0 && absent == unproven else { throw .gap }
-        } else {
+            guard mayFollowAny || entry.follows(last) || absent > 0 && absent == unproven else { throw .gap }
+        } else if !mayFollowAny {
             let ends = [Receipt.noEntry] + runs.values.map(\.last.hash) + unstarted.values
             guard receipt.number == 0, ends.contains(entry.previous) else { throw .gap }
         }
@@ -163,7 +189,7 @@ package struct AuditCheck {
 
 extension AuditEntry {
     /// Whether it is the next entry of the same run.
-    func follows(_ other: Receipt) -> Bool {
+    package func follows(_ other: Receipt) -> Bool {
         receipt.run == other.run && receipt.number > 0 && receipt.number - 1 == other.number && previous == other.hash
     }
 }
