@@ -34,8 +34,9 @@ extension SelfTest {
                 return Secp256k1.verify(signature.dropLast(), digest: digest, point: point) ? Hex.encode(signature) : ""
             },
             KnownAnswer("signatures on Ed25519", "true") { _ in
-                let signature = try Ed25519.sign(digest, secret: secret.span)
-                return "\(Ed25519.verify(signature, of: digest, publicKey: try Ed25519.publicKey(of: secret.span)))"
+                let publicKey = try Ed25519.publicKey(of: secret.span)
+                let signature = try Ed25519.sign(digest, secret: secret.span, ownPublicKey: publicKey)
+                return "\(Ed25519.verify(signature, of: digest, publicKey: publicKey))"
             },
         ]
     }

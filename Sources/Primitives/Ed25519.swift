@@ -8,14 +8,27 @@ import CSodium
 package enum Ed25519 {
     /// The public key of a secret of 32 bytes.
     package static func publicKey(of secret: borrowing Span<UInt8>) throws(PrimitiveError) -> [UInt8] {
-        try unsafe withPair(of: secret) { _ in }
+        guard secret.count == 32 else { throw .failed }
+        var publicKey = [UInt8](repeating: 0, count: 32)
+        unsafe withPair(of: secret) { pair, secret in
+            _ = unsafe crypto_sign_ed25519_seed_keypair(&publicKey, pair, secret)
+        }
+        return publicKey
     }
 
     /// The signature of a message, 64 bytes.
-    package static func sign(_ message: [UInt8], secret: borrowing Span<UInt8>) throws(PrimitiveError) -> [UInt8] {
+    ///
+    /// - Parameter ownPublicKey: what ``publicKey(of:)`` gave for this secret, never a key from elsewhere. Two
+    ///   signatures of a message with different public keys reveal the secret.
+    package static func sign(
+        _ message: [UInt8], secret: borrowing Span<UInt8>, ownPublicKey: [UInt8]
+    ) throws(PrimitiveError) -> [UInt8] {
+        guard secret.count == 32, ownPublicKey.count == 32 else { throw .failed }
         var signature = [UInt8](repeating: 0, count: 64)
-        _ = try unsafe withPair(of: secret) {
-            _ = unsafe crypto_sign_ed25519_detached(&signature, nil, message, UInt64(message.count), $0)
+        unsafe withPair(of: secret) { pair, secret in
+            unsafe pair.update(from: secret, count: 32)
+            unsafe (pair + 32).update(from: ownPublicKey, count: 32)
+            _ = unsafe crypto_sign_ed25519_detached(&signature, nil, message, UInt64(message.count), pair)
         }
         return signature
     }
@@ -33,22 +46,18 @@ package enum Ed25519 {
         return unsafe crypto_core_ed25519_add(&sum, bytes, bytes) == 0
     }
 
-    /// Lends libsodium's form of a key, and returns the public key. That is computed each time: two signatures with
-    /// different public keys would reveal the secret.
+    /// Lends 64 bytes for libsodium's form of a key, which is the secret and then the public key, and erases them.
     private static func withPair(
-        of secret: borrowing Span<UInt8>, _ body: (UnsafePointer<UInt8>) -> Void
-    ) throws(PrimitiveError) -> [UInt8] {
-        guard secret.count == 32 else { throw .failed }
-        var publicKey = [UInt8](repeating: 0, count: 32)
+        of secret: borrowing Span<UInt8>,
+        _ body: (_ pair: UnsafeMutablePointer<UInt8>, _ secret: UnsafePointer<UInt8>) -> Void
+    ) {
         unsafe secret.withUnsafeBufferPointer { secret in
             unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 64) { pair in
                 guard let pair = pair.baseAddress, let secret = secret.baseAddress else { return }
-                _ = unsafe crypto_sign_ed25519_seed_keypair(&publicKey, pair, secret)
-                unsafe body(pair)
+                unsafe body(pair, secret)
                 unsafe sodium_memzero(pair, 64)
             }
         }
         renclave_wipe_stack()
-        return publicKey
     }
 }

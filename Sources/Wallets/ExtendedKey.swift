@@ -29,7 +29,8 @@ package final class ExtendedKey: Sendable {
         self.material = copy
         self.path = path
         self.curve = curve
-        knownPoint.withLock { $0 = point }
+        // A signature on Ed25519 with a wrong public key reveals the secret, so that one is always computed here.
+        if curve == .secp256k1 { knownPoint.withLock { $0 = point } }
     }
 
     /// The public key, if it has been computed.
@@ -102,8 +103,12 @@ package final class ExtendedKey: Sendable {
 
     /// Signs a digest with ECDSA, or any bytes with Ed25519.
     package func sign(_ bytes: [UInt8]) throws -> [UInt8] {
-        try withSecret {
-            try curve == .ed25519 ? Ed25519.sign(bytes, secret: $0) : Secp256k1.sign(digest: bytes, scalar: $0)
+        switch curve {
+        case .secp256k1:
+            return try withSecret { try Secp256k1.sign(digest: bytes, scalar: $0) }
+        case .ed25519:
+            let publicKey = try point()
+            return try withSecret { try Ed25519.sign(bytes, secret: $0, ownPublicKey: publicKey) }
         }
     }
 

@@ -151,7 +151,8 @@ struct PublishedTests {
     func ed25519() throws {
         for row in try Vector("ed25519/rfc8032.json").vectors.list {
             let key = row.secret_key.hex
-            let made = try [Ed25519.publicKey(of: key.span), Ed25519.sign(row.message.hex, secret: key.span)]
+            let publicKey = try Ed25519.publicKey(of: key.span)
+            let made = [publicKey, try Ed25519.sign(row.message.hex, secret: key.span, ownPublicKey: publicKey)]
             #expect(made == [row.public_key.hex, row.signature.hex])
         }
     }

@@ -16,8 +16,44 @@ package struct Base58: Sendable {
 
     /// The text of the bytes.
     package func encode(_ bytes: [UInt8]) -> String {
-        let digits = bytes.prefix { $0 == 0 } + Amount.converted(bytes, from: 256, to: 58)
+        let digits = bytes.prefix { $0 == 0 } + Self.digits(of: bytes)
         return String(decoding: digits.map { alphabet[Int($0)] }, as: UTF8.self)
+    }
+
+    /// The digits of a big-endian number, without leading zeros.
+    ///
+    /// Each step takes four bytes and five digits, which together fit in 64 bits. With single ones, the id and the
+    /// addresses of a transfer on Solana take a seventh of its signature's time.
+    private static func digits(of bytes: [UInt8]) -> [UInt8] {
+        let fiveDigits: UInt64 = 58 * 58 * 58 * 58 * 58
+        // The least significant first.
+        var groups: [UInt64] = []
+        groups.reserveCapacity(bytes.count)
+        for start in stride(from: 0, to: bytes.count, by: 4) {
+            let next = bytes[start...].prefix(4)
+            let factor: UInt64 = 1 << (8 * next.count)
+            var carry: UInt64 = next.reduce(0) { $0 << 8 | UInt64($1) }
+            for place in groups.indices {
+                carry += groups[place] * factor
+                groups[place] = carry % fiveDigits
+                carry /= fiveDigits
+            }
+            while carry > 0 {
+                groups.append(carry % fiveDigits)
+                carry /= fiveDigits
+            }
+        }
+        var digits: [UInt8] = []
+        digits.reserveCapacity(5 * groups.count)
+        for var group in groups {
+            for _ in 0..<5 {
+                digits.append(UInt8(group % 58))
+                group /= 58
+            }
+        }
+        while digits.last == 0 { digits.removeLast() }
+        digits.reverse()
+        return digits
     }
 
     /// The text of the bytes and four bytes of checksum.
