@@ -18,6 +18,17 @@ set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
 
+# link_statically <folder> <libraries…>: the linker takes a library from the first folder that has it, and this one has
+# only static ones.
+link_statically() {
+    local library
+    mkdir -p "$1" || exit 1
+    for library in "${@:2}"; do
+        ln -sf "$(clang -print-file-name="lib$library.a")" "$1" || exit 1
+    done
+    flags+=(-Xlinker "-L$1")
+}
+
 release_flags() {
     # By default, Swift's static libraries export every symbol, which keeps unused code in the executable.
     flags=(-c release --static-swift-stdlib -Xlinker --no-export-dynamic)
@@ -29,15 +40,15 @@ release_flags() {
     flags+=(-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link)
     flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
     if [[ -n ${RENCLAVE_PORTABLE:-} ]]; then
-        # The linker takes a library from the first folder that has it, and this one has only static ones.
         portable=$PWD/.build/portable
-        mkdir -p "$portable" || exit 1
-        for library in crypto secp256k1 sodium stdc++ utf8proc; do
-            ln -sf "$(clang -print-file-name="lib$library.a")" "$portable" || exit 1
-        done
+        link_statically "$portable" crypto secp256k1 sodium stdc++ utf8proc
         clang -O2 -fPIC -fno-builtin -c packaging/archive/hypot.c -o "$portable/hypot.o" || exit 1
-        flags+=(-Xlinker "-L$portable" -Xlinker "$portable/hypot.o" -Xlinker --wrap=hypot -Xlinker --wrap=hypotf)
-    elif printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
+        flags+=(-Xlinker "$portable/hypot.o" -Xlinker --wrap=hypot -Xlinker --wrap=hypotf)
+        return
+    fi
+    # The gateway calls little of libstdc++, and loading all of it takes 0.8 MB more.
+    link_statically "$PWD/.build/static" stdc++
+    if printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
         # Saves 2 MB in the gateway (DT_RELR). Gateway and tools then need glibc 2.36, which the Debian packages name
         # themselves, because dpkg-shlibdeps does not notice.
         flags+=(-Xlinker -z -Xlinker pack-relative-relocs)
