@@ -9,7 +9,7 @@
 # micromamba, it goes there too.
 #
 #   scripts/setup.sh              installs everything to build, run and test
-#   scripts/setup.sh --bench      installs the additional tools for the benchmark
+#   scripts/setup.sh --bench      installs the additional tools for the benchmark; with micromamba, also Vault
 #   scripts/setup.sh --image      installs the additional tools for enclave images
 #   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc and Python
 #   scripts/setup.sh --machine    installs the additional tools to run an enclave in a virtual machine
@@ -219,6 +219,14 @@ install_glibc() {
         python=3.9
 }
 
+# Without micromamba, the benchmark says that it leaves Vault out.
+has_vault() { command -v vault >/dev/null || [[ -x $tools/vault/bin/vault ]] || ! command -v micromamba >/dev/null; }
+
+install_vault() {
+    say "Installing Vault, to compare with, into $tools."
+    micromamba create --quiet --yes --prefix "$PWD/$tools/vault" --channel conda-forge vault=2.0.1
+}
+
 cd "$(dirname "$0")/.."
 check=false
 wanted=$for_building$for_machine$for_testing
@@ -227,7 +235,7 @@ parts=(python_tools machine promtool bitcoind helm)
 for option in "$@"; do
     case $option in
         --check) check=true ;;
-        --bench) wanted=$for_bench parts=(python_tools) ;;
+        --bench) wanted=$for_bench parts=(python_tools vault) ;;
         --image) wanted=$for_image parts=() ;;
         --nitro) wanted=$for_machine$for_nitro parts=(python_tools machine glibc) ;;
         --machine) wanted=$for_machine parts=(machine) ;;
@@ -279,6 +287,7 @@ for part in "${missing_parts[@]}"; do
         promtool) install_promtool || say "The alerts cannot be tested here: promtool could not be fetched." ;;
         bitcoind) install_bitcoind || say "The signer for Bitcoin cannot be tested here: no node could be fetched." ;;
         glibc) install_glibc || say "The archive cannot be tested here: glibc 2.34 could not be fetched." ;;
+        vault) install_vault || say "The benchmark cannot compare with Vault here: it could not be fetched." ;;
         helm) install_helm || say "The Helm chart cannot be tested here: helm could not be fetched." ;;
     esac
 done

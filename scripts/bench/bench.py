@@ -53,15 +53,18 @@ PARTS = {
 
 # What is wanted of which figure.
 GOALS = (
-    ("CPU of a signature, over a plain request plus three curve operations", "≤ 1.25", "single_cpu_ratio"),
+    ("CPU of a signature under rules, over Vault's", "≤ 0.5", "vault_single_ratio"),
+    ("the same in batches of 100", "≤ 1", "vault_batch_ratio"),
+    ("Ethereum signatures a second, over the baseline's", "≥ 0.9", "baseline_single_ratio"),
+    ("the same in batches of 100", "≥ 0.9", "baseline_batch_ratio"),
     ("signatures a second in batches of 100, over Node.js", "≥ 1.5", "batch_node_ratio"),
-    ("CPU for each signature of a batch, over one by libsecp256k1", "≤ 2", "batch_cpu_ratio"),
     ("signatures a second over 5,000 wallets, over one wallet", "≥ 0.9", "wallets_ratio"),
     ("signatures a second on a server, over the trial enclave", "≥ 0.9", "server_ratio"),
     ("p99 while 1000-input PSBTs are signed, over p99 alone", "≤ 3", "latency_ratio"),
-    ("CPU of a signature with ten times the rules", "≤ 1.2", "tenfold_rules_ratio"),
     ("CPU of a signature with ten times the addresses in a list", "≤ 1.2", "tenfold_addresses_ratio"),
     ("CPU of a signature with ten times the entries in the log", "≤ 1.2", "tenfold_log_ratio"),
+    ("audit verify, over its signature checks on one core", "≤ 1", "audit_verify_ratio"),
+    ("audit show --period-only of the last hundredth, over the whole", "≤ 0.1", "audit_period_ratio"),
     ("resident memory of both processes with a full cache, MB", "< 50", "memory_mb"),
     ("the same after batches on all connections, MB", "reported", "memory_after_batches_mb"),
     ("signatures a second with TLS, over without", "≥ 0.75", "tls_ratio"),
@@ -78,8 +81,8 @@ GOALS = (
     ("first answer of a virtual machine with Debian's kernel, s", "reported", "machine_first_answer_s_debian"),
     ("from a listening enclave to the gateway's first answer, ms", "≤ 1000", "machine_found_ms"),
 )
-# A busy host can double p99 in one load and spare the other.
-NOT_RECORDED = {"latency_ratio"}
+# A busy host can double p99 in one load and spare the other. The baseline can be another one in each run.
+NOT_RECORDED = {"latency_ratio", "baseline_single_ratio", "baseline_batch_ratio"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
 
 
@@ -96,6 +99,8 @@ def options():
     parser.add_argument("--record", action="store_true", help="record the ratios, for later runs to compare with")
     parser.add_argument("--bin-dir", type=pathlib.Path, default=ROOT / ".build/release",
                         help="the folder of the executables")
+    parser.add_argument("--baseline", type=lambda name: pathlib.Path(name).resolve(), metavar="FOLDER",
+                        help="the executables of another release build, to compare the signatures a second with")
     chosen = parser.parse_args()
     # Calls are signed before their turn, and a caller's signature is valid for a minute.
     if not 0 < chosen.seconds <= 10 or chosen.rounds < 1:

@@ -92,16 +92,15 @@ def watch_host() -> Callable[[], float]:
     return lambda: (stolen_seconds() - before) / (time.perf_counter() - began)
 
 
-def compare(loads: dict[str, Load], rounds: int, seconds: float, floor: Callable[[], dict] = dict,
-            calls: int | None = None) -> dict[str, list[dict]]:
-    """Print and return each load's figures for each round. `floor` measures other work after each turn.
+def compare(loads: dict[str, Load], rounds: int, seconds: float, calls: int | None = None) -> dict[str, list[dict]]:
+    """Print and return each load's figures for each round.
 
     A turn has as many calls as take `seconds`, or else `calls`."""
     counts = {name: calls or load.calls_in(seconds) for name, load in loads.items()}
     runs = {name: [] for name in loads}
     for _ in range(rounds):
         for name in random.sample([*loads], len(loads)):
-            runs[name].append(loads[name].turn(counts[name]) | {"floor_us": floor()})
+            runs[name].append(loads[name].turn(counts[name]))
     print(f"\n{'load':24} {'a second':>9} {'p50 ms':>8} {'p99 ms':>8}  CPU µs for each")
     for name, each in runs.items():
         p50, p99 = (median(run[key] for run in each) / 1000 for key in ("p50_us", "p99_us"))

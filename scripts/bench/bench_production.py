@@ -2,18 +2,25 @@
 # Copyright (c) the renclave authors
 """An instance as in production: its rules of trust, 50 rules, a budget, a caller, and an audit log on the disk."""
 
+import base64
 import contextlib
 import decimal
+import functools
+import hashlib
 import itertools
 import json
 import pathlib
 import tempfile
 from collections.abc import Callable, Iterator
 
-from bench_load import Load
+from bench_load import SIGNED, Load
 from instances import ROOT, Failure, Instance, ask, find_executables
 from rules_trial import Members
 from servers import ServerInstance
+from solders.hash import Hash
+from solders.message import Message
+from solders.pubkey import Pubkey
+from solders.system_program import TransferParams, transfer
 from wallet_trial import PRODUCTION, Trial
 
 RULES, ADDRESSES, BATCH = 50, 100, 100
@@ -21,30 +28,37 @@ TRANSACTION = {"chainId": 1, "nonce": 0, "to": "0x9858EfFD232B4033E47d90003D41EC
                "value": "10000000000000000", "gas": 21000, "maxFeePerGas": "30000000000",
                "maxPriorityFeePerGas": "1000000000"}
 FIELDS = json.dumps({"chain": "ethereum", "transaction": TRANSACTION})[1:-1].replace('"nonce": 0', '"nonce": %d')
-COST, LIMIT = decimal.Decimal("0.01063"), 1_000_000  # ETH: a transfer with its fee, and the budget
-NAMES = {"assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
-         "budgets": [{"name": "daily", "limit": f"{LIMIT} ETH", "window": "24h"}]}
-
-
-def payment_rules(count: int, addresses: int) -> list[dict]:
-    """Only the last one matches. The others are for the same caller, wallets and chain, and fail at the amount."""
-    rule = {"callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum", "chain_ids": [1],
-            "max_fee": "0.01 ETH", "budgets": ["daily"]}
-    receivers = [f"0x{number:040d}" for number in range(1, addresses)] + [TRANSACTION["to"]]
-    return [*(rule | {"name": f"up to {limit}", "max_value": str(limit)} for limit in range(1, count)),
-            rule | {"name": "payouts", "max_value": "1 ETH", "to": receivers}]
+LIMIT = 1_000_000  # the budget, in whole coins
 
 
 class Payouts:
     """A caller's Ethereum transfers. Each has a new nonce, so the budget counts and remembers each."""
 
+    coin = {"symbol": "ETH", "chain": "ethereum", "chain_id": 1}
+    network = {"chain": "ethereum", "chain_ids": [1]}
+    cost = decimal.Decimal("0.01063")  # a transfer with its fee
+    mark = SIGNED
+
     def __init__(self, trial: Trial, instance: Instance) -> None:
         self.trial, self.instance, self.members = trial, instance, Members(trial, instance)
         self.transfers = 0
 
+    def receivers(self, count: int) -> list[str]:
+        """The last one gets the transfers."""
+        return [f"0x{number:040d}" for number in range(1, count)] + [TRANSACTION["to"]]
+
+    def rules(self, count: int = RULES, addresses: int = ADDRESSES) -> list[dict]:
+        """Only the last one matches. The others are for the same caller, wallets and chain, and fail at the amount."""
+        symbol = self.coin["symbol"]
+        rule = {"callers": ["payouts"], "seed_types": ["hot"], **self.network, "max_fee": f"0.01 {symbol}",
+                "budgets": ["daily"]}
+        return [*(rule | {"name": f"up to {limit}", "max_value": str(limit)} for limit in range(1, count)),
+                rule | {"name": "payouts", "max_value": f"1 {symbol}", "to": self.receivers(addresses)}]
+
     def load_rules(self, rules: list[dict]) -> None:
         self.members.version += 1
-        self.trial.write("rules.json", self.members.document(*rules, **NAMES))
+        budget = {"name": "daily", "limit": f"{LIMIT} {self.coin['symbol']}", "window": "24h"}
+        self.trial.write("rules.json", self.members.document(*rules, assets=[self.coin], budgets=[budget]))
         self.trial.run(self.instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name "
                                           "--yes; done; renclave rules load rules.json")
 
@@ -57,7 +71,7 @@ class Payouts:
 
     def singles(self, wallet: Callable[[], int] = lambda: 0) -> Load:
         return Load(self.instance, "/sign", lambda: f'{{"seed_type":"hot","seed_data":"{wallet()}",{self.fields()}}}',
-                    self.members.header)
+                    self.members.header, self.mark)
 
     def in_turn(self, wallets: int) -> Load:
         return self.singles(itertools.cycle(range(wallets)).__next__)
@@ -67,7 +81,7 @@ class Payouts:
             requests = ",".join(f"{{{self.fields()}}}" for _ in range(BATCH))
             return f'{{"seed_type":"hot","seed_data":"0","requests":[{requests}]}}'
 
-        return Load(self.instance, "/sign/batch", body, self.members.header, results=BATCH)
+        return Load(self.instance, "/sign/batch", body, self.members.header, self.mark, BATCH)
 
     def entries(self) -> int:
         with open(self.instance.settings["AUDIT_FILE"], "rb") as log:
@@ -76,9 +90,36 @@ class Payouts:
     def check(self) -> None:
         """Each transfer must be in the budget and in the log."""
         left = json.loads(ask(self.instance.port, "GET", "/budgets", tls=self.instance.trust)[2])["budgets"][0]["left"]
-        if decimal.Decimal(left.split()[0]) != LIMIT - COST * self.transfers or self.entries() < self.transfers:
+        if decimal.Decimal(left.split()[0]) != LIMIT - self.cost * self.transfers or self.entries() < self.transfers:
             raise Failure(f"{self.instance.name} has {left} left and {self.entries()} entries after "
                           f"{self.transfers} transfers")
+
+
+class SolanaPayouts(Payouts):
+    """The same with transfers of 0.01 SOL from one wallet. Each has a new blockhash."""
+
+    coin = {"symbol": "SOL", "chain": "solana"}
+    network = {"chain": "solana"}
+    cost = decimal.Decimal("0.010005")
+    mark = '"signed_transaction":"A'
+
+    def receivers(self, count: int) -> list[str]:
+        return [str(Pubkey(hashlib.sha256(b"receiver %d" % number).digest())) for number in reversed(range(count))]
+
+    @functools.cached_property
+    def _payer(self) -> Pubkey:
+        wallet = self.members.caller(self.instance, seed_type="hot", seed_data="0")
+        return Pubkey.from_string(wallet.call("/derive-address", chain="solana")["address"])
+
+    def message(self, number: int) -> str:
+        """The bytes to sign, in base64."""
+        payment = TransferParams(from_pubkey=self._payer, to_pubkey=Pubkey.from_string(self.receivers(1)[0]),
+                                 lamports=10_000_000)
+        blockhash = Hash.hash(b"block %d" % number)
+        return base64.b64encode(bytes(Message.new_with_blockhash([transfer(payment)], self._payer, blockhash))).decode()
+
+    def fields(self) -> str:
+        return f'"chain":"solana","transaction":"{self.message(self.next_nonce())}"'
 
 
 class OnServer(Trial):
@@ -103,14 +144,14 @@ class OnServer(Trial):
 
 
 @contextlib.contextmanager
-def production(folder: pathlib.Path, rules: int = RULES, addresses: int = ADDRESSES,
-               level: type[Trial] = Trial) -> Iterator[Payouts]:
+def production(folder: pathlib.Path, addresses: int = ADDRESSES, level: type[Trial] = Trial,
+               chain: type[Payouts] = Payouts) -> Iterator[Payouts]:
     """Each has a quorum key of its own, because members grant a budget to only one enclave."""
     trial = level(folder, PRODUCTION | {"LOG_LEVEL": "info"})
     # The folder for temporary files may be in memory.
     with tempfile.TemporaryDirectory(dir=ROOT / ".build", prefix="bench-") as disk, \
             trial.unlocked(folder.name, AUDIT_FILE=f"{disk}/audit.jsonl") as instance:
-        payouts = Payouts(trial, instance)
-        payouts.load_rules(payment_rules(rules, addresses))
+        payouts = chain(trial, instance)
+        payouts.load_rules(payouts.rules(addresses=addresses))
         yield payouts
         payouts.check()

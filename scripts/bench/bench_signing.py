@@ -3,47 +3,59 @@
 """Measure signatures as production makes them: the figures with which docs/performance.md begins."""
 
 import argparse
+import contextlib
 import dataclasses
-import functools
 import itertools
-import json
 import os
 import pathlib
 import re
 import shutil
 import subprocess
-from statistics import median
+import unittest.mock
 
+import bench_audit
 import servers
 from bench_load import LEAST_CALLS, Load, compare, ratio
-from bench_production import ADDRESSES, BATCH, FIELDS, RULES, OnServer, Payouts, production
-from bench_ratios import Ratio
+from bench_production import ADDRESSES, BATCH, FIELDS, OnServer, Payouts, SolanaPayouts, production
 from bench_sweeps import Sweeps
-from instances import ROOT, Failure, Instance, Server
+from bench_vault import find_vault, transit
+from instances import ROOT, Failure, Server
 
 CACHE = 10_000  # the default of WALLET_CACHE
 SETTLED = 10_000  # signatures, after which the budget's memory of operations is full
 
 
-def curve_us(bin_dir: pathlib.Path) -> dict[str, float]:
-    """The microseconds of each curve operation in a loop, at this moment."""
-    return json.loads(subprocess.run([bin_dir / "curve-floor"], stdout=subprocess.PIPE, check=True).stdout)
+def beside_vault(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+    """Both sign the same Solana transfers."""
+    if not find_vault():
+        print("Vault is not measured: install it, or install micromamba and run scripts/setup.sh --bench.")
+        return {}
+    with production(folder / "ruled", chain=SolanaPayouts) as payouts, transit(folder, payouts.message) as vault:
+        for each in payouts, vault:
+            each.batches().fill(SETTLED)
+        singles = compare({"Solana, alone": payouts.singles(), "Vault, alone": vault.singles()},
+                          chosen.rounds, chosen.seconds)
+        batched = compare({"Solana, in batches": payouts.batches(), "Vault, in batches": vault.batches()},
+                          chosen.rounds, chosen.seconds)
+    return {"vault_runs": singles | batched, "vault_single_ratio": ratio(*singles.values(), "cpu_us_total"),
+            "vault_batch_ratio": ratio(*batched.values(), "cpu_us_total")}
 
 
-def single_cpu(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
-    """The plain request is a random phrase, from an instance for development."""
-    operations = "verification", "signature", "k256_signature"
-    with production(folder / "ruled") as payouts, Instance("plain", folder, chosen.bin_dir).running() as plain:
-        payouts.singles().fill(SETTLED)
-        runs = compare({"signature": payouts.singles(),
-                        "plain request": Load(plain, "/generate-seed", lambda: '{"strength":256}',
-                                              mark='"seed_phrase":"')},
-                       chosen.rounds, chosen.seconds, lambda: curve_us(chosen.bin_dir))
-    print("curve operations, µs:", ", ".join(
-        f"{name} {median(run['floor_us'][name] for run in runs['signature']):.1f}" for name in operations))
-    return {"single_runs": runs, "single_cpu_ratio": Ratio(
-        run["cpu_us_total"] / (other["cpu_us_total"] + sum(run["floor_us"][name] for name in operations))
-        for run, other in zip(*runs.values(), strict=True))}
+def beside_baseline(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+    """The other executables have a ceremony of their own, by their own tool."""
+    if not chosen.baseline:
+        print("No other build is measured: name the folder of its executables with --baseline.")
+        return {}
+    with production(folder / "own") as own, contextlib.ExitStack() as stack:
+        with unittest.mock.patch.dict(os.environ, RENCLAVE_BIN_DIR=str(chosen.baseline)):
+            other = stack.enter_context(production(folder / "baseline"))
+        for each in own, other:
+            each.batches().fill(SETTLED)
+        singles = compare({"alone": own.singles(), "baseline, alone": other.singles()}, chosen.rounds, chosen.seconds)
+        batched = compare({"in batches": own.batches(), "baseline, in batches": other.batches()},
+                          chosen.rounds, chosen.seconds)
+    return {"baseline_runs": singles | batched, "baseline_single_ratio": ratio(*singles.values()),
+            "baseline_batch_ratio": ratio(*batched.values())}
 
 
 def node_server(folder: pathlib.Path) -> Server:
@@ -61,12 +73,8 @@ def batches(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
         nonces = itertools.count()
         other = Load(node, "/sign", lambda: f"{{{FIELDS % next(nonces)}}}")
         other.fill(SETTLED)  # until Node.js has compiled its code
-        runs = compare({f"batches of {BATCH}": payouts.batches(), "Node.js": other},
-                       chosen.rounds, chosen.seconds, lambda: curve_us(chosen.bin_dir))
-    own, others = runs.values()
-    print(f"a signature by libsecp256k1: {median(run['floor_us']['k256_signature'] for run in own):.1f} µs")
-    return {"batch_runs": runs, "batch_node_ratio": ratio(own, others),
-            "batch_cpu_ratio": Ratio(run["cpu_us_total"] / run["floor_us"]["k256_signature"] for run in own)}
+        runs = compare({f"batches of {BATCH}": payouts.batches(), "Node.js": other}, chosen.rounds, chosen.seconds)
+    return {"batch_runs": runs, "batch_node_ratio": ratio(*runs.values())}
 
 
 def wallets(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
@@ -98,12 +106,12 @@ def latency(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
     return {"latency_runs": runs, "latency_ratio": ratio(*runs.values(), "p99_us")}
 
 
-def tenfold(name: str, usual: int, chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
-    """Ten times the rules, or the addresses in the list of the rule that matches."""
-    with production(folder / "more", **{name: 10 * usual}) as more, production(folder / "usual") as fewer:
-        runs = compare({f"{10 * usual} {name}": more.singles(), f"{usual} {name}": fewer.singles()},
+def tenfold_addresses(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+    """Ten times the addresses in the list of the rule that matches."""
+    with production(folder / "more", 10 * ADDRESSES) as more, production(folder / "usual") as fewer:
+        runs = compare({f"{10 * ADDRESSES} addresses": more.singles(), f"{ADDRESSES} addresses": fewer.singles()},
                        chosen.rounds, chosen.seconds)
-    return {f"tenfold_{name}_runs": runs, f"tenfold_{name}_ratio": ratio(*runs.values(), "cpu_us_total")}
+    return {"tenfold_addresses_runs": runs, "tenfold_addresses_ratio": ratio(*runs.values(), "cpu_us_total")}
 
 
 def tenfold_log(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
@@ -147,9 +155,9 @@ def memory(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
         return {"memory_mb": full, "memory_after_batches_mb": resident_mb(payouts, "after batches")}
 
 
-FIGURES = {"single": single_cpu, "batch": batches, "wallets": wallets, "server": server, "latency": latency,
-           "rules": functools.partial(tenfold, "rules", RULES),
-           "addresses": functools.partial(tenfold, "addresses", ADDRESSES), "log": tenfold_log, "memory": memory}
+FIGURES = {"vault": beside_vault, "baseline": beside_baseline, "batch": batches, "wallets": wallets, "server": server,
+           "latency": latency, "addresses": tenfold_addresses, "log": tenfold_log, "audit": bench_audit.reading,
+           "memory": memory}
 
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:

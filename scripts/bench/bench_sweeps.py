@@ -8,7 +8,7 @@ import json
 import threading
 from collections.abc import Iterator
 
-from bench_production import ADDRESSES, RULES, Payouts, payment_rules
+from bench_production import RULES, Payouts
 from embit import bip32, script
 from embit.psbt import PSBT, DerivationPath
 from embit.transaction import Transaction, TransactionInput, TransactionOutput
@@ -44,7 +44,7 @@ class Sweeps:
         sealed = json.loads((payouts.trial.folder / "coins.wallet").read_text())
         payouts.load_rules([{"name": "sweeps", "callers": ["payouts"], "wallets": [sealed["wallet_id"]],
                              "chain": "bitcoin", "max_value": "1 BTC", "max_fee": "0.1 BTC"},
-                            *payment_rules(RULES - 1, ADDRESSES)])
+                            *payouts.rules(RULES - 1)])
         self._body = json.dumps({"wallet": sealed["wallet"], "chain": "bitcoin", "transaction": sweep()})
 
     def _sign_until(self, end: threading.Event) -> None:
