@@ -29,8 +29,8 @@ let standalone: [LinkerSetting] = [
 
 /// The modules from a request to a signature, for their tests and fuzz targets.
 let signing: [Target.Dependency] = [
-    "ABI", "AuditLog", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
-    "Rules", "SecretMemory", "TextFormats", "Wallets",
+                "ABI", "AuditLog", "AuditReader", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives",
+                "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "TextFormats", "Wallets",
 ]
 
 let package = Package(
@@ -261,14 +261,16 @@ let package = Package(
 
         // MARK: The operator's tool
 
+        .target(name: "AuditReader", dependencies: ["AuditLog", "Contract", "Protocol", "Quorum"]),
         .target(
             name: "MemberFormats", dependencies: ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
         .target(
             name: "Client",
             dependencies: [
-                "ABI", "Attestation", "AuditLog", "CClock", "CLinux", "Chains", "Contract", "GatewayAPI", "HTTPClient",
-                "Intent", "MachineCreation", "MachineIdentity", "MemberFormats", "Networks", "Primitives", "Protocol",
-                "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats", "Wallets",
+                "ABI", "Attestation", "AuditLog", "AuditReader", "CClock", "CLinux", "Chains", "Contract", "GatewayAPI",
+                "HTTPClient", "Intent", "MachineCreation", "MachineIdentity", "MemberFormats", "Networks", "Primitives",
+                "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
+                "Wallets",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -314,10 +316,10 @@ let package = Package(
         .target(
             name: "MemberCommands",
             dependencies: [
-                "Attestation", "AuditLog", "CLinux", "Chains", "Client", "Console", "Contract", "GatewayAPI", "Intent",
-                "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
-                "SecretMemory", "SeedWords", "Settings", "Signer", "StructuredLog", "TAPNetwork", "TextFormats",
-                "Wallets",
+                "Attestation", "AuditLog", "AuditReader", "CLinux", "Chains", "Client", "Console", "Contract",
+                "GatewayAPI", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
+                "Rules", "SecretMemory", "SeedWords", "Settings", "Signer", "StructuredLog", "TAPNetwork",
+                "TextFormats", "Wallets",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
@@ -329,8 +331,7 @@ let package = Package(
 
         // MARK: Benchmarks
 
-        .executableTarget(
-            name: "curve-floor", dependencies: ["CReference", "Primitives"], path: "Benchmarks/curve-floor"),
+        .executableTarget(name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor"),
 
         // MARK: Tests
 
