@@ -29,8 +29,8 @@ let standalone: [LinkerSetting] = [
 
 /// The modules from a request to a signature, for their tests and fuzz targets.
 let signing: [Target.Dependency] = [
-                "ABI", "AuditLog", "AuditReader", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives",
-                "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "TextFormats", "Wallets",
+    "ABI", "AuditLog", "AuditReader", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives",
+    "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "TextFormats", "Wallets",
 ]
 
 let package = Package(
@@ -439,7 +439,8 @@ let package = Package(
             name: "MemberCommandsTests",
             dependencies: [
                 "Attestation", "AuditLog", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "GatewayAPI",
-                "MemberCommands", "MemberFormats", "Primitives", "Protocol", "Quorum", "Rules", "Chains", "Client", "Intent",
+                "MemberCommands", "MemberFormats", "Primitives", "Protocol", "Quorum", "Rules", "Chains", "Client",
+                "Intent",
                 "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),

@@ -147,8 +147,9 @@ extension Enclave {
         let handover = try run.custody.with(clocks) { custody, now in
             guard let grant = custody.grant else { throw NoGrant(endedAt: nil) }
             // If the key came without a floor, only the store knows of a freeze.
-            let floor = max(floor, RulesFloor(version: grant.lowestVersion), store?.provenFloor ?? floor)
-            var message = Handover(grant, floor: floor, to: receiver.ticket, at: now.uptime)
+            let stored = store?.provenFloor
+            let floor = max(floor, RulesFloor(version: grant.lowestVersion), stored ?? floor)
+            var message = Handover(grant, floor: floor, stored: stored, to: receiver.ticket, at: now.uptime)
             var signed = try TextPurpose.handover.sign(message.text, with: run.key)
             while signed.json.count > mostBytes {
                 guard message.shorten() else {
@@ -169,6 +170,7 @@ extension Enclave {
         let handover = try Handover(text: TextPurpose.handover.text(of: signed, by: run.key.publicKey))
         try run.custody.with(clocks) { custody, _ in try custody.requireOpen(challenge: handover.challenge) }
         // The giver has dropped the grant, so it is taken also if the floor is not written yet.
+        if let proven = handover.provenFloor { store?.raiseFloor(to: proven) }
         try? raiseFloor(to: handover.floor)
         try run.custody.with(clocks) { try $0.take(handover, $1) }
         note("took the grant over from another run", kind: .grant)

@@ -12,13 +12,16 @@ struct Handover: Sendable {
     /// The receiver's ticket.
     let challenge: [UInt8]
     let floor: RulesFloor
+    /// What a server has stored, if the floor is only a higher claim. The receiver forgets a claim at its next start.
+    let provenFloor: RulesFloor?
     private let terms: RunStatus.Grant
     private let endsIn: TimeSpan
     private var counts: CarriedCounts
 
-    init(_ grant: Grant, floor: RulesFloor, to challenge: [UInt8], at now: Uptime) {
+    init(_ grant: Grant, floor: RulesFloor, stored: RulesFloor? = nil, to challenge: [UInt8], at now: Uptime) {
         self.challenge = challenge
         self.floor = floor
+        provenFloor = stored.flatMap { $0.isProven && !floor.isProven ? $0 : nil }
         terms = grant.terms
         endsIn = max(.zero, grant.endsAt - now)
         let newest = grant.ledger.operations.newest(CarriedCounts.mostOperations, at: now)
@@ -45,6 +48,8 @@ struct Handover: Sendable {
             "challenge": .hex(challenge), "grant": .hex(terms.identifier), "since_ms": .number(terms.since),
             "valid_until_ms": .number(terms.validUntil), "ends_in_ms": .number(endsIn.milliseconds),
             "floor_version": .string("\(floor.version)"), "floor_hash": .hex(floor.hash),
+            "proven_version": provenFloor.map { .string("\($0.version)") },
+            "proven_hash": provenFloor.map { .hex($0.hash) },
             "slots": counts.slotsJSON, "operations": counts.operationsJSON,
         ]).compact()
     }
@@ -53,12 +58,15 @@ struct Handover: Sendable {
     init(text: [UInt8]) throws {
         let object = try JSONNode(signed: text).object([
             "challenge", "grant", "since_ms", "valid_until_ms", "ends_in_ms", "floor_version", "floor_hash", "slots",
-            "operations",
+            "operations", "proven_version", "proven_hash",
         ])
         challenge = try object.required("challenge").hex(count: 32)
         floor = try RulesFloor(
             version: object.required("floor_version").amount(bits: 64).low,
             hash: object.required("floor_hash").hex(count: 32))
+        provenFloor = try object["proven_version"].map {
+            try RulesFloor(version: $0.amount(bits: 64).low, hash: object.required("proven_hash").hex(count: 32))
+        }
         terms = try RunStatus.Grant(
             identifier: object.required("grant").hex(count: 32), since: object.required("since_ms").milliseconds(),
             validUntil: object.required("valid_until_ms").milliseconds())

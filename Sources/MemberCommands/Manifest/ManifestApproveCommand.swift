@@ -64,6 +64,9 @@ struct ManifestApproveCommand: MemberCommand {
         ownCopy.warnIfNothing(in: session)
         var memory = try nonces.check(checked, in: session)
         if !memory.knowsKey(of: checked) { try offered.file?.requireApprovedFirstMachine(beside: checked) }
+        var creators = LabelledLines()
+        try creators.addCreators(offered.file?.doubtfulFirstMachines(beside: checked, reader: member.alias) ?? [])
+        for line in creators.lines { session.output.remark(line) }
         try target.checkFree(name: fileName(for: checked))
         let pair = try member.read(for: checked.manifestSet, "manifest set", in: session)
         try Confirmation.ask("Approve this manifest?", isGiven: yes, in: session)

@@ -53,11 +53,7 @@ struct QuorumPage {
             rows.addBelow("TRIAL: \(forger) can forge this enclave's attestation. Do not protect money with it.")
         }
         try rows.addPlace(file.history(through: checked), against: memory)
-        for machine in file.doubtfulFirstMachines(beside: checked, reader: reader) {
-            rows.add("Created on", "\(machine.name.quoted), APPROVED BY TOO FEW OF THESE MEMBERS")
-            rows.addBelow("It can have kept the key. Go on only if earlier members confirm its words:")
-            rows.addBelow(try machine.words().text)
-        }
+        try rows.addCreators(file.doubtfulFirstMachines(beside: checked, reader: reader))
         addMembers(to: &rows)
         addChange(to: &rows)
         rows.add("Recovery key", recoveryKey)
@@ -109,5 +105,16 @@ struct QuorumPage {
     private var role: String {
         let register = manifest.checked.manifest.enclave.pcr3
         return register.isAllZero ? "none" : "PCR3 \(Hex.encode(register))"
+    }
+}
+
+extension LabelledLines {
+    /// Warns of machines that the key was created on, and that too few of the members have approved.
+    mutating func addCreators(_ machines: [Machine]) throws(CommandFailure) {
+        for machine in machines {
+            add("Created on", "\(machine.name.quoted), APPROVED BY TOO FEW OF THESE MEMBERS")
+            addBelow("It can have kept the key. Go on only if earlier members confirm its words:")
+            addBelow(try machine.words().text)
+        }
     }
 }

@@ -242,6 +242,17 @@ struct StoredStateTests {
         #expect(refusal { try peer.pay(1) } == .frozen)
     }
 
+    @Test("a freeze goes with the grant also beside a higher claim, which the receiver forgets")
+    func freezeBesideClaim() throws {
+        let peer = try TestServer(in: world)
+        try server.ask(.freeze, world.freeze(version: 1).json)
+        try server.enclave.changeHoldings { $0.floor = RulesFloor(version: 7) }
+        _ = try peer.enclave.perform(world.handover(from: server.enclave, to: peer.enclave))
+        try peer.start()
+        if !peer.hasKey { try peer.unlock() }
+        #expect(refusal { try peer.pay(1) } == .frozen)
+    }
+
     @Test("a machine that fails to read its disk does not sign that it has no grant")
     func unreadable() throws {
         server.disk.content.withLock { $0.failsToRead = true }

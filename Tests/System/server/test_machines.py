@@ -237,7 +237,9 @@ def test_a_first_machine_that_too_few_of_todays_members_approved_is_shown_with_i
                             erin.home / "erin.pub", at=second)
     assert "Created on" not in company.approve(words, alice, at=second).stdout
     alice.send(FILE, dave)
-    assert '"i0", APPROVED BY TOO FEW OF THESE MEMBERS' in dave.run(second, "approve", FILE, "--words", words).stdout
+    warning = '"i0", APPROVED BY TOO FEW OF THESE MEMBERS'
+    assert warning in dave.run(None, "manifest", "approve", FILE, "--key", dave.key, "--alias", "dave", "--yes").stderr
+    assert warning in dave.run(second, "approve", FILE, "--words", words).stdout
 
 
 def test_a_machine_that_waits_for_the_key_holds_up_a_freeze_and_is_named_after_its_removal(servers):
