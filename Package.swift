@@ -29,7 +29,7 @@ let standalone: [LinkerSetting] = [
 
 /// The modules from a request to a signature, for their tests and fuzz targets.
 let signing: [Target.Dependency] = [
-    "ABI", "AuditLog", "AuditReader", "Chains", "Client", "Contract", "Intent", "Networks", "Primitives",
+    "ABI", "AuditLog", "Chains", "Contract", "Intent", "Networks", "Primitives",
     "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "TextFormats", "Wallets",
 ]
 
@@ -261,7 +261,7 @@ let package = Package(
 
         // MARK: The operator's tool
 
-        .target(name: "AuditReader", dependencies: ["AuditLog", "Contract", "Protocol", "Quorum"]),
+        .target(name: "AuditReader", dependencies: ["AuditLog", "Contract", "GatewayAPI", "Protocol", "Quorum"]),
         .target(
             name: "MemberFormats", dependencies: ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
         .target(
@@ -438,7 +438,8 @@ let package = Package(
         .testTarget(
             name: "MemberCommandsTests",
             dependencies: [
-                "Attestation", "AuditLog", "Contract", "DevelopmentAttestation", "EmulatedAttestation", "GatewayAPI",
+                "Attestation", "AuditLog", "AuditReader", "Contract", "DevelopmentAttestation", "EmulatedAttestation",
+                "GatewayAPI",
                 "MemberCommands", "MemberFormats", "Primitives", "Protocol", "Quorum", "Rules", "Chains", "Client",
                 "Intent",
                 "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",

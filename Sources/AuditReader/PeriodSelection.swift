@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 
 /// Selects the lines of a file that a check of one period needs, by the times that they claim.
 ///
