@@ -108,6 +108,7 @@ package struct Fields: Sendable {
         secrets = all.filter(\.anyForm.isSecret).map(\.name)
     }
 
+    /// The stored fields of a set, in their order.
     package init<Keys: FieldSet>(_ keys: Keys) {
         self.init(
             Mirror(reflecting: keys).children.compactMap { $0.value as? any DeclaredField },
