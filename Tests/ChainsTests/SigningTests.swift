@@ -85,7 +85,7 @@ struct SigningTests {
         let program = SolanaAccount.key(
             try #require(Base58.usual.decode("ComputeBudget111111111111111111111111111111")))
         #expect(
-            SolanaInstruction(program, [program], [3, 9, 0, 0, 0, 0, 0, 0, 0, 1], bystanders: []).meaning
+            SolanaInstruction(program, [program], [3, 9, 0, 0, 0, 0, 0, 0, 0, 1], bystanderCount: 0).meaning
                 == .unitPrice(9))
     }
 

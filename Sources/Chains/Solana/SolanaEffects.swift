@@ -20,15 +20,15 @@ struct SolanaEffects {
     private(set) var created: [(account: Address, by: Instruction, isUnread: Bool)] = []
 
     private let signers: [SolanaAccount]
-    private let steps: [(instruction: SolanaInstruction, meaning: Meaning)]
+    private let steps: [SolanaInstruction]
 
     init(_ message: SolanaMessage) {
         signers = message.signers
-        steps = message.instructions.map { ($0, $0.meaning) }
+        steps = message.instructions
         for (index, step) in steps.enumerated() {
-            let place = Instruction(of: step.instruction.program.neutral, place: "instructions[\(index)]")
+            let place = Instruction(of: step.program.neutral, place: "instructions[\(index)]")
             read(step.meaning, at: index, place)
-            if step.instruction.usesLookupTable, step.meaning != .unknown {
+            if step.usesLookupTable, step.meaning != .unknown {
                 addUnread(index, place, why: "an account from a lookup table can be anyone's")
             }
         }
@@ -38,7 +38,7 @@ struct SolanaEffects {
         switch meaning {
         case .transfer(let from, let to, let lamports):
             pay(lamports, to: receiver(to, paidBy: from), place, ", from \(from)")
-        case .tokenTransfer(let transfer): pay(transfer, program: steps[index].instruction.program, place)
+        case .tokenTransfer(let transfer): pay(transfer, program: steps[index].program, place)
         case .createTokenAccount(let account): create(account, place)
         case .createAccount(let account): create(account, at: index, place)
         case .initialize(let account, let controller): handleAccount("Initialize", "\(account), for \(controller)")
@@ -56,7 +56,7 @@ struct SolanaEffects {
                 addUnread(index, place, why: "all SOL in a closed account goes to another than its owner")
             }
         case .handOver(let account):
-            addDetails(of: steps[index].instruction)
+            addDetails(of: steps[index])
             handOver(account, place, isUnread: false)
         case .memo(let text): actions.append(.memo(Memo(text, in: .instruction)))
         case .advanceNonce(let account): details.append(Detail("Durable nonce", "\(account)"))
@@ -64,7 +64,7 @@ struct SolanaEffects {
         case .unitPrice(let price): details.append(Detail(ofFee: "Unit price", "\(price) micro-lamports"))
         case .memoryLimit(let bytes): details.append(Detail("Memory limit", "\(bytes) bytes"))
         case .unknown:
-            let instruction = steps[index].instruction
+            let instruction = steps[index]
             if let account = instruction.accountHandedOver { handOver(account, place, isUnread: true) }
             if let account = instruction.accountCreated { created.append((account.neutral, place, isUnread: true)) }
             addUnread(index, place, why: "an unknown instruction can move all that its signers own")
@@ -151,8 +151,8 @@ struct SolanaEffects {
     /// The next instruction that uses the account must initialize it: until then, its own key can take the lamports. A
     /// second initialization would fail the whole transaction.
     private func controller(of new: SolanaInstruction.NewAccount, after index: Int) -> SolanaAccount? {
-        guard let next = steps[(index + 1)...].first(where: { $0.instruction.accounts.contains(new.address) }),
-            next.instruction.program == new.program, case .initialize(new.address, let controller) = next.meaning
+        guard let next = steps[(index + 1)...].first(where: { $0.accounts.contains(new.address) }),
+            next.program == new.program, case .initialize(new.address, let controller) = next.meaning
         else { return nil }
         return controller
     }
@@ -165,7 +165,7 @@ struct SolanaEffects {
     // MARK: What is not read
 
     private mutating func addUnread(_ index: Int, _ place: Instruction, why: String) {
-        addDetails(of: steps[index].instruction)
+        addDetails(of: steps[index])
         let detail = Detail("UNKNOWN", "\(place.place), a call of \(place.program)")
         actions.append(.unread(Unread(detail, reach: .instruction(place), why: why)))
     }

@@ -61,28 +61,27 @@ struct SolanaInstruction: Equatable, Sendable {
     let program: SolanaAccount
     let accounts: [SolanaAccount]
     let data: [UInt8]
-    /// Those of its accounts that neither sign nor change.
-    private let bystanders: Set<SolanaAccount>
+    /// How many accounts at the end of its list neither sign nor change.
+    private let bystanderCount: Int
+    private(set) var meaning = Meaning.unknown
 
-    /// - Parameter bystanders: the accounts of the message that neither sign nor change.
-    init(_ program: SolanaAccount, _ accounts: [SolanaAccount], _ data: [UInt8], bystanders: Set<SolanaAccount>) {
+    init(_ program: SolanaAccount, _ accounts: [SolanaAccount], _ data: [UInt8], bystanderCount: Int) {
         self.program = program
         self.accounts = accounts
         self.data = data
-        self.bystanders = bystanders.intersection(accounts)
+        self.bystanderCount = bystanderCount
+        meaning = knownMeaning ?? .unknown
     }
 
-    var meaning: Meaning {
-        let known: Meaning? =
-            switch program {
-            case .system: ofSystem ?? ofNonces
-            case .token, .token2022: tokenTransfer.map(Meaning.tokenTransfer) ?? ofTokenAccount
-            case .tokenAccounts: ofAssociatedAccounts
-            case .memo, .firstMemo: .memo(data)
-            case .budget: ofBudget
-            default: nil
-            }
-        return known ?? .unknown
+    private var knownMeaning: Meaning? {
+        switch program {
+        case .system: ofSystem ?? ofNonces
+        case .token, .token2022: tokenTransfer.map(Meaning.tokenTransfer) ?? ofTokenAccount
+        case .tokenAccounts: ofAssociatedAccounts
+        case .memo, .firstMemo: .memo(data)
+        case .budget: ofBudget
+        default: nil
+        }
     }
 
     /// Whether it uses an account whose address only the network knows. The compute budget ignores its accounts.
@@ -98,7 +97,7 @@ struct SolanaInstruction: Equatable, Sendable {
 
     /// Whether it has this many accounts, apart from references: bystanders by which a receiver finds its payment.
     private func has(accounts count: Int) -> Bool {
-        accounts.count >= count && accounts.dropFirst(count).allSatisfy(bystanders.contains)
+        accounts.count >= count && accounts.count - count <= bystanderCount
     }
 
     // MARK: The system program

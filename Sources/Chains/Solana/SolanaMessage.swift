@@ -68,13 +68,14 @@ struct SolanaMessage: Sendable {
         guard Set(accounts).count == accounts.count, accounts.count <= 256 else {
             throw RequestError.malformed("has an account twice, or more than 256")
         }
-        let bystanders = Set(listed.suffix(readOnly))
+        let bystanders = listed.count - readOnly..<listed.count
         instructions = try parts.calls.map { call in
             guard (1..<listed.count).contains(call.program), call.accounts.allSatisfy({ $0 < accounts.count }) else {
                 throw RequestError.malformed("has an instruction whose program or account is not listed")
             }
             return SolanaInstruction(
-                listed[call.program], call.accounts.map { accounts[Int($0)] }, Array(call.data), bystanders: bystanders)
+                listed[call.program], call.accounts.map { accounts[Int($0)] }, Array(call.data),
+                bystanderCount: call.accounts.reversed().prefix { bystanders.contains(Int($0)) }.count)
         }
         bytes = Array(start.dropLast(reader.rest.count))
         signers = Array(listed.prefix(signing))
