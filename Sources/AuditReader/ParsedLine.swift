@@ -8,7 +8,7 @@ package import Quorum
 /// A line, with the part of its check that needs no other line. That is most of the work, so all cores share it.
 package struct ParsedLine: Sendable {
     /// Few, so that no core waits long for another.
-    private static let linesPerTask = 16
+    private static let linesPerTask = 4
 
     package let line: LogLine
     /// nil if the line is not an entry.
