@@ -8,27 +8,14 @@ import CSodium
 package enum Ed25519 {
     /// The public key of a secret of 32 bytes.
     package static func publicKey(of secret: borrowing Span<UInt8>) throws(PrimitiveError) -> [UInt8] {
-        guard secret.count == 32 else { throw .failed }
-        var publicKey = [UInt8](repeating: 0, count: 32)
-        unsafe withPair(of: secret) { pair, secret in
-            _ = unsafe crypto_sign_ed25519_seed_keypair(&publicKey, pair, secret)
-        }
-        return publicKey
+        try unsafe withPair(of: secret) { _ in }
     }
 
     /// The signature of a message, 64 bytes.
-    ///
-    /// - Parameter ownPublicKey: what ``publicKey(of:)`` gave for this secret, never a key from elsewhere. Two
-    ///   signatures of a message with different public keys reveal the secret.
-    package static func sign(
-        _ message: [UInt8], secret: borrowing Span<UInt8>, ownPublicKey: [UInt8]
-    ) throws(PrimitiveError) -> [UInt8] {
-        guard secret.count == 32, ownPublicKey.count == 32 else { throw .failed }
+    package static func sign(_ message: [UInt8], secret: borrowing Span<UInt8>) throws(PrimitiveError) -> [UInt8] {
         var signature = [UInt8](repeating: 0, count: 64)
-        unsafe withPair(of: secret) { pair, secret in
-            unsafe pair.update(from: secret, count: 32)
-            unsafe (pair + 32).update(from: ownPublicKey, count: 32)
-            _ = unsafe crypto_sign_ed25519_detached(&signature, nil, message, UInt64(message.count), pair)
+        _ = try unsafe withPair(of: secret) {
+            _ = unsafe crypto_sign_ed25519_detached(&signature, nil, message, UInt64(message.count), $0)
         }
         return signature
     }
@@ -46,18 +33,22 @@ package enum Ed25519 {
         return unsafe crypto_core_ed25519_add(&sum, bytes, bytes) == 0
     }
 
-    /// Lends 64 bytes for libsodium's form of a key, which is the secret and then the public key, and erases them.
+    /// Lends libsodium's form of a key, and returns the public key. That is computed each time: two signatures with
+    /// different public keys would reveal the secret.
     private static func withPair(
-        of secret: borrowing Span<UInt8>,
-        _ body: (_ pair: UnsafeMutablePointer<UInt8>, _ secret: UnsafePointer<UInt8>) -> Void
-    ) {
+        of secret: borrowing Span<UInt8>, _ body: (UnsafePointer<UInt8>) -> Void
+    ) throws(PrimitiveError) -> [UInt8] {
+        guard secret.count == 32 else { throw .failed }
+        var publicKey = [UInt8](repeating: 0, count: 32)
         unsafe secret.withUnsafeBufferPointer { secret in
             unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 64) { pair in
                 guard let pair = pair.baseAddress, let secret = secret.baseAddress else { return }
-                unsafe body(pair, secret)
+                _ = unsafe crypto_sign_ed25519_seed_keypair(&publicKey, pair, secret)
+                unsafe body(pair)
                 unsafe sodium_memzero(pair, 64)
             }
         }
         renclave_wipe_stack()
+        return publicKey
     }
 }
