@@ -22,7 +22,9 @@ private struct Comparison {
     let narrow: RuleShape
     let subject: OperationKind
 
-    /// Whether a condition of the wide rule holds for all that the narrow one matches. Each answer may rely on the others.
+    /// Whether a condition of the wide rule holds for all that the narrow one matches.
+    ///
+    /// Each answer may rely on the others.
     func holds(_ condition: ConditionName) -> Bool {
         switch condition {
         case .callers: wide.callers.isSuperset(of: narrow.callers)
