@@ -63,6 +63,7 @@ GOALS = (
     ("p99 while 1000-input PSBTs are signed, over p99 alone", "≤ 3", "latency_ratio"),
     ("CPU of a signature with ten times the addresses in a list", "≤ 1.2", "tenfold_addresses_ratio"),
     ("CPU of a signature with ten times the entries in the log", "≤ 1.2", "tenfold_log_ratio"),
+    ("CPU of a signature with the index of rules, over the plain loop", "≤ 0.9", "index_ratio"),
     ("audit verify, over its signature checks on one core", "≤ 1", "audit_verify_ratio"),
     ("audit show --period-only of the last hundredth, over the whole", "≤ 0.1", "audit_period_ratio"),
     ("resident memory of both processes with a full cache, MB", "< 50", "memory_mb"),

@@ -106,6 +106,17 @@ def latency(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
     return {"latency_runs": runs, "latency_ratio": ratio(*runs.values(), "p99_us")}
 
 
+def rule_index(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
+    """The index knows no fees, so rules that fail at the fee are judged one after the other."""
+    with production(folder / "indexed") as indexed, production(folder / "plain") as plain:
+        *others, last = plain.rules()
+        plain.load_rules([*(rule | {"max_value": last["max_value"], "max_fee": rule["max_value"]} for rule in others),
+                          last])
+        runs = compare({"left out by the index": indexed.singles(), "judged in turn": plain.singles()},
+                       chosen.rounds, chosen.seconds)
+    return {"index_runs": runs, "index_ratio": ratio(*runs.values(), "cpu_us_total")}
+
+
 def tenfold_addresses(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
     """Ten times the addresses in the list of the rule that matches."""
     with production(folder / "more", 10 * ADDRESSES) as more, production(folder / "usual") as fewer:
@@ -157,7 +168,7 @@ def memory(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
 
 FIGURES = {"vault": beside_vault, "baseline": beside_baseline, "batch": batches, "wallets": wallets, "server": server,
            "latency": latency, "addresses": tenfold_addresses, "log": tenfold_log, "audit": bench_audit.reading,
-           "memory": memory}
+           "index": rule_index, "memory": memory}
 
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:

@@ -3,6 +3,7 @@
 
 import Contract
 import GatewayAPI
+import Protocol
 import TextFormats
 
 /// The gateway's error body.
@@ -17,6 +18,8 @@ package struct GatewayRefusal: Equatable, Sendable {
     package let hint: String?
     /// The operation's id in the inbox, in hexadecimal digits.
     package let inboxRequest: String?
+    /// Why the operation waits, as a sentence.
+    package let cause: String?
     private let rejection: String?
     private let status: Int
 
@@ -33,6 +36,7 @@ package struct GatewayRefusal: Equatable, Sendable {
             allowedStates = try body[keys.allowedStates.reading(List(Text()).optional)] ?? []
             hint = try body[keys.hint]
             inboxRequest = try body[keys.inboxRequest].map { Hex.encode($0) }
+            cause = try body[WaitingCause.field].map { cause throws(RequestError) in try WaitingCause(cause).text }
             let why = try body[keys.rejectionReason] ?? ""
             rejection = try body[keys.rejectedBy].map { "\($0.quoted) has rejected this: \(why.quoted)." }
             status = answer.status

@@ -34,7 +34,10 @@ extension Enclave {
             let terms = rules.rules.first { $0.name == text.rule }?.approvalTerms
             let message = ApprovalText.rejection(of: bytes, reason: reason)
             if let objection = try roster.objectors(terms).objection(to: signature, of: message) { throw objection }
-            noteRejection(of: text, by: signature.name, reason: reason, rules)
+            // A gateway could otherwise enter old rejections again, or those of another quorum.
+            if text.quorumKey == rules.quorumKey, wallMilliseconds < text.validUntil {
+                noteRejection(of: text, by: signature.name, reason: reason, rules)
+            }
             return []
         }
         guard let rule = rules.rules.first(where: { $0.name == text.rule }) else {

@@ -40,6 +40,7 @@ struct OperationApprovalOptions: ParsableArguments {
         let exchange = try await client.ask(call, source, fields)
         if wait { return try await decision(after: exchange, client, advice: advice, to: session.output) }
         guard let refusal = GatewayRefusal(exchange.answer), refusal.lacksApprovals else { return exchange }
+        if let cause = refusal.cause { session.output.remark(cause) }
         guard let request = refusal.inboxRequest else {
             throw CommandFailure.failed(refusal.sentence, hint: "Run the command again with --approvals FOLDER.")
         }
@@ -65,6 +66,7 @@ struct OperationApprovalOptions: ParsableArguments {
             }
             if refusal.lacksApprovals, refusal.error != told {
                 output.remark("Not yet: \(refusal.error)")
+                if isFirst, let cause = refusal.cause { output.remark(cause) }
                 told = refusal.error
             }
             if isFirst, let request = wait.request {

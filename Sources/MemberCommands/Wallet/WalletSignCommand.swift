@@ -114,7 +114,11 @@ struct WalletSignCommand: MemberCommand {
         let decision = try run[keys.decision.required()]
         let rule = try run[keys.rule].map { ", by the rule \($0.quoted)" } ?? ""
         let line =
-            decision == "sign" ? "The enclave would sign this\(rule)." : "The enclave would refuse this: \(decision)."
+            switch decision {
+            case "sign": "The enclave would sign this\(rule)."
+            case Reason.approvalRequired.rawValue: "This would wait for approvals\(rule): \(decision)."
+            default: "The enclave would refuse this: \(decision)."
+            }
         let reasons = try [run[keys.explanation], run[WaitingCause.field].map { try WaitingCause($0).text }]
         try format.json ? output.json(run.answer.json ?? "") : output.lines([line] + reasons.compactMap(\.self))
         return decision == "sign" ? .done : .failed

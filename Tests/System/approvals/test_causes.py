@@ -89,6 +89,14 @@ def test_without_a_short_budget_the_nearest_earlier_rule_and_its_condition_are_t
     assert story(office, answer["request"])[0]["because"] == answer["because"]
 
 
+def test_the_tool_tells_a_caller_why_a_payment_waits(office):
+    office.trial.write("short.json", ether(0.3, 90)["transaction"])
+    command = ("renclave wallet sign --caller payouts.pem --type hot --data 1 --chain ethereum --yes "
+               "--transaction short.json")
+    assert "would wait for approvals" in office.trial.run(office.instance.url, f"{command} --dry-run", 1).stdout
+    assert 'The budget "daily" has 0.1 ETH left' in office.trial.run(office.instance.url, command, 1).stderr
+
+
 def test_a_rejection_is_entered_once_with_its_person_and_reason(office):
     asked, reason = dollars(500, 5) | {"note": "rent"}, 'not "ours"'
     waiting = office.ask(asked)

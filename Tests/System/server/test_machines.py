@@ -233,12 +233,14 @@ def test_a_first_machine_that_too_few_of_todays_members_approved_is_shown_with_i
     company.unlock(second, alice, bob)
     company.agree("machines", "--remove", "i0", at=second)
     dave, erin = Person("dave", company.folder), Person("erin", company.folder)
-    words = company.propose("members", "--remove", "bob", "carol", "--add", dave.home / "dave.pub",
-                            erin.home / "erin.pub", at=second)
+    proposal = json.loads(alice.run(second, "ceremony", "members", FILE, "--remove", "bob", "carol", "--add",
+                                    dave.home / "dave.pub", erin.home / "erin.pub", "--json").stdout)
+    words = proposal["words"]
     assert "Created on" not in company.approve(words, alice, at=second).stdout
     alice.send(FILE, dave)
     warning = '"i0", APPROVED BY TOO FEW OF THESE MEMBERS'
-    assert warning in dave.run(None, "manifest", "approve", FILE, "--key", dave.key, "--alias", "dave", "--yes").stderr
+    assert warning in dave.run(None, "manifest", "approve", FILE, "--key", dave.key, "--alias", "dave", "--yes",
+                               "--manifest-hash", proposal["manifest_hash"]).stderr
     assert warning in dave.run(second, "approve", FILE, "--words", words).stdout
 
 
