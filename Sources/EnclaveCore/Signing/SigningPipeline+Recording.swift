@@ -100,7 +100,7 @@ extension SigningPipeline {
     /// Enters that a request waits. Asking again adds nothing, unless the rules or the cause have changed, or its
     /// approvals are used up.
     func recordWait(_ needed: ApprovalsNeeded, _ findings: Findings) -> CallRecord {
-        // The gateway first asks the holder of the grant. If there is none, it repeats the call here.
+        // The gateway first asks the holder of the grant. Without a holder, it repeats the call here.
         if findings.decision.lacksGrant == true, !isRepeat, !isInBatch { return recordLackOfGrant(findings) }
         guard let requestKey = needed.requestKey, let version = findings.rulesVersion else {
             return CallRecord(decision: findings.decision)

@@ -37,7 +37,7 @@ extension WrittenRule {
             hint: "give typed data a rule of its own")
     }
 
-    /// Whether its `method` is none of ERC-20, so that the enclave does not know whom it pays.
+    /// Whether it names a method outside ERC-20. The enclave does not know whom that pays.
     var namesOtherMethod: Bool { method.map { !$0.isPayment } ?? false }
 
     /// Refuses a field that would silently hold, and the lack of one that limits the damage.

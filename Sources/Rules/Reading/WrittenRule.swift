@@ -7,28 +7,20 @@ import Intent
 import Networks
 import Protocol
 
-/// The `method` of a rule, as it is written.
-enum NamedMethod: Equatable {
-    /// Any call data, and none.
-    case any
-    case one(MethodSignature)
-
-    init(_ node: JSONNode) throws {
+extension TransactionKind {
+    /// What a rule with this `method` is for.
+    fileprivate init(method node: JSONNode) throws {
         let text = try node.string()
+        guard text != "*" else {
+            self = .anyCall
+            return
+        }
         do {
-            self = text == "*" ? .any : .one(try MethodSignature(text))
+            let signature = try MethodSignature(text)
+            self = TokenMethod(rawValue: signature.canonical) == nil ? .method(signature) : .tokenMethod(signature)
         } catch {
             throw node.refusal(
                 .badRules, error.words, hint: "write a signature such as transfer(address to,uint256 amount), or \"*\"")
-        }
-    }
-
-    /// What a rule with this method is for.
-    var kind: TransactionKind {
-        switch self {
-        case .any: .anyCall
-        case .one(let signature):
-            TokenMethod(rawValue: signature.canonical) == nil ? .method(signature) : .tokenMethod(signature)
         }
     }
 }
@@ -48,7 +40,7 @@ struct WrittenRule {
         let network = try object[.chain].map(NetworkName().read)
         let chainIDs = try object[.chainIDs]?.set { try ChainID($0, on: network) }
         let permitsAnyCall = allowed.contains(.unread) && network?.family.tokens == .byMethod
-        let method = try object[.method].map(NamedMethod.init)?.kind ?? (permitsAnyCall ? .anyCall : nil)
+        let method = try object[.method].map(TransactionKind.init(method:)) ?? (permitsAnyCall ? .anyCall : nil)
         let primaryType = try object[.primaryType]?.string()
         let budgets = try object[.budgets].map(vocabulary.budgets(namedBy:)) ?? []
         self.object = object

@@ -143,7 +143,7 @@ final class BudgetWorld {
 }
 
 extension CallOutcome {
-    /// - Throws: why there is none.
+    /// - Throws: why the call has no product.
     func product() throws -> Product {
         switch end {
         case .done(let product): return product
