@@ -19,6 +19,8 @@ package struct AuditFacts: Equatable, Sendable {
     package let intent: JSONValue?
     /// The caller's own text.
     package let note: String?
+    /// The caller's name for the payment.
+    package var paymentID: String?
     /// The id on the chain.
     package var transaction: String?
     /// What a signature took of each budget.
@@ -113,6 +115,7 @@ package struct AuditEntry: Sendable {
         var facts = AuditFacts(
             wallet: text("wallet_id").flatMap(Hex.decode), intent: value.member("intent"), note: text("note"),
             transaction: text("transaction_id"))
+        facts.paymentID = text("payment_id")
         facts.charged = value.member("charged")
         facts.requestKey = text("request_key").flatMap(Hex.decode)
         facts.because = value.member("because")

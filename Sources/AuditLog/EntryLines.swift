@@ -62,6 +62,7 @@ extension AuditEvent {
         fields.add("rejected_by", text: facts.rejectedBy)
         fields.add("rejection_reason", text: facts.rejectionReason)
         fields.add("note", text: facts.note)
+        fields.add("payment_id", text: facts.paymentID)
         fields.add("document", text: document.map { Base64.encode($0) })
         fields.repeatKey = repeatKey
         return fields

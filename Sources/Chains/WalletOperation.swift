@@ -94,7 +94,7 @@ package struct WalletOperation: Sendable {
             "strength": use.origin.map { .number($0.strength) }, "wallet_id": use.walletID.map(JSONValue.hex),
             "chain": use.intent.map { .string($0.network.name) }, "path": use.intent?.path.map(JSONValue.string),
             "recipient": use.intent == nil ? .hex(payload) : nil, "note": use.note.map(JSONValue.string),
-            "words": .array(words.map(JSONValue.string)),
+            "payment_id": use.paymentID.map(JSONValue.string), "words": .array(words.map(JSONValue.string)),
         ]).compact()
         guard let content else { return facts }
         return Array(facts.dropLast()) + Array(",\"\(kind)\":".utf8) + content + [UInt8(ascii: "}")]
@@ -132,6 +132,7 @@ extension WalletOperation {
             request.foreignInputs = .unmarked
             self.init(try request.read(), from: request.content, origin: origin, walletID: walletID)
             use.note = try object[WalletCalls.request.note]
+            use.paymentID = try object[WalletCalls.request.paymentID]
         }
     }
 }

@@ -37,7 +37,7 @@ package struct Screen {
 
     /// The screen of a signature or an export, with its wallet.
     package static func rows(of use: WalletUse, names: Names = .none, isWhole: Bool = false) -> [Statement] {
-        let wallet = rows(ofWalletIn: use) + (use.note.map(rows(ofNote:)) ?? [])
+        let wallet = rows(ofWalletIn: use) + rows(ofNote: use.note, paymentID: use.paymentID)
         switch use.act {
         case .sign(let intent):
             return [row(ofAct: use.act)] + wallet + rows(of: intent, names: names, isWhole: isWhole)
@@ -46,8 +46,8 @@ package struct Screen {
         }
     }
 
-    /// The screen that approvers sign, without the note. Nothing in it is cut, because they have nothing else to look
-    /// at. If the use is flexible, it is the same for every order and every fee.
+    /// The screen that approvers sign, without the note and the id. Nothing in it is cut, because they have nothing
+    /// else to look at. If the use is flexible, it is the same for every order and every fee.
     package static func parts(of use: WalletUse, names: Names) -> (details: [Statement], summary: [Statement]) {
         switch use.act {
         case .export(_, let fingerprint):
@@ -95,10 +95,14 @@ package struct Screen {
             + shown.suffix(mostWordLines - 1)
     }
 
-    /// A caller's note, which no one checks.
-    package static func rows(ofNote note: String) -> [Statement] {
-        [("Note", "the caller's own words; no one has checked them")]
-            + ForeignText.rows("", text: Array(note.utf8), isWhole: true)
+    /// A caller's note and its name for the payment, which no one checks.
+    package static func rows(ofNote note: String?, paymentID: String?) -> [Statement] {
+        func unchecked(_ label: String, _ text: String?) -> [Statement] {
+            guard let text else { return [] }
+            return [(label, "the caller's own words; no one has checked them")]
+                + ForeignText.rows("", text: Array(text.utf8), isWhole: true)
+        }
+        return unchecked("Payment id", paymentID) + unchecked("Note", note)
     }
 
     private var place: [Statement] {

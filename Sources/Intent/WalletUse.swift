@@ -17,6 +17,8 @@ package struct WalletUse: Sendable {
     package private(set) var act: Act
     /// The caller's own words, for screens and the audit log. No rule reads them.
     package var note: String?
+    /// The caller's name for the payment. Like the note, no rule reads it.
+    package var paymentID: String?
     /// Set if an approval may leave the order open, and the fee up to a limit.
     package var flexible: (identifier: String, maxFee: Amount)?
 

@@ -16,7 +16,7 @@ const isApprovalText = exactly({
   quorum_key: isText, caller: isText, rule: isText, approvals_needed: isCount, passkeys: isCount,
   members_only: (value) => typeof value === "boolean", valid_until_ms: isCount,
   flexible: optional(exactly({ id: isText, run: isText })), hash: isText, note: optional(isText),
-  details: isLines, summary: isLines,
+  payment_id: optional(isText), details: isLines, summary: isLines,
 });
 
 // Far above the enclave's limit.
@@ -79,9 +79,10 @@ function detailsOf(approval) {
     el("p.muted", "The caller can choose these labels and texts."), el("dl.raw", lines), el("dl.raw", identity));
 }
 
-function callersWords({ note, flexible }) {
-  return (note || flexible) && el("figure.words", el("figcaption", "The caller’s own words, unchecked"),
-    el("blockquote", note && el("p.note", foreign(note)), flexible && el("p.muted", "Id: ", foreign(flexible.id))));
+function callersWords({ note, payment_id: paymentID, flexible }) {
+  const ids = [...new Set([paymentID, flexible?.id].filter(Boolean))];
+  return (note || ids.length > 0) && el("figure.words", el("figcaption", "The caller’s own words, unchecked"),
+    el("blockquote", note && el("p.note", foreign(note)), ids.map((id) => el("p.muted", "Id: ", foreign(id)))));
 }
 
 function termsOf(approval) {

@@ -65,6 +65,9 @@ package enum WalletCalls {
             "Ethereum: `chainId`, `address` and `nonce` of an EIP-7702 authorization.")
         package let note = Field(
             "note", Text(0...256).optional, "The caller's own text, for the members' screens and the audit log.")
+        package let paymentID = Field(
+            "payment_id", Text(1...128).optional,
+            "The caller's name for the payment, for approvers and the audit log. It does not stop a second signature.")
         package let flexible = Field(
             "flexible", Object(Flexible.keys).optional,
             "Lets [approvals outlive the nonce](approvals.md#approvals-that-outlive-the-nonce).")
@@ -201,7 +204,8 @@ package enum WalletCalls {
         body: body(
             [Field("chain", NetworkName(), "Every EVM chain is `ethereum`."), request.path]
                 + SigningKind.allCases.map(request.content) + [
-                    request.note, request.flexible, request.dryRun, request.approvals, request.validUntil,
+                    request.note, request.paymentID, request.flexible, request.dryRun, request.approvals,
+                    request.validUntil,
                 ]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum","message":"hello"}'"#,
         answer: .object(

@@ -49,6 +49,8 @@ package struct ApprovalText: Equatable, Sendable {
     package var hash: [UInt8] = []
     /// The caller's own words.
     package var note: String?
+    /// The caller's name for the payment.
+    package var paymentID: String?
     /// What moves nothing, or cannot be read. A caller can choose its labels.
     package var details: [Line] = []
     /// Receivers, amounts, warnings and the fee.
@@ -82,6 +84,7 @@ extension ApprovalText {
         let flexible = Field("flexible", Object(FlexibleKeys.keys).optional, "If order and fee are open.")
         let hash = Field("hash", Digits(32), "Of the fixed bytes.")
         let note = WalletCalls.request.note
+        let paymentID = WalletCalls.request.paymentID
         let details = Field("details", List(Object(LineKeys.keys)), "All else.")
         let summary = Field("summary", List(Object(LineKeys.keys)), "What it does.")
     }
@@ -120,6 +123,7 @@ extension ApprovalText {
         }
         hash = try body[keys.hash]
         note = try body[keys.note]
+        paymentID = try body[keys.paymentID]
         details = try body[keys.details].map(line)
         summary = try body[keys.summary].map(line)
         guard self.bytes == bytes else { throw RequestError(.badEncoding, "text", "is not as an enclave writes it") }
@@ -144,6 +148,7 @@ extension ApprovalText {
         }
         object.write(keys.hash, hash)
         object.write(keys.note, note)
+        object.write(keys.paymentID, paymentID)
         object.write(keys.details, lines: details)
         object.write(keys.summary, lines: summary)
         return object.finished()

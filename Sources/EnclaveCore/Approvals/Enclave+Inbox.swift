@@ -61,6 +61,7 @@ extension Enclave {
         // The hash in a flexible text is that of many operations.
         if text.flexible == nil { decision.operation = text.hash }
         var facts = AuditFacts(wallet: nil, intent: nil, note: text.note)
+        facts.paymentID = text.paymentID
         facts.requestKey = text.requestKey
         facts.rejectedBy = name
         facts.rejectionReason = reason

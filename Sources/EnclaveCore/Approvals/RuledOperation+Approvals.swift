@@ -122,6 +122,7 @@ extension RuledOperation {
         text.flexible = operation.use.flexible.map { ApprovalText.Flexible(identifier: $0.identifier, run: run) }
         text.hash = operation.fixedHash(quorumKey: open.quorumKey)
         text.note = findings.use.note
+        text.paymentID = findings.use.paymentID
         text.details = screen.details.map(ApprovalText.Line.init)
         text.summary = screen.summary.map(ApprovalText.Line.init)
         return text

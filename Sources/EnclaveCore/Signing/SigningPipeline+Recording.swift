@@ -167,6 +167,8 @@ extension Findings {
     fileprivate func facts(walletID: [UInt8]?, fromAction start: Int = 0) -> AuditFacts {
         guard let intent = use.intent else { return AuditFacts(wallet: walletID, intent: nil, note: nil) }
         let places = start..<min(start + AuditFacts.mostActions, intent.actions.count)
-        return AuditFacts(wallet: walletID, intent: intent.json(names: names, actions: places), note: use.note)
+        var facts = AuditFacts(wallet: walletID, intent: intent.json(names: names, actions: places), note: use.note)
+        facts.paymentID = use.paymentID
+        return facts
     }
 }

@@ -28,6 +28,7 @@ struct WalletCall: Sendable {
     let task: Task
     let approvals: BroughtApprovals
     let note: String?
+    let paymentID: String?
     let flexible: JSONBody?
     let isDryRun: Bool
     /// SHA-256 of the client's JSON, which the proof covers.
@@ -51,6 +52,7 @@ struct WalletCall: Sendable {
         task = try Self.task(call, of: body)
         approvals = try BroughtApprovals(body)
         note = try body[WalletCalls.request.note]
+        paymentID = try body[WalletCalls.request.paymentID]
         flexible = try body[WalletCalls.request.flexible]
         isDryRun = try body[WalletCalls.request.dryRun] ?? false
         self.digest = digest

@@ -111,6 +111,7 @@ final class WalletWork: Sendable {
         var operation = WalletOperation(signable, from: request.content, origin: call.source.origin, walletID: walletID)
         operation.use = operation.use.with(signable.intent(signedBy: address))
         operation.use.note = call.note
+        operation.use.paymentID = call.paymentID
         if let terms = call.flexible { try operation.leaveOrderOpen(terms, of: signable, names: pipeline.names()) }
 
         let publicKey = try key.publicKey()

@@ -6,7 +6,7 @@ import GatewayAPI
 import Protocol
 import TextFormats
 
-/// What tells one payment from others, whatever its note, its rule and its order.
+/// What tells one payment from others, whatever its note, its `payment_id`, its rule and its order.
 struct Payment: Hashable, Sendable {
     let caller: String?
     /// Of its fixed bytes.

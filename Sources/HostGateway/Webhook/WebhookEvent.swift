@@ -83,11 +83,13 @@ extension WebhookEvent {
         let text = entry.text
         let summary = text.summary.suffix(Self.mostLines).map { "\($0.label): \($0.text)" }
         let cut = text.summary.count > Self.mostLines ? ["(The inbox has further lines.)"] : []
+        let identifier = text.paymentID.map { ["The caller's payment id, unchecked: \"\($0)\""] } ?? []
         let note = text.note.map { ["The caller's note, unchecked: \"\($0)\""] } ?? []
         self.init(
-            type, lines: [head] + cut + summary + note + end,
+            type, lines: [[head], cut, summary, identifier, note, end].flatMap(\.self),
             data: [
                 "request": .hex(entry.identifier), "caller": .string(text.caller), "rule": .string(text.rule),
+                "payment_id": text.paymentID.map(JSONValue.string),
                 "flexible_id": text.flexible.map { .string($0.identifier) },
                 "transaction_id": entry.transaction.map(JSONValue.string), "because": entry.because?.json,
             ])

@@ -26,6 +26,7 @@ struct InboxPage {
         var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
         rows += text.summary.map { ($0.label, $0.text) }
         if !text.details.isEmpty { rows.append(("Details", "left out here; renclave inbox approve ID shows them")) }
+        if let identifier = text.paymentID { rows.append(("Payment id", ForeignText.quoted(identifier))) }
         if let note = text.note { rows.append(("Caller's note", ForeignText.quoted(note))) }
         if let cause = entry.because { rows.append(("Why it waits", cause.text)) }
         rows += Self.progress(of: entry)
@@ -39,7 +40,7 @@ struct InboxPage {
     mutating func addWhole(_ entry: InboxEntry) {
         let text = entry.text
         add("Request \(entry.name)", Self.terms(of: text) + Self.progress(of: entry))
-        let note = text.note.map(Screen.rows(ofNote:)) ?? []
+        let note = Screen.rows(ofNote: text.note, paymentID: text.paymentID)
         add("Details, whose labels a caller can choose", note + text.details.map { ($0.label, $0.text) })
         if let cause = entry.because { add("Why it waits, reported by the gateway", [("", cause.text)]) }
         add("What it does", text.summary.map { ($0.label, $0.text) })

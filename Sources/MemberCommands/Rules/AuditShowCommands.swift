@@ -87,7 +87,8 @@ struct AuditShowCommand: MemberCommand {
     ) -> [String] {
         let source = movements.first.map { "on \($0.place)" + ($0.payer.map { ", from \($0)" } ?? "") }
         let note = entry.event.facts.note.map { "note: \(ForeignText.quoted($0))" }
-        var details = [source].compactMap(\.self) + movements.map(\.words) + [note].compactMap(\.self)
+        let identifier = entry.event.facts.paymentID.map { "payment id: \(ForeignText.quoted($0))" }
+        var details = [source].compactMap(\.self) + movements.map(\.words) + [identifier, note].compactMap(\.self)
         details += approvalLines(of: entry.event.facts)
         if entry.omitsContent { details.append("CUT: the log keeps no texts or data; the caller's request has them") }
         if case .repeated = outcome { details.append("signed before, so the totals do not count it again") }

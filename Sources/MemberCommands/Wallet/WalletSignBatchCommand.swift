@@ -73,7 +73,8 @@ struct WalletSignBatchCommand: MemberCommand {
             case .success(let request):
                 output.remark("Request \(number), \(request.signer):")
                 if let hint = request.signable.hint { output.remark("Warning: \(hint).") }
-                screen.show(request.signable.intent, note: request.note, under: rules, on: output)
+                screen.show(
+                    request.signable.intent, note: request.note, paymentID: request.paymentID, under: rules, on: output)
             }
         }
     }
@@ -125,6 +126,7 @@ private struct BatchRequest {
     let body: [UInt8]
     let signable: any Signable
     let note: String?
+    let paymentID: String?
     /// Which key signs, in words.
     let signer: String
     private let isDryRun: Bool
@@ -142,6 +144,7 @@ private struct BatchRequest {
         self.body = body
         signable = try request.read()
         note = try fields[WalletCalls.request.note]
+        paymentID = try fields[WalletCalls.request.paymentID]
         signer = "at \(request.path)" + (fields.hasSourceField ? " of the wallet that it names" : "")
         isDryRun = try fields[WalletCalls.request.dryRun] == true
     }

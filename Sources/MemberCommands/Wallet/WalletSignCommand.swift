@@ -213,9 +213,12 @@ struct ScreenOptions: ParsableArguments {
     /// Shows what a signature would do.
     ///
     /// - Parameter rules: give symbols, names and methods.
-    func show(_ intent: Intent, note: String?, under rules: SigningRules?, on output: CommandOutput) {
+    func show(
+        _ intent: Intent, note: String?, paymentID: String? = nil, under rules: SigningRules?, on output: CommandOutput
+    ) {
         let read = rules?.explained(WalletUse(origin: nil, walletID: nil, .sign(intent))).intent ?? intent
         let rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: whole)
-        for line in LabelledLines(screen: (note.map(Screen.rows(ofNote:)) ?? []) + rows).lines { output.remark(line) }
+        let unchecked = Screen.rows(ofNote: note, paymentID: paymentID)
+        for line in LabelledLines(screen: unchecked + rows).lines { output.remark(line) }
     }
 }
