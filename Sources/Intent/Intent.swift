@@ -180,6 +180,19 @@ extension Intent {
         return key
     }
 
+    /// Whether it pays nothing to its own sender and does nothing else, so that it only uses up a nonce.
+    ///
+    /// Until the wallet is open, the sender is the caller's claim. The enclave refuses a false one before any rule is
+    /// asked.
+    package var isCancellation: Bool { features.isEmpty && paysNothingToItself }
+
+    /// The same, whatever its ``features``.
+    package var paysNothingToItself: Bool {
+        guard network.family.hasCancellations, kind == .transaction, let payer else { return false }
+        guard actions.count == 1, case .pay(let transfer) = actions[0] else { return false }
+        return transfer.receiver.address == payer && transfer.money.asset == .coin && transfer.money.amount == .zero
+    }
+
     /// nil unless it spends from a multisig wallet.
     package var sharedSpending: SharedWallet.Spending? {
         if case .transaction(_, _, .sharedCoin(_, let spending)) = subject { spending } else { nil }

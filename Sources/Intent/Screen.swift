@@ -26,6 +26,8 @@ package struct Screen {
     private let isWhole: Bool
     /// Set if the order and the fee are left open.
     private var maxFee: Amount?
+    /// Otherwise the payer may be only the caller's claim.
+    private var isPayerProven = false
 
     /// The screen of a signature.
     ///
@@ -46,8 +48,9 @@ package struct Screen {
         }
     }
 
-    /// The screen that approvers sign, without the note and the id. Nothing in it is cut, because they have nothing
-    /// else to look at. If the use is flexible, it is the same for every order and every fee.
+    /// The screen that approvers sign, without the note and the id. The enclave makes it with the open wallet. Nothing
+    /// in it is cut, because they have nothing else to look at. If the use is flexible, it is the same for every order
+    /// and every fee.
     package static func parts(of use: WalletUse, names: Names) -> (details: [Statement], summary: [Statement]) {
         switch use.act {
         case .export(_, let fingerprint):
@@ -55,6 +58,7 @@ package struct Screen {
         case .sign(let intent):
             var screen = Screen(intent: intent, speller: Speller(intent, names: names), isWhole: true)
             screen.maxFee = use.flexible?.maxFee
+            screen.isPayerProven = true
             var (details, summary) = (rows(ofWalletIn: use), [row(ofAct: use.act), ("Chain", intent.network.shown)])
             if let path = intent.path, let payer = intent.payer {
                 details.append(("Path", path))
@@ -129,7 +133,15 @@ package struct Screen {
         return (facts + contents).flatMap(rows)
     }
 
-    private var effects: [Statement] { movements + warnings + totals + fee }
+    private var effects: [Statement] { movements + cancellation + warnings + totals + fee }
+
+    /// An approval does not cover `from`, so a screen must not rely on an unproven one.
+    private var cancellation: [Statement] {
+        guard intent.isCancellation, case .transaction(_, _, .nonce(let nonce)) = intent.subject else { return [] }
+        let replaced = maxFee == nil ? "the one with the nonce \(nonce)" : "ANY one"
+        let words: Statement = ("Cancel", "a waiting transaction of the wallet: \(replaced)")
+        return isPayerProven ? [words] : [words, ("", "provided that the receiver is the wallet's own address")]
+    }
 
     private var warnings: [Statement] {
         var reasons: [String] = []

@@ -120,6 +120,11 @@ package enum Family: Sendable {
         if case .evm = self { true } else { false }
     }
 
+    /// Whether a waiting transaction is cancelled by one with its nonce that pays nothing to its own sender.
+    package var hasCancellations: Bool {
+        if case .evm = self { true } else { false }
+    }
+
     /// Whether the enclave tells the creation of a contract from other unread transactions.
     package var readsDeployments: Bool {
         if case .evm = self { true } else { false }

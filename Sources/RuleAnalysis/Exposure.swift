@@ -64,7 +64,8 @@ extension SigningRules {
             let guards = shapes[..<index].filter {
                 $0.kind.approvals > 0 || !$0.budgets.isEmpty && rule.budgets.isEmpty
             }
-            let parts = shapes[index].parts(for: caller).flatMap(\.withinBudgets).map { whole in
+            let wholes = shapes[index].parts(for: caller) + shapes[index].cancellingParts(for: caller)
+            let parts = wholes.flatMap(\.withinBudgets).map { whole in
                 (whole, whole.singleCases.lazy.filter { part in !guards.contains { $0.covers(part) } })
             }
             for (whole, open) in parts where !open.isEmpty {
@@ -116,12 +117,13 @@ extension RuleShape {
     /// Of a part; nil for every chain.
     var chainID: ChainID? { chainIDs?.first }
 
-    /// The rule for one caller, with one subject and one chain in each part.
+    /// The rule for one caller, with one subject and one chain in each part. They have no cancellations.
     fileprivate func parts(for caller: String) -> [RuleShape] {
         subjects.sorted { $0.word < $1.word }.flatMap { subject in
             let chains = subject == .export || subject.namesNoChain ? [nil] : chainsOfLimits(for: subject)
             return chains.map { chain in
                 var part = self
+                part.cancelling = .never
                 part.callers = [caller]
                 part.subjects = [subject]
                 part.chainIDs = chain.map { [$0] }

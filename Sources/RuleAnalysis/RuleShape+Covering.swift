@@ -9,10 +9,20 @@ import Rules
 extension RuleShape {
     /// Whether it matches all that another rule does. If in doubt, it does not.
     func covers(_ other: RuleShape) -> Bool {
-        other.subjects.allSatisfy { subject in
+        if other.cancelling != .never, !coversCancellations(of: other) { return false }
+        if other.cancelling == .only { return true }
+        return other.subjects.allSatisfy { subject in
             let comparison = Comparison(wide: self, narrow: other, subject: subject)
             return ConditionName.allCases.allSatisfy(comparison.holds)
         }
+    }
+
+    /// The budgets of a rule count its fee on all its chains, or it has `max_fee`. So they add no condition.
+    private func coversCancellations(of other: RuleShape) -> Bool {
+        guard cancelling != .never, chainsOfCancellations.covers(other.chainsOfCancellations) else { return false }
+        let comparison = Comparison(wide: self, narrow: other, subject: .sign(.transaction))
+        let conditions: [ConditionName] = [.callers, .wallets, .chain, .feeLimit]
+        return conditions.allSatisfy(comparison.holds)
     }
 }
 

@@ -29,6 +29,7 @@ extension RuleShape {
             return (kind.isForSafe ? [(.coin, coins)] : []) + tokenStakes
         case .sign(.transaction):
             guard canPayFee else { return [] }
+            if cancelling == .only { return [(.coin, coinsWithFee)] }
             let unread: [(Exposure.Stake, Amount?)] =
                 programs?.isEmpty == true ? [] : [(.everything("a program that the enclave does not read"), nil)]
             return [(.coin, coinsWithFee)] + (kind.transactions.canMoveTokens ? tokenStakes : []) + unread
@@ -63,6 +64,7 @@ extension RuleShape {
     }
 
     var uncounted: Exposure.Uncounted? {
+        if cancelling == .only { return nil }
         guard subject == .sign(.transaction) || subject == .sign(.typedData) else { return nil }
         if case .method(let signature) = kind.transactions { return .method(signature.canonical) }
         return subject == .sign(.transaction) && features.contains(.staking) ? .staking : nil

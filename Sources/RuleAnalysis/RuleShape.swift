@@ -19,6 +19,7 @@ struct RuleShape {
     var permitsMemos: Bool
     /// Also those that need no word.
     var features: Set<Feature>
+    var cancelling: Cancelling
     var coinLimit: Limit
     var tokenLimit: Limit
     var feeLimit: Limit
@@ -33,6 +34,7 @@ struct RuleShape {
         chainIDs = rule.chainIDs.identifiers ?? rule.domain.fields?["chainId"]?.asAmount.map { [.number($0)] }
         permitsMemos = rule.memos.arePermitted
         features = rule.features.permitted.union(rule.features.withoutWord)
+        cancelling = rule.features.permitsCancelling ? .also : .never
         coinLimit = rule.coins.limit
         tokenLimit = rule.tokens.limit
         feeLimit = rule.fee.limit
@@ -66,9 +68,12 @@ struct RuleShape {
 
 extension RuleShape {
     /// If in doubt, it can.
-    func meets(_ other: RuleShape) -> Bool { !sharedSubjects(other).isEmpty }
+    func meets(_ other: RuleShape) -> Bool {
+        // A cancellation is not judged by the method.
+        !sharedSubjects(other, whateverIsCalled: cancelling != .never || other.cancelling != .never).isEmpty
+    }
 
-    private func sharedSubjects(_ other: RuleShape) -> Set<OperationKind> {
+    private func sharedSubjects(_ other: RuleShape, whateverIsCalled: Bool = false) -> Set<OperationKind> {
         let sharesWallets = !seedTypes.isDisjoint(with: other.seedTypes) || !wallets.isDisjoint(with: other.wallets)
         guard sharesWallets, !callers.isDisjoint(with: other.callers) else { return [] }
         return subjects.intersection(other.subjects).filter { subject in
@@ -77,7 +82,7 @@ extension RuleShape {
             guard subject.namesNoChain || chainIDs.meets(other.chainIDs) else { return false }
             if subject == .sign(.typedData) { return kind.primaryType == other.kind.primaryType }
             let calls = [kind.transactions, other.kind.transactions]
-            guard subject == .sign(.transaction), !calls.contains(.anyCall) else { return true }
+            guard subject == .sign(.transaction), !calls.contains(.anyCall), !whateverIsCalled else { return true }
             // A hand-over is not judged by the method.
             if kind.handOver == subject, other.kind.handOver == subject { return true }
             return calls[0].signature?.selector == calls[1].signature?.selector

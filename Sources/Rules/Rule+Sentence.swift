@@ -67,6 +67,7 @@ extension Rule {
         if programs.permitted != [] { deeds.append("run programs UNREAD") }
         if features.permitted.contains(.staking) { deeds.append("stake ANY amount, UNCOUNTED") }
         if features.permitted.contains(.trades) { deeds.append("trade with ANYONE") }
+        if features.permitsCancelling { deeds.append("cancel transactions") }
         return deeds
     }
 

@@ -91,9 +91,9 @@ package final class Rule: Sendable {
 
     /// The operation as this rule reads it; nil unless every condition holds.
     func match(_ use: WalletUse, by caller: String) -> WalletUse? {
-        guard Self.firstFailure(of: places, after: 0, use, caller) == nil else { return nil }
+        guard firstFailure(of: places, after: 0, use, caller) == nil else { return nil }
         let read = reading(use)
-        return Self.firstFailure(of: effects, after: places.count, read, caller) == nil ? read : nil
+        return firstFailure(of: effects, after: places.count, read, caller) == nil ? read : nil
     }
 
     /// A condition that does not hold.
@@ -109,18 +109,26 @@ package final class Rule: Sendable {
 
     /// The first condition that fails; nil if the rule matches.
     package func firstFailure(for use: WalletUse, by caller: String) -> Failure? {
-        Self.firstFailure(of: places, after: 0, use, caller)
-            ?? Self.firstFailure(of: effects, after: places.count, reading(use), caller)
+        firstFailure(of: places, after: 0, use, caller)
+            ?? firstFailure(of: effects, after: places.count, reading(use), caller)
     }
 
-    private static func firstFailure(
+    private func firstFailure(
         of conditions: [any Condition], after count: Int, _ use: WalletUse, _ caller: String
     ) -> Failure? {
         for place in conditions.indices {
-            guard let objection = conditions[place].objection(to: use, by: caller) else { continue }
-            return Failure(place: count + place, name: type(of: conditions[place]).name, objection: objection)
+            guard let words = objection(of: conditions[place], to: use, by: caller) else { continue }
+            return Failure(place: count + place, name: type(of: conditions[place]).name, objection: words)
         }
         return nil
+    }
+
+    /// With `"also":["cancel"]`, a cancellation need not call the rule's contract or pay one of its receivers. Every
+    /// other condition holds for it: callers, wallets, chains, the fee and the budgets.
+    private func objection(of condition: any Condition, to use: WalletUse, by caller: String) -> Wording? {
+        guard let objection = condition.objection(to: use, by: caller) else { return nil }
+        guard features.permitsCancelling, let intent = use.intent, intent.isCancellation else { return objection }
+        return type(of: condition).name.namesTarget ? nil : objection
     }
 
     /// An operation with what only this rule knows: the arguments of its method and what they spend, or the change of
@@ -173,9 +181,9 @@ extension Rule {
     func isMeant(for use: WalletUse, by caller: String) -> Bool {
         guard let intent = use.intent else { return false }
         let plain = use.with(intent.withoutSideEffects)
-        guard Self.firstFailure(of: places, after: 0, plain, caller) == nil else { return false }
+        guard firstFailure(of: places, after: 0, plain, caller) == nil else { return false }
         let read = reading(plain)
-        return effects.allSatisfy { $0.objection(to: read, by: caller) == nil || failsBySideEffect($0, read) }
+        return effects.allSatisfy { objection(of: $0, to: read, by: caller) == nil || failsBySideEffect($0, read) }
     }
 
     /// The two side effects that depend on the rule: a hand-over by one of its programs, and zero of a token that it

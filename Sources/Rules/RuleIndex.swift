@@ -114,8 +114,11 @@ struct RuleIndex: Sendable {
         if let intent = use.intent {
             found &= networks.rules(for: intent.network)
             found &= chainIDs.rules(for: intent.kind == .message || intent.kind == .digest ? nil : intent.chainID)
-            found &= contracts.rules(for: intent.firstCalled)
-            found &= receivers.rules(for: intent.firstPaid)
+            // A rule can permit a cancellation, whatever contract and receivers it names.
+            if !intent.paysNothingToItself {
+                found &= contracts.rules(for: intent.firstCalled)
+                found &= receivers.rules(for: intent.firstPaid)
+            }
             if intent.kind == .transaction { found &= ceilings.rules(for: intent.coins) }
         }
         var places: [Int] = []

@@ -12,8 +12,8 @@ import VectorKit
 struct SentenceTests {
     private static let examples: [String: [String]] = [
         "payment-service": [
-            "On ethereum 1, payouts may pay up to 0.5 ETH to ANYONE, within 5 ETH in any 24h.",
-            "On ethereum 1, payouts may pay up to 2000 USDC to ANYONE, "
+            "On ethereum 1, payouts may pay up to 0.5 ETH to ANYONE, and cancel transactions, within 5 ETH in any 24h.",
+            "On ethereum 1, payouts may pay up to 2000 USDC to ANYONE, and cancel transactions, "
                 + "within 20000 USDC in any 24h and 5 ETH in any 24h.",
             "On ethereum 1, payouts may make ANY call of ANY contract with ANY amount of coins, "
                 + "and deploy ANY code with ANY amount of coins, with 2 approvals.",

@@ -136,6 +136,9 @@ struct RuledOperation {
         if use.intent == nil, let wallet = use.walletID {
             hint = "a rule for an export names the wallet by its id without a passphrase, \(Hex.encode(wallet))"
         }
+        if use.intent?.isCancellation == true, nearest?.rule.features.permitsCancelling != true {
+            hint = #"this cancels a transaction, which a rule with "also":["cancel"] permits"#
+        }
         return RequestError(.notPermitted, message: "No rule permits this. \(why)", hint: hint)
     }
 

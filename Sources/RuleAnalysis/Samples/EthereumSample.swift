@@ -42,10 +42,9 @@ struct EthereumSample {
         // A usual amount of gas that divides the fee, so that the sample costs exactly the limit.
         let usual: UInt32 = data.isEmpty ? 21_000 : 100_000
         let gas = (usual...usual + 4000).first { fee.divided(by: $0).remainder == 0 } ?? 1
-        let target = part.kind.transactions.isCall ? part.contract ?? Self.thief : payee.address
         let hasBlob = !isDeployment && part.features.contains(.blobs)
         let price = JSONValue.string("\(fee.divided(by: gas).quotient)")
-        let usesPayer = part.arguments.contains { $0.choices?.contains(.payer) == true }
+        let usesPayer = part.cancelling == .only || part.arguments.contains { $0.choices?.contains(.payer) == true }
         return .fields([
             "chainId": .string("\(part.chainID?.number ?? Self.unusualChain)"), "nonce": 0,
             "from": usesPayer ? .string("\(Self.payer)") : nil, "to": isDeployment ? nil : .string("\(target)"),
@@ -57,9 +56,14 @@ struct EthereumSample {
         ])
     }
 
+    private var target: Address {
+        if part.cancelling == .only { return Self.payer }
+        return part.kind.transactions.isCall ? part.contract ?? Self.thief : payee.address
+    }
+
     private var callData: [UInt8]? {
         let method = part.kind.transactions
-        guard method.isCall else { return [] }
+        guard method.isCall, part.cancelling != .only else { return [] }
         guard let signature = method.signature else { return Self.transfer(Self.plenty, to: Self.thief) }
         var hints: [ArgumentPath: Value] = [:]
         if method.isPayment, let amount = signature.parameters.last, let receiver = signature.parameters.dropLast().last

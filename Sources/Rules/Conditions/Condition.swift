@@ -22,6 +22,17 @@ package enum ConditionName: String, CaseIterable, Sendable {
     case delegations = "delegate"
     case understood = "its limits"
     case canWait = "approvals"
+
+    /// Whether it says what is called or who is paid. Under `"also":["cancel"]`, only these do not judge a
+    /// cancellation.
+    var namesTarget: Bool {
+        switch self {
+        case .contract, .method, .arguments, .receivers: true
+        case .callers, .wallets, .allows, .chain, .chainIDs, .recipients, .primaryType, .domain, .descriptor, .programs,
+            .features, .memos, .coinLimit, .tokenLimit, .feeLimit, .budgets, .delegations, .understood, .canWait:
+            false
+        }
+    }
 }
 
 /// One thing that must hold for a rule to match. Each one reads its field, judges, and describes itself.

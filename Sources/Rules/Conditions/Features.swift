@@ -8,11 +8,14 @@ package import Networks
 /// What a transaction may have beyond payments and calls.
 package struct Features: ContentCondition {
     static let name = ConditionName.features
+    private static let cancel = "cancel"
 
     /// What the rule names, or has by `unread`.
     package let permitted: Set<Feature>
     /// What the rule permits without a word in `also`, because its approvers see it.
     package let withoutWord: Set<Feature>
+    /// Only its word gives this, never `unread` or `approvals`. ``Rule`` applies it.
+    package let permitsCancelling: Bool
     /// Otherwise, trust lines must be for one of `assets`.
     package let trustsAnyToken: Bool
     private let assets: Names
@@ -24,8 +27,19 @@ package struct Features: ContentCondition {
 
     init(_ rule: WrittenRule) throws {
         let all = rule.family?.features ?? []
-        let named = try rule[Self.name]?.set { try $0.one(of: all, \.rawValue) }
-        permitted = named ?? (rule.kind.permitsUnread ? Set(all) : [])
+        let words = all.map(\.rawValue) + (rule.family?.hasCancellations == true ? [Self.cancel] : [])
+        let named: Set<String>? = try rule[Self.name]?.set { node in
+            // The feature of another family is answered with the features of this one.
+            let isFeature = try Feature(rawValue: node.string()) != nil
+            return try node.one(of: isFeature ? all.map(\.rawValue) : words) { $0 }
+        }
+        if let named {
+            permitted = Set(named.compactMap { Feature(rawValue: $0) })
+            permitsCancelling = named.contains(Self.cancel)
+        } else {
+            permitted = rule.kind.permitsUnread ? Set(all) : []
+            permitsCancelling = false
+        }
         withoutWord = rule.kind.approvals > 0 && all.contains(.largeAccessLists) ? [.largeAccessLists] : []
         trustsAnyToken = rule.kind.approvals > 0
         assets = rule.names.vocabulary.names
@@ -48,7 +62,7 @@ package struct Features: ContentCondition {
     }
 
     func statements(in names: RuleNames) -> [Statement] {
-        let words = permitted.subtracting(withoutWord).map { feature in
+        var words: [String] = permitted.subtracting(withoutWord).map { feature in
             switch feature {
             case .staking: "staking (ANY amount)"
             case .trades: "trades (ANYONE can get what is paid)"
@@ -56,6 +70,7 @@ package struct Features: ContentCondition {
             case .blobs, .authorizations, .accounts, .foreignInputs, .trustLines: feature.rawValue
             }
         }
+        if permitsCancelling { words.append("cancel (ANY waiting transaction of the wallet)") }
         return words.isEmpty ? [] : [("also", words.listed)]
     }
 }

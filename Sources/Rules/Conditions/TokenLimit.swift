@@ -61,10 +61,12 @@ package struct TokenLimit: ContentCondition {
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard let limit = limit.quantity, let intent = use.intent else { return nil }
         let tokens = intent.transfers.filter { $0.money.asset != .coin }
-        guard let first = tokens.first else { return nil }
+        // The symbol may be all that keeps a rule for calls to its chains, and it must not cancel on others.
+        guard !tokens.isEmpty || kind.transactions.isCall && intent.isCancellation else { return nil }
         guard let most = limit.amount(on: intent.chainID) else {
             return "Its limit of \(limit.text) is for other chains"
         }
+        guard let first = tokens.first else { return nil }
         if let other = tokens.first(where: { !isFor($0.money.asset, limit, in: intent) }) {
             let place = other.place.map { " in \($0)" } ?? ""
             return "It does not permit the token of \(other.money)\(place)\(intent.advice(for: other))"

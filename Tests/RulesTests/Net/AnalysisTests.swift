@@ -57,6 +57,7 @@ struct AnalysisTests {
             guard scene.rules.last?["approvals"] == nil || scene.rules.count > 1 else { return nil }
             if !scene.random.oneIn(3) { scene.addLargeBudget() }
             if !scene.random.oneIn(3) { scene.guardLastRule() }
+            if number % 3 == 0 { scene.toggleCancelling(seed: first + UInt64(number)) }
             return (try? SigningRules(scene.document)).map { (scene, $0) }
         }
     }
@@ -68,17 +69,20 @@ struct AnalysisTests {
     @Test("no request that is signed without approvals costs more than the exposure says")
     func exposure() {
         var signed: [String: Int] = [:]
+        var cancelled = 0
         for (scene, rules) in Self.scenes(Self.length(1500), from: 1_000_000) {
             let exposures = rules.exposures(of: "app")
             for request in scene.requests {
                 for way in rules.openWays(for: request.use) where way.rule.approvals == 0 {
                     signed["\(scene.network.family)".prefix { $0 != "(" }.description, default: 0] += 1
+                    if way.rule.features.permitsCancelling, way.use.intent?.isCancellation == true { cancelled += 1 }
                     guard let gap = Self.gap(in: exposures, for: way) else { continue }
                     Issue.record("\(gap) is missing, by rule \(way.rule.name) for \(request)\n\(scene)")
                 }
             }
         }
         #expect(signed.count == 9, "\(signed)")
+        #expect(cancelled > 20)
     }
 
     /// What the exposures do not tell of a signature.
@@ -124,10 +128,12 @@ struct AnalysisTests {
         }
         for (scene, first) in Self.scenes(Self.length(800), from: 2_000_000) {
             #expect(first.changes(from: first, quote: ForeignText.quoted).isEmpty, "\(scene)")
-            var (revised, renamed) = (scene, scene)
+            var (revised, renamed, toggled) = (scene, scene, scene)
             revised.revise()
             renamed.reviseAssets()
-            for other in [revised, renamed] {
+            let seed = toggled.random.next()
+            toggled.toggleCancelling(seed: seed)
+            for other in [revised, renamed] + (scene.furtherRequests.isEmpty ? [] : [toggled]) {
                 guard let second = try? SigningRules(other.document) else { continue }
                 compare((scene, first), with: (other, second))
                 compare((other, second), with: (scene, first))

@@ -93,7 +93,8 @@ struct FrozenVerdictTests {
     func index() {
         var (leftOut, matching) = (0, 0)
         for seed in 0..<RunLength.of(short: 300, long: 3000) {
-            let scene = Scene(seed: UInt64(seed), ruleCount: 2, flaws: 1)
+            var scene = Scene(seed: UInt64(seed), ruleCount: 2, flaws: 1)
+            scene.toggleCancelling(seed: UInt64(seed))
             guard let rules = try? SigningRules(scene.document).rules else { continue }
             let index = RuleIndex(rules)
             for request in scene.requests {

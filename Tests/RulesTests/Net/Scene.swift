@@ -40,6 +40,8 @@ struct Scene: CustomStringConvertible {
     var addresses: [Fields] = []
     var budgets: [Fields] = []
     var rules: [Fields] = []
+    /// Beside those that the frozen verdicts have.
+    var furtherRequests: [Specimen] = []
     var random: SeededGenerator
 
     /// - Parameter flaws: the most random changes of each rule, after it was made to fit its model.
@@ -65,7 +67,7 @@ struct Scene: CustomStringConvertible {
     }
 
     /// Exports have no network, and are tried with the rules for Ethereum.
-    var requests: [Specimen] { Specimen.all.filter { $0.network == network } }
+    var requests: [Specimen] { Specimen.all.filter { $0.network == network } + furtherRequests }
 
     var coin: String { network.coin.symbol }
 

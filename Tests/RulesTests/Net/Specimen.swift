@@ -120,8 +120,28 @@ extension Specimen {
         }
     }
 
+    /// Enough for a large access list.
+    private static let keys = (0..<40).map { #""0x\#(Hex.encode(Amount(UInt64($0)).word))""# }.joined(separator: ",")
+
+    // swift-format-ignore: NeverUseForceTry
+    /// Cancellations on three chains and at two prices, and one with a side effect.
+    static let cancellations: [Specimen] = try! [
+        cancellation(on: 1), cancellation(on: 5), cancellation(on: 137), cancellation(on: 1, price: 3),
+        cancellation(on: 1, keys: keys),
+    ]
+
+    private static func cancellation(on chain: Int, price: Int = 1, keys: String = "") throws -> Specimen {
+        let own = Cast.text(0x77, on: "ethereum")
+        return try onEthereum(
+            "a cancellation on \(chain) at \(price) wei\(keys.isEmpty ? "" : ", with a large access list")",
+            """
+            "transaction":{"chainId":\(chain),"nonce":0,"from":"\(own)","to":"\(own)","gas":150000,
+            "maxFeePerGas":\(price),"maxPriorityFeePerGas":0,
+            "accessList":[{"address":"\(own)","storageKeys":[\(keys)]}]}
+            """)
+    }
+
     private static func others() throws -> [Specimen] {
-        let keys = (0..<40).map { #""0x\#(Hex.encode(Amount(UInt64($0)).word))""# }.joined(separator: ",")
         let person = Deed(form: .payment).person
         return try [
             onEthereum(
