@@ -44,6 +44,7 @@ extension WalletResult: FlatMessage {
     package init(fields: BinaryDecoder) throws(FrameError) {
         (answer, usesKey) = (Array(try fields.readBytes()), try fields.readBool())
         (refusal, decision) = try (fields.readOptional(), fields.readOptionalFlat())
+        rehearsed = try fields.readOptional()
     }
 
     package func write(fields: BinaryEncoder) throws {
@@ -51,6 +52,7 @@ extension WalletResult: FlatMessage {
         fields.append(presence: usesKey)
         try fields.append(optional: refusal, fields.write)
         try fields.append(optional: decision, fields.write(flat:))
+        try fields.append(optional: rehearsed, fields.write)
     }
 }
 

@@ -113,3 +113,17 @@ package struct InboxRequest: Codable, Equatable, Sendable {
         self.wasUsed = wasUsed
     }
 }
+
+/// What the inbox needs to find the approvals of a request. It is not enough to make an entry.
+package struct InboxQuery: Codable, Equatable, Sendable {
+    package let key: [UInt8]
+    /// Whose approvals in the body were valid.
+    package let inBody: [String]
+    package let rules: RulesStamp?
+
+    package init(_ request: InboxRequest) {
+        key = request.key
+        inBody = request.inBody
+        rules = request.rules
+    }
+}

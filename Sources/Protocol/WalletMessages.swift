@@ -35,6 +35,8 @@ package struct WalletResult: Codable, Equatable, Sendable {
     package let usesKey: Bool
     package let refusal: RefusalMessage?
     package let decision: Decision?
+    /// Set for a dry run that lacks approvals, which the inbox may have.
+    package var rehearsed: InboxQuery?
 
     package init(answer: [UInt8], usesKey: Bool, _ decision: Decision?) {
         self.decision = decision

@@ -58,10 +58,10 @@ struct WalletCall: Sendable {
         self.digest = digest
     }
 
-    /// Whether rules decide on it.
-    var needsPermission: Bool {
+    /// Whether rules decide on it, perhaps in a dry run.
+    var isJudged: Bool {
         switch task {
-        case .sign, .export: !isDryRun
+        case .sign, .export: true
         case .create, .addresses, .account: false
         }
     }

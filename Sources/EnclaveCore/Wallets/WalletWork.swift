@@ -26,7 +26,7 @@ final class WalletWork: Sendable {
     private var keys: WalletCalls.Answer { WalletCalls.answer }
 
     init(_ call: WalletCall, _ pipeline: SigningPipeline) throws {
-        guard call.needsPermission || !pipeline.isRepeat else { throw EnclaveError(.malformedMessage) }
+        guard call.isJudged || !pipeline.isRepeat else { throw EnclaveError(.malformedMessage) }
         let seals = if case .create = call.task { true } else { false }
         opener = try WalletOpener(call.source, seals: seals, in: pipeline.enclave)
         if case .sign(let request) = call.task, request.content.byteCount <= Self.quickContentBytes {
@@ -122,7 +122,9 @@ final class WalletWork: Sendable {
                 answer.write(keys.publicKey, publicKey)
                 answer.write(keys.address, address.description)
                 answer.write(keys.remark, signable.hint)
-                return result(answer, record)
+                var rehearsal = result(answer, record)
+                rehearsal.rehearsed = run.refusal?.wanted?.request.map { InboxQuery($0) }
+                return rehearsal
             }
         }
         let outcome = pipeline.perform(

@@ -44,9 +44,15 @@ struct CallResults: Sendable {
         self.decision = decision
     }
 
-    /// Those that must go to the inbox.
-    var waitingRequests: [InboxRequest] {
-        parts.compactMap { if case .waits(let request, _) = $0 { request } else { nil } }
+    /// The keys of the requests that lack approvals, also in a dry run. The inbox may have them.
+    var waitingKeys: [[UInt8]] {
+        parts.compactMap { part -> [UInt8]? in
+            switch part {
+            case .waits(let request, _): request.key
+            case .answered(let result): result.rehearsed?.key
+            case .refused: nil
+            }
+        }
     }
 
     /// Takes the receipt of a batch's second round, whose entries follow those of the first.

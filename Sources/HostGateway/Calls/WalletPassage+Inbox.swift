@@ -7,13 +7,17 @@ import NIOCore
 import Protocol
 
 // The way of requests that lack approvals: with enough in the inbox they go to the enclave again, otherwise they wait.
+// A dry run goes to the enclave again too, but it never waits, and changes no entry.
 
 extension WalletPassage {
     /// A request for which the inbox has enough approvals.
     struct Approved: Sendable {
         let place: Int
-        let call: WaitingCall
+        /// nil for a dry run.
+        let call: WaitingCall?
         let entry: InboxEntry
+        /// The peer whose run must sign it; nil if this instance can.
+        let peer: PeerEndpoint?
     }
 
     /// The results of the first round, with the requests that lacked approvals in it.
@@ -30,18 +34,25 @@ extension WalletPassage {
 
     /// Looks into the fleet's inbox, and claims the approvals that are enough.
     func sort(_ results: CallResults) async -> Sorted {
-        let keys = results.waitingRequests.map(\.key)
+        let keys = results.waitingKeys
         let view = await services.inbox.view(
             key: keys.count == 1 ? keys[0] : nil, requestIdentifier: received.requestIdentifier)
         var sorted = Sorted(results: results)
         for case (let place, .waits(let request, let refusal)) in results.parts.enumerated() {
             let call = WaitingCall(refusal, request, in: services.inbox, as: view, webhook: services.webhook)
             if let entry = call.claimApproved() {
-                sorted.approved.append(Approved(place: place, call: call, entry: entry))
+                sorted.approved.append(Approved(place: place, call: call, entry: entry, peer: view.peer(for: entry)))
             } else {
                 sorted.waiting.append((place, call))
             }
         }
+        for case (let place, .answered(let result)) in results.parts.enumerated() {
+            guard let query = result.rehearsed, let entry = services.inbox.approved(for: query, in: view) else {
+                continue
+            }
+            sorted.approved.append(Approved(place: place, call: nil, entry: entry, peer: view.peer(for: entry)))
+        }
+        sorted.approved.sort { $0.place < $1.place }
         return sorted
     }
 
@@ -49,7 +60,7 @@ extension WalletPassage {
     func stepToRepeat(_ first: Sorted) async -> Step {
         var rest = first
         for request in first.approved {
-            guard let peer = request.call.peer(for: request.entry) else { continue }
+            guard let peer = request.peer else { continue }
             if case .single = kind {
                 let answer = await services.holder?.answer(of: peer, to: received, kind.declaration)
                 return answer.map(Step.answer) ?? .refusing(RequestError.silentRun)
@@ -90,9 +101,9 @@ extension WalletPassage {
         guard second.parts.count == first.approved.count else { throw EnclaveError(.internalFailure) }
         var sorted = first
         for (request, part) in zip(first.approved, second.parts) {
-            if case .waits(let lack, let refusal) = part {
-                request.call.learn(from: lack, of: request.entry)
-                sorted.waiting.append((request.place, request.call.following(refusal.decision?.receipt)))
+            if let call = request.call, case .waits(let lack, let refusal) = part {
+                call.learn(from: lack, of: request.entry)
+                sorted.waiting.append((request.place, call.following(refusal.decision?.receipt)))
             } else {
                 note(part, entry: request.entry.identifier)
                 sorted.results.parts[request.place] = part

@@ -52,7 +52,7 @@ struct WalletPassage: Sendable {
             switch try round.get() {
             case .judged(let results):
                 for part in results.parts { note(part, entry: nil) }
-                guard results.waitingRequests.isEmpty else { return .continued { await stepToInbox(results) } }
+                guard results.waitingKeys.isEmpty else { return .continued { await stepToInbox(results) } }
                 return try answer(results)
             case .needsGrant(let otherwise):
                 return .continued { await stepToGrant(otherwise: otherwise) }
@@ -131,7 +131,7 @@ struct WalletPassage: Sendable {
     }
 
     private func isInOwnInbox(_ results: CallResults) -> Bool {
-        let keys = results.waitingRequests.map(\.key)
+        let keys = results.waitingKeys
         return !services.inbox.own.entries { keys.contains($0.key) }.isEmpty
     }
 
@@ -139,7 +139,7 @@ struct WalletPassage: Sendable {
     /// have signed it.
     private func stepWithoutGrant(_ results: CallResults?) throws -> Step {
         guard let results else { return try step() }
-        guard results.waitingRequests.isEmpty else { return try step(repeats: [.init(place: 0, approvals: .empty)]) }
+        guard results.waitingKeys.isEmpty else { return try step(repeats: [.init(place: 0, approvals: .empty)]) }
         return .outcome(.success(try answer(results)))
     }
 }

@@ -43,6 +43,13 @@ extension InboxEntry {
     /// Whether it is neither signed nor rejected. A stale entry can open again.
     var isUndecided: Bool { signedAt == nil && rejection == nil }
 
+    /// Whether the enclave is to be asked with its approvals.
+    ///
+    /// - Parameter inBody: whose approvals in the call's body were valid.
+    func hasEnoughApprovals(with inBody: [String]) -> Bool {
+        !isStale && rejection == nil && !signatures.isEmpty && count(with: inBody) >= text.needed
+    }
+
     /// Records the first signature of its payment.
     mutating func noteSignature(at time: Int64, transaction identifier: String?) {
         signedAt = signedAt ?? time

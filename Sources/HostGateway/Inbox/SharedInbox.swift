@@ -22,6 +22,12 @@ final class SharedInbox: ServiceLifecycle.Service {
         var peerRuns: [[UInt8]: PeerEndpoint] = [:]
 
         var runs: Set<[UInt8]> { Set(peerRuns.keys).union([ownRun].compactMap(\.self)) }
+
+        /// The peer whose run must sign an entry; nil if this instance can.
+        func peer(for entry: InboxEntry) -> PeerEndpoint? {
+            guard let run = entry.text.flexible?.run, run != ownRun else { return nil }
+            return peerRuns[run]
+        }
     }
 
     private static let identifier = "inbox"
@@ -105,6 +111,15 @@ final class SharedInbox: ServiceLifecycle.Service {
             if entry.state == .waiting { webhook?.send(.waiting(own.addingWarning(to: entry, runs: runs))) }
         }
         return all
+    }
+
+    /// The entry whose approvals a request would get, for its dry run. It changes nothing.
+    func approved(for query: InboxQuery, in view: View) -> InboxEntry? {
+        var entries = view.entries.filter { $0.key == query.key }
+        for place in entries.indices { entries[place].renew(query.rules) }
+        return entries.markingStale(runs: view.runs, rules: own.rules).last {
+            $0.hasEnoughApprovals(with: query.inBody)
+        }
     }
 
     /// How many requests wait for people. It asks no peer, so it counts those of a run that has ended, but each only

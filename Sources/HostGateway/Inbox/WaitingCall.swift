@@ -38,20 +38,11 @@ struct WaitingCall: Sendable {
     /// The newest entry whose approvals are enough. If this instance is to sign it, no other entry of its payment can
     /// be signed beside it.
     func claimApproved() -> InboxEntry? {
-        let approved = view.entries.last { entry in
-            !entry.isStale && entry.rejection == nil && !entry.signatures.isEmpty
-                && entry.count(with: request.inBody) >= entry.text.needed
-        }
-        guard let approved, peer(for: approved) == nil else { return approved }
+        let approved = view.entries.last { $0.hasEnoughApprovals(with: request.inBody) }
+        guard let approved, view.peer(for: approved) == nil else { return approved }
         guard let others = inbox.own.claimPayment(for: approved) else { return nil }
         for other in others { inbox.publishLater(other) }
         return approved
-    }
-
-    /// The peer whose run must sign an entry; nil if this instance can.
-    func peer(for entry: InboxEntry) -> PeerEndpoint? {
-        guard let run = entry.text.flexible?.run, run != view.ownRun else { return nil }
-        return view.peerRuns[run]
     }
 
     /// Takes note of why the enclave has not signed with the approvals of an entry.

@@ -82,7 +82,8 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     def order(value):
         return {"chain": "ethereum", "transaction": chain.transaction(Treasury.ANN, value=value)}
 
-    terms = {"flexible": {"id": "invoice-4711", "max_fee": str(ETHER // 50)}, "note": "rent"}
+    terms = {"flexible": {"id": "invoice-4711", "max_fee": str(ETHER // 50)}, "note": "rent",
+             "payment_id": "order-17"}
     waiting = office.ask(order(5 * ETHER) | terms)
     browser.open(console.url)
     assert "secret" not in browser.driver.current_url
@@ -91,6 +92,7 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     assert Treasury.ANN in summary and "rent" not in summary
     assert office.inbox[waiting]["because"]["text"] in browser.text(f"{card(waiting)} .decision .because", "unchecked")
     assert "rent" in browser.text(f"{card(waiting)} .words", "unchecked")
+    assert "invoice-4711" in browser.text(f"{card(waiting)} .words", "order-17")
     browser.click(f"{card(waiting)} .approve")
     assert browser.text(f"{card(waiting)} .outcome") == "You approved as fay."
     assert not browser.texts(f"{card(waiting)} .approve")
@@ -104,7 +106,7 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     browser.text(".decided > summary", Treasury.ANN)
     assert not browser.texts(card(waiting))
     browser.view("activity")
-    browser.text(".signature", signed["transaction_id"])
+    assert "order-17" in browser.text(".signature", signed["transaction_id"])
     assert "in 14 days" in browser.find(".chart").accessible_name
 
 

@@ -190,6 +190,7 @@ def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
     inboxes[1].approve(waiting, office.dora)
     inboxes[2].approve(waiting, office.fay)
     assert inboxes[0].all() == inboxes[1].all() == inboxes[2].all()
+    assert [wallet.call("/sign", dry_run=True, **request)["decision"] for wallet in wallets] == ["sign"] * 3
     with concurrent.futures.ThreadPoolExecutor(9) as pool:
         answers = pool.map(lambda nonce: wallets[nonce % 3].ask("/sign", with_fields(request, nonce=nonce)), range(9))
     assert [status for status, _ in answers].count(200) == 1
@@ -203,6 +204,7 @@ def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
         inboxes[0].approve(each, office.dora, office.erik)
     fleet[0].kill("gateway", "enclave")
     wallets[1].call("/sign", **exact)
+    assert wallets[1].call("/sign", dry_run=True, **orphan)["decision"] == "approval_required"
     fleet[0].start()  # while it is silent, it may hold the grant, and no approver is called
     fleet[0].wait()
     again = office.ask(orphan, wallets[1])

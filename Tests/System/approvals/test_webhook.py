@@ -67,11 +67,13 @@ def office(trial, receiver):
 
 def test_each_step_of_a_payment_is_told_once_and_no_note_links_or_mentions(office, receiver):
     office.load()
-    request = office.payment(flexible=True) | {"note": NOTE}
+    request = office.payment(flexible=True) | {"note": NOTE, "payment_id": "@all"}
     waiting = office.ask(request)
     office.ask(request)
     event = receiver.take("approval.waiting")
-    assert event["data"] == {"request": waiting, "caller": "payouts", "rule": "large", "flexible_id": "invoice-1"}
+    assert event["data"] == {"request": waiting, "caller": "payouts", "rule": "large", "flexible_id": "invoice-1",
+                             "payment_id": "@all"}
+    assert 'payment id, unchecked: "·all"' in event["text"]
     assert f"renclave inbox approve {waiting}" in event["text"] and "to 0x" + "11" * 20 in event["text"]
     assert not re.search(r"[<>@#*`\[\]|/\u202e]|\.\w*[a-z]", event["text"]), event["text"]
     assert event["text"].splitlines()[-2].startswith("The caller's note, unchecked:")
