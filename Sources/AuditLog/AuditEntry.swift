@@ -23,6 +23,8 @@ package struct AuditFacts: Equatable, Sendable {
     package var paymentID: String?
     /// The id on the chain.
     package var transaction: String?
+    /// Equal for signed transactions of which the chain executes at most one.
+    package var replacementKey: [UInt8]?
     /// What a signature took of each budget.
     package var charged: JSONValue?
     /// The `key` of the request in the inbox. It joins a wait with its rejection or its signature.
@@ -116,6 +118,7 @@ package struct AuditEntry: Sendable {
             wallet: text("wallet_id").flatMap(Hex.decode), intent: value.member("intent"), note: text("note"),
             transaction: text("transaction_id"))
         facts.paymentID = text("payment_id")
+        facts.replacementKey = text("replacement_key").flatMap(Hex.decode)
         facts.charged = value.member("charged")
         facts.requestKey = text("request_key").flatMap(Hex.decode)
         facts.because = value.member("because")

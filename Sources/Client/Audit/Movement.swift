@@ -59,10 +59,14 @@ package struct Movement: Sendable {
     /// Such as `ethereum 1`.
     package var place: String { chain + (chainID.map { " \($0)" } ?? "") }
 
+    /// Such as `on ethereum 1, from 0x…`.
+    package var source: String { "on \(place)" + (payer.map { ", from \($0)" } ?? "") }
+
     /// For people.
     package var words: String {
         let ofOwner = owner.map { " of \($0)" } ?? ""
         let target = receiver.map { $0 + ofOwner + (name.map { " (\"\($0)\")" } ?? "") }
+        if paysNothingToItself { return "cancel: pay nothing to \(target ?? ""), the sender itself" }
         switch action {
         case "fee": return "fee of at most \(money ?? "")"
         case "call": return "call \(method ?? "") of \(target ?? "")" + (money.map { ", with \($0)" } ?? "")
@@ -76,6 +80,18 @@ package struct Movement: Sendable {
     fileprivate var omitsContent: Bool {
         guard action != "call" else { return method.flatMap(TokenMethod.init) == nil }
         return ["memo", "unread", "deploy", "delegate"].contains(action)
+    }
+
+    /// Whether it only accompanies a payment: a fee, change, a memo, or the call of a token, whose transfer follows.
+    var isIncidental: Bool {
+        if action == "call" { return amount == nil && method.flatMap(TokenMethod.init) != nil }
+        return ["fee", "change", "memo"].contains(action)
+    }
+
+    /// Whether it is the one action of a cancellation.
+    var paysNothingToItself: Bool {
+        guard action == "pay", asset == "coin", amount == .zero, let payer, receiver == payer else { return false }
+        return Network.all.contains { $0.name == chain && $0.family.hasCancellations }
     }
 
     /// Whether it is of this asset: a symbol, a contract, or `coin`.
@@ -94,6 +110,9 @@ extension AuditEntry {
 
     /// Whether its movements were signed, and not refused.
     package var isSigned: Bool { event.kind == .signature || event.kind == .actions }
+
+    /// Whether it is about a message, which by itself pays nothing.
+    var isOfMessage: Bool { event.facts.intent?.text("kind") == SigningKind.message.rawValue }
 
     /// Whether texts or data were signed of which the log keeps only the hash.
     package var omitsContent: Bool {

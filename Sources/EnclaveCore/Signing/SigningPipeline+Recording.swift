@@ -67,6 +67,7 @@ extension SigningPipeline {
         }
         var facts = findings.facts(walletID: walletID, fromAction: start)
         facts.transaction = transaction
+        facts.replacementKey = findings.use.intent?.replacementKey
         facts.charged = permission.reservation.map { .array($0.amounts.logged.map(\.json)) }
         facts.requestKey = permission.requestKey
         let approvers = permission.approvers + permission.byPasskey

@@ -16,7 +16,7 @@ struct AuditShowCommand: MemberCommand {
         discussion: """
             It marks each line that fails its check, and goes on. The exit status is then 1. The totals are of \
             what was signed: a transaction that was replaced, or never sent, counts too. One that was signed again \
-            counts once.
+            counts once. With --payments, replacements count once too.
             """)
 
     @OptionGroup var log: AuditOptions
@@ -28,6 +28,9 @@ struct AuditShowCommand: MemberCommand {
     @Flag(help: "Print one row of CSV for each signed action and fee.")
     var csv = false
 
+    @Flag(help: "Show each payment once, with its id, approvers and transactions. With --csv, print one row for each.")
+    var payments = false
+
     @Flag(help: "Verify only the period of --since and --until. This is faster, but proves nothing about the rest.")
     var periodOnly = false
 
@@ -37,6 +40,7 @@ struct AuditShowCommand: MemberCommand {
 
     func validate() throws {
         guard !json || !csv else { throw ValidationError("Use either --json or --csv.") }
+        guard !json || !payments else { throw ValidationError("--payments prints words or --csv, not --json.") }
         guard !periodOnly || filter.since != nil || filter.until != nil else {
             throw ValidationError("--period-only needs --since or --until.")
         }
@@ -48,7 +52,8 @@ struct AuditShowCommand: MemberCommand {
         var first: CommandFailure?
         var totals = MovementTotals()
         var signatures = FirstSignatures()
-        if csv { try session.output.lines([AuditTable.head]) }
+        var book = PaymentBook()
+        if csv { try session.output.lines([payments ? PaymentReport.head : AuditTable.head]) }
         if periodOnly {
             try json || csv ? session.output.remark(Self.periodNotice) : session.output.lines([Self.periodNotice])
         }
@@ -62,10 +67,11 @@ struct AuditShowCommand: MemberCommand {
                 if let hint = line.hint { session.output.remark("  hint: \(hint)") }
             }
             guard let entry = line.entry else { return }
+            guard !payments else { return book.add(entry, isWanted: filter.isOfCallerAndWallet(entry)) }
             let movements = filter.movements(of: entry)
             // Also outside the period, so that the reports of two periods never count one transaction twice.
             let outcome = signatures.add(entry, movements)
-            guard filter.isInPeriod(entry) else { return }
+            guard filter.isInPeriod(entry.event.time) else { return }
             if case .first(let parts) = outcome {
                 guard !csv else {
                     return try session.output.lines(AuditTable.rows(of: parts, signature: entry.event.facts))
@@ -77,6 +83,7 @@ struct AuditShowCommand: MemberCommand {
                 ? session.output.json(String(decoding: entry.line, as: UTF8.self))
                 : session.output.lines(Self.lines(of: entry, movements, outcome))
         }
+        if payments { try book.show(filter, asCSV: csv, on: session.output) }
         if !json, !totals.rows.isEmpty { try session.output.lines(["", "Totals"] + LabelledLines(totals.rows).lines) }
         if let first { throw first }
         return .done
@@ -85,7 +92,7 @@ struct AuditShowCommand: MemberCommand {
     private static func lines(
         of entry: AuditEntry, _ movements: [Movement], _ outcome: FirstSignatures.Outcome
     ) -> [String] {
-        let source = movements.first.map { "on \($0.place)" + ($0.payer.map { ", from \($0)" } ?? "") }
+        let source = movements.first?.source
         let note = entry.event.facts.note.map { "note: \(ForeignText.quoted($0))" }
         let identifier = entry.event.facts.paymentID.map { "payment id: \(ForeignText.quoted($0))" }
         var details = [source].compactMap(\.self) + movements.map(\.words) + [identifier, note].compactMap(\.self)
@@ -113,6 +120,10 @@ struct AuditFollowCommand: MemberCommand {
 
     @OptionGroup var showing: AuditShowCommand
 
+    func validate() throws {
+        guard !showing.payments else { throw ValidationError("--payments needs the end of the log. Use audit show.") }
+    }
+
     func run(in session: CommandSession) async throws -> CommandStatus {
         try await showing.tell(follows: true, in: session)
     }
@@ -135,16 +146,24 @@ struct AuditFilter: ParsableArguments {
     @Option(help: ArgumentHelp("Show only one asset: its symbol, its contract, or coin.", valueName: "asset"))
     var asset: String?
 
-    func isInPeriod(_ entry: AuditEntry) -> Bool {
-        entry.event.time >= since?.milliseconds ?? .min && entry.event.time < until?.milliseconds ?? .max
+    func isInPeriod(_ time: Int64) -> Bool {
+        time >= since?.milliseconds ?? .min && time < until?.milliseconds ?? .max
+    }
+
+    func isOfCallerAndWallet(_ entry: AuditEntry) -> Bool {
+        guard caller == nil || caller == entry.event.decision.caller else { return false }
+        return wallet.map(entry.isOf(wallet:)) ?? true
     }
 
     /// The movements to show, whatever their time; nil if the entry is left out.
     func movements(of entry: AuditEntry) -> [Movement]? {
-        guard caller == nil || caller == entry.event.decision.caller, wallet.map(entry.isOf(wallet:)) ?? true
-        else { return nil }
-        guard let asset else { return entry.movements }
-        let movements = entry.movements.filter { $0.isOf(asset: asset) }
+        isOfCallerAndWallet(entry) ? ofAsset(entry.movements) : nil
+    }
+
+    /// nil if an asset is asked for, and no movement is of it.
+    func ofAsset(_ all: [Movement]) -> [Movement]? {
+        guard let asset else { return all }
+        let movements = all.filter { $0.isOf(asset: asset) }
         return movements.isEmpty ? nil : movements
     }
 }

@@ -34,12 +34,15 @@ enum AuditTable {
             text(movement?.symbol), movement?.wholeUnits, movement?.amount?.description, text(event.facts.note),
             movement?.owner, text(signature.approvedBy?.joined(separator: ", ")),
         ]
-        return cells.map { quoted($0 ?? "") }.joined(separator: ",")
+        return line(cells)
     }
+
+    /// One line of CSV. A cell that a caller or the rules have written must come from ``text(_:)``.
+    static func line(_ cells: [String?]) -> String { cells.map { quoted($0 ?? "") }.joined(separator: ",") }
 
     /// A spreadsheet makes a formula, a number or a date of a cell that does not begin with a letter. An apostrophe
     /// keeps it text.
-    private static func text(_ text: String?) -> String? {
+    static func text(_ text: String?) -> String? {
         text.map { $0.unicodeScalars.first?.properties.isAlphabetic ?? true ? $0 : "'" + $0 }
     }
 

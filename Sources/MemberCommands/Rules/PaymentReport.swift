@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Intent
+import TextFormats
+
+/// One payment of an audit log, as `audit show --payments` prints it.
+struct PaymentReport {
+    static let head =
+        "time,payment_id,note,caller,wallet_id,chain,chain_id,from,action,to,owner,name,asset,symbol,amount,"
+        + "smallest_units,approved_by,transaction_ids,cancellation_ids,payable_times,warning,entry"
+
+    /// Those that the reader has asked for.
+    let movements: [Movement]
+    private let payment: PaymentBook.Payment
+    /// The first signature in the period.
+    private let first: PaymentBook.Signature
+    /// For how many nonces it was first signed in the period.
+    let payableTimes: Int
+
+    /// A payment belongs to each period in which it gets a nonce. Otherwise an old id could hide it in an old report.
+    ///
+    /// - Returns: nil if the filter leaves it out.
+    init?(_ payment: PaymentBook.Payment, _ filter: AuditFilter) {
+        let inPeriod = payment.independent.filter { filter.isInPeriod($0.time) }
+        guard let first = inPeriod.first, payment.signatures.contains(where: \.isWanted),
+            let movements = filter.ofAsset(payment.movements)
+        else { return nil }
+        self.payment = payment
+        self.first = first
+        self.movements = movements
+        payableTimes = inPeriod.count
+    }
+
+    /// What only the chain can settle.
+    var warnings: [String] {
+        var warnings: [String] = []
+        let count = payment.independent.count
+        if count > 1 {
+            let earliest = payment.independent[0]
+            let start = earliest.entry == first.entry ? "" : ", first at \(Moment(milliseconds: earliest.time).text)"
+            warnings.append("MAY BE PAID \(count) TIMES: it was signed for \(count) nonces\(start)")
+        }
+        if payment.sharesIdentifier { warnings.append("SAME ID as a payment with another wallet, receiver or amount") }
+        if let rival = payment.rival { warnings.append("SAME NONCE as the payment \(rival): at most one is mined") }
+        if !payment.cancellations.isEmpty {
+            warnings.append("MAY BE CANCELLED: a cancellation was signed, and the log cannot tell which was mined")
+        }
+        return warnings
+    }
+
+    private var callers: [String] { Self.distinct(payment.signatures.compactMap(\.caller)) }
+    private var notes: [String] { Self.distinct(payment.signatures.compactMap(\.note)) }
+    private var approvers: [String] { Self.distinct(payment.signatures.flatMap(\.approvers)) }
+    private var transactions: [String] { Self.distinct(payment.signatures.compactMap(\.transaction)) }
+    private var cancellations: [String] { Self.distinct(payment.cancellations.compactMap(\.transaction)) }
+
+    private static func distinct(_ texts: [String]) -> [String] {
+        var seen: Set<String> = []
+        return texts.filter { seen.insert($0).inserted }
+    }
+
+    /// For people.
+    var lines: [String] {
+        let identifier = payment.identifier.map { ForeignText.quoted($0) } ?? "no id"
+        let who = callers.isEmpty ? "" : "\(callers.joined(separator: ", ")): "
+        var details: [String] = []
+        if let wallet = payment.wallet { details.append("wallet \(Hex.encode(wallet).prefix(16))") }
+        if let movement = movements.first { details.append(movement.source) }
+        details += movements.isEmpty ? ["an earlier release has logged no amounts"] : movements.map(\.words)
+        details += notes.map { "note: \(ForeignText.quoted($0))" }
+        if !approvers.isEmpty { details.append("approved by \(approvers.joined(separator: ", "))") }
+        details += transactions.map { "transaction \($0)" }
+        details += cancellations.map { "cancellation \($0)" }
+        details += warnings
+        let head = "\(Moment(milliseconds: first.time).text)  \(first.entry)  \(who)\(identifier)"
+        return [head] + details.map { "    \($0)" }
+    }
+
+    /// As CSV, with one row for each receiver.
+    var rows: [String] { movements.isEmpty ? [row(nil)] : movements.map { row($0) } }
+
+    private func row(_ movement: Movement?) -> String {
+        func text(_ texts: [String], separator: String) -> String? {
+            AuditTable.text(texts.joined(separator: separator))
+        }
+        var cells: [String?] = [
+            Moment(milliseconds: first.time).text, AuditTable.text(payment.identifier), text(notes, separator: "; "),
+            text(callers, separator: ", "), payment.wallet.map { Hex.encode($0) },
+        ]
+        cells += [movement?.chain, movement?.chainID, movement?.payer, movement?.action, movement?.receiver]
+        cells += [movement?.owner, AuditTable.text(movement?.name), movement?.asset, AuditTable.text(movement?.symbol)]
+        cells += [movement?.wholeUnits, movement?.amount?.description, text(approvers, separator: ", ")]
+        cells += [transactions.joined(separator: " "), cancellations.joined(separator: " "), "\(payableTimes)"]
+        cells += [warnings.joined(separator: "; "), first.entry]
+        return AuditTable.line(cells)
+    }
+}
+
+extension PaymentBook {
+    /// Prints the payments that a filter selects. In words, totals follow.
+    func show(_ filter: AuditFilter, asCSV: Bool, on output: CommandOutput) throws {
+        var (once, atMost) = (MovementTotals(), MovementTotals())
+        var (doubtful, isAnyRepeated) = (0, false)
+        for payment in payments {
+            guard let report = PaymentReport(payment, filter) else { continue }
+            try output.lines(asCSV ? report.rows : report.lines)
+            for movement in report.movements {
+                once.add(movement)
+                for _ in 0..<report.payableTimes { atMost.add(movement) }
+            }
+            if !report.warnings.isEmpty { doubtful += 1 }
+            if report.payableTimes > 1 { isAnyRepeated = true }
+        }
+        if !asCSV, !once.rows.isEmpty {
+            try output.lines(["", "Totals, with each payment once"] + LabelledLines(once.rows).lines)
+            if isAnyRepeated {
+                try output.lines(["", "Totals, if every nonce was paid"] + LabelledLines(atMost.rows).lines)
+            }
+        }
+        guard doubtful > 0 else { return }
+        let count = doubtful == 1 ? "1 payment has" : "\(doubtful) payments have"
+        output.remark("Warning: \(count) a warning. Look up on the chain which transactions were mined.")
+    }
+}
