@@ -107,7 +107,8 @@ def test_a_log_an_inbox_and_rules_of_version_12_still_open(trial):
     (row,) = table(trial, "audit.jsonl --quorum trial.quorum", old)
     assert (row["payment_id"], row["approved_by"]) == ("invoice-4711", "dora, erik")
     assert (len(row["transaction_ids"].split()), len(row["cancellation_ids"].split())) == (2, 1)
-    assert "cancel transactions" in trial.run("", f"renclave rules check '{old}/rules.json'").stdout
+    checked = trial.run("", f"cd '{old}'; renclave rules check rules.json --quorum trial.quorum")
+    assert "cancel transactions" in " ".join(checked.stdout.split())
     shutil.copy(old / "audit.jsonl.inbox", trial.folder / "old.jsonl.inbox")
     with trial.instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
         inbox = Inbox(instance)
