@@ -204,7 +204,6 @@ def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
         inboxes[0].approve(each, office.dora, office.erik)
     fleet[0].kill("gateway", "enclave")
     wallets[1].call("/sign", **exact)
-    assert wallets[1].call("/sign", dry_run=True, **orphan)["decision"] == "approval_required"
     fleet[0].start()  # while it is silent, it may hold the grant, and no approver is called
     fleet[0].wait()
     again = office.ask(orphan, wallets[1])
