@@ -3,7 +3,6 @@
 
 import ArgumentParser
 import Client
-import Intent
 import Logging
 import Protocol
 import Settings
@@ -14,8 +13,6 @@ import Wallets
 
 /// `renclave signer`
 struct SignerCommand: MemberCommand {
-    private static let nodeVariable = "RENCLAVE_NODE"
-
     static let configuration = CommandConfiguration(
         commandName: "signer", abstract: "Serve wallets to programs that speak JSON-RPC or Web3Signer's REST.",
         discussion: """
@@ -28,17 +25,7 @@ struct SignerCommand: MemberCommand {
     @Option(help: ArgumentHelp("Where to listen. Port 0 takes a free one.", valueName: "address:port"))
     var listen = "127.0.0.1:8550"
 
-    @Option(
-        help: ArgumentHelp(
-            "An Ethereum node, which gets transactions and all calls that need no key. (default: \(nodeVariable))",
-            valueName: "url"))
-    var node: String?
-
-    @Option(help: ArgumentHelp("How long to wait for each answer of the node.", valueName: "seconds"))
-    var nodeTimeout: UInt16 = 20
-
-    @Option(help: ArgumentHelp("Sign transactions only for this chain. (default: the node's)", valueName: "number"))
-    var chainId: UInt64?
+    @OptionGroup var node: NodeOptions
 
     @Option(help: ArgumentHelp("Serve this many addresses of each wallet, up to 100.", valueName: "number"))
     var count = 1
@@ -71,9 +58,6 @@ struct SignerCommand: MemberCommand {
 
     func validate() throws {
         guard Limits.addresses.contains(count) else { throw ValidationError("--count must be from 1 to 100.") }
-        guard chainId != 0, nodeTimeout != 0 else {
-            throw ValidationError("--chain-id and --node-timeout must be at least 1.")
-        }
         guard !noToken || tokenFile == nil else { throw ValidationError("Use either --no-token or --token-file.") }
         guard maxFee.map(Self.looksLikeAmount) ?? true else {
             throw ValidationError("--max-fee must be an amount such as \"0.02 ETH\", or digits in wei.")
@@ -106,22 +90,17 @@ struct SignerCommand: MemberCommand {
             guard !noToken else { throw .misuse("--no-token needs a loopback address in --listen.") }
             session.output.remark("Warning: The signer has no TLS. Others on the network can read its token.")
         }
-        let nodeText = node ?? session.environment(Self.nodeVariable).flatMap { $0.isEmpty ? nil : $0 }
-        let nodeAddress = nodeText.flatMap(NodeAddress.init)
-        guard nodeText == nil || nodeAddress != nil else { throw .misuse("The node's URL \(NodeAddress.rule).") }
-        guard maxFee == nil || nodeAddress != nil else { throw .misuse("--max-fee needs --node.") }
-        if wait > 0, nodeAddress != nil, maxFee == nil {
-            session.output.remark(
-                "Warning: Without --max-fee, a payment that waits loses its approvals to the next one.")
-        }
         let firstPath = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         var options = SignerOptions(
             wallets: try wallets.read(in: session), address: address, token: noToken ? nil : try token(in: session))
         options.path = firstPath
         options.count = count
-        options.node = nodeAddress
-        options.nodeTimeLimit = .seconds(nodeTimeout)
-        options.chainID = chainId.map { Amount($0) }
+        try node.apply(to: &options, in: session)
+        guard maxFee == nil || options.node != nil else { throw .misuse("--max-fee needs --node.") }
+        if wait > 0, options.node != nil, maxFee == nil {
+            session.output.remark(
+                "Warning: Without --max-fee, a payment that waits loses its approvals to the next one.")
+        }
         options.result = result
         options.wait = .seconds(wait)
         options.maxFee = maxFee

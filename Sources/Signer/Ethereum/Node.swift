@@ -8,26 +8,6 @@ import HTTPClient
 import Intent
 import TextFormats
 
-/// The URL of an Ethereum node. Its path and query often hold a key, so messages name only its host.
-package struct NodeAddress: Sendable {
-    package static let rule =
-        "must be http:// or https:// and a host, with an optional port, path and query, but no user name"
-
-    fileprivate let server: GatewayAddress
-    fileprivate let target: String
-
-    /// nil if the text breaks ``rule``.
-    package init?(_ text: String) {
-        guard let scheme = text.firstRange(of: "://") else { return nil }
-        let end = text[scheme.upperBound...].firstIndex { "/?".contains($0) } ?? text.endIndex
-        guard let server = GatewayAddress(String(text[..<end])),
-            text[end...].utf8.allSatisfy({ (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "#") })
-        else { return nil }
-        self.server = server
-        target = (text[end...].hasPrefix("/") ? "" : "/") + text[end...]
-    }
-}
-
 /// Calls a node. No call is ever repeated.
 struct Node: Sendable {
     private static let mostAnswerBytes = 32 << 20
@@ -49,7 +29,7 @@ struct Node: Sendable {
             ("jsonrpc", .text("2.0")), ("id", WrittenJSON(.number(1))), ("method", .text(method)),
             ("params", parameters ?? .list([])),
         ])
-        let reply = try await send(JSONRequest(address.target, posting: body.bytes))
+        let reply = try await send(address.request(posting: body.bytes))
         let node = try? JSONNode(parsing: reply.body)
         let answer = try? node?.members(["result", "error"])
         if let error = answer?["error"], error.kind == .object { throw SignerError(ofNode: error) }

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Client
+import HTTPClient
+import NIOHTTP1
+import Protocol
+import TextFormats
+
+/// The URL of an Ethereum node, and the headers for it. All but the host may hold a key, so messages name only that.
+package struct NodeAddress: Sendable {
+    package static let rule =
+        "must be http:// or https:// and a host, with an optional user:password@, port, path and query. "
+        + "Percent-encode special characters in a password"
+
+    /// They decide how the request and its response are framed.
+    private static let ownHeaders: Set<String> = [
+        "accept-encoding", "connection", "content-encoding", "content-length", "content-type", "expect", "host",
+        "transfer-encoding", "upgrade",
+    ]
+
+    let server: GatewayAddress
+    /// Whether the URL has a user name or a password.
+    package let hasPassword: Bool
+    private let target: String
+    private var headers: HTTPHeaders = ["User-Agent": "renclave/\(Version.product)", "Accept-Encoding": "identity"]
+
+    /// nil if the text breaks ``rule``.
+    package init?(_ text: String) {
+        guard text.utf8.allSatisfy({ (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "#") }),
+            let scheme = text.firstRange(of: "://")
+        else { return nil }
+        let authority = text[scheme.upperBound...].prefix { !"/?".contains($0) }
+        let at = authority.lastIndex(of: "@")
+        let host = at.map { authority[$0...].dropFirst() } ?? authority
+        guard let server = GatewayAddress("\(text[..<scheme.upperBound])\(host)") else { return nil }
+        let rest = text[authority.endIndex...]
+        self.server = server
+        target = (rest.hasPrefix("/") ? "" : "/") + rest
+        hasPassword = at != nil
+        guard let at else { return }
+        let user = authority[..<at]
+        guard let credentials = Self.percentDecoded(user.contains(":") ? user : user + ":") else { return nil }
+        headers.add(name: "Authorization", value: "Basic \(Base64.encode(credentials))")
+    }
+
+    /// Adds a header for each line `Name: value`. It replaces an earlier one of that name.
+    package mutating func addHeaders(_ text: String) throws(CommandFailure) {
+        for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+            if line.allSatisfy(\.isWhitespace) { continue }
+            let place = "Line \(index + 1) of the node's headers"
+            guard let (name, value) = Self.header(in: line) else {
+                throw .misuse("\(place) must be \"Name: value\" in ASCII.")
+            }
+            guard !Self.ownHeaders.contains(name.lowercased()) else {
+                throw .misuse("\(place) sets \(name), which only the signer may set.")
+            }
+            guard !hasPassword || name.lowercased() != "authorization" else {
+                throw .misuse("\(place) sets Authorization, and its URL has a password. Remove one of them.")
+            }
+            headers.replaceOrAdd(name: name, value: value)
+        }
+    }
+
+    func request(posting body: [UInt8]) -> JSONRequest {
+        var request = JSONRequest(target, posting: body)
+        for (name, value) in headers { request.headers.replaceOrAdd(name: name, value: value) }
+        return request
+    }
+
+    private static func header(in line: Substring) -> (name: String, value: String)? {
+        guard let colon = line.firstIndex(of: ":") else { return nil }
+        let name = line[..<colon]
+        var value = line[colon...].dropFirst().drop(while: \.isWhitespace)
+        while value.last?.isWhitespace == true { value.removeLast() }
+        guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }),
+            !value.isEmpty, value.utf8.allSatisfy({ (0x20...0x7E).contains($0) })
+        else { return nil }
+        return (String(name), String(value))
+    }
+
+    private static func percentDecoded(_ text: Substring) -> [UInt8]? {
+        let parts = text.split(separator: "%", omittingEmptySubsequences: false)
+        var bytes = Array(parts[0].utf8)
+        for part in parts.dropFirst() {
+            let digits = part.prefix(2)
+            guard digits.count == 2, digits.allSatisfy(\.isHexDigit), let byte = UInt8(digits, radix: 16) else {
+                return nil
+            }
+            bytes += [byte] + part.dropFirst(2).utf8
+        }
+        return bytes
+    }
+}
