@@ -56,7 +56,7 @@ extension RuleShape {
 
     /// The token of `max_amount` or of `contract`; nil for any.
     var token: Address? {
-        if kind.isContractTheToken(of: subject), let token = contract ?? domain?["verifyingContract"]?.asAddress {
+        if kind.isContractTheToken(of: subject), let token = contract ?? rule.domain.verifyingContract {
             return token
         }
         let named = Set(tokenLimit.entries.filter { $0.asset.isOn(chainID) }.compactMap(\.asset.contract))

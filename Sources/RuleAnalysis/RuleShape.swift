@@ -31,7 +31,7 @@ struct RuleShape {
         wallets = rule.wallets.identifiers
         subjects = rule.kind.subjects
         payees = rule.receivers.payees
-        chainIDs = rule.chainIDs.identifiers ?? rule.domain.fields?["chainId"]?.asAmount.map { [.number($0)] }
+        chainIDs = rule.chainIDs.identifiers ?? rule.domain.chainID.map { [$0] }
         permitsMemos = rule.memos.arePermitted
         features = rule.features.permitted.union(rule.features.withoutWord)
         cancelling = rule.features.permitsCancelling ? .also : .never

@@ -20,7 +20,7 @@ extension Rule {
 
     private var place: String {
         guard let network = kind.network else { return "" }
-        let ofDomain = domain.fields?["chainId"]?.asAmount.map { Set([ChainID.number($0)]) }
+        let ofDomain = domain.chainID.map { Set([$0]) }
         guard let chains = chainIDs.identifiers ?? ofDomain, !kind.subjects.contains(where: \.namesNoChain) else {
             return network.family.chainIDs == nil ? "On \(network.name), " : "On any chain of \(network.name), "
         }
@@ -125,8 +125,7 @@ extension Rule {
     }
 
     private func tokenAmount(for subject: OperationKind) -> String {
-        let verifying = domain.fields?["verifyingContract"]?.asAddress
-        let named = kind.isContractTheToken(of: subject) ? contract.address ?? verifying : nil
+        let named = kind.isContractTheToken(of: subject) ? contract.address ?? domain.verifyingContract : nil
         let token = named.map(names.shortText) ?? (budgets.isEmpty ? "ANY token" : "tokens")
         switch tokens.limit.quantity {
         case nil: return anyAmount + token

@@ -66,7 +66,7 @@ package final class Rule: Sendable {
         fee = try FeeLimit(rule)
         canWait = CanWait(kind, programs: programs)
         let reach = Budgets.Reach(
-            kind: kind, chainIDs: chainIDs.identifiers, domain: domain.fields, contract: address, coins: coins.limit,
+            kind: kind, chainIDs: chainIDs.identifiers, domain: domain, contract: address, coins: coins.limit,
             tokens: tokens.limit, fee: fee.limit, spent: arguments.bounds.flatMap(\.spends))
         places = [
             callers, wallets, Allowed(kind: kind), OnNetwork(network: kind.network), recipients, chainIDs,

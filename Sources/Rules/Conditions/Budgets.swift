@@ -92,7 +92,7 @@ extension Budgets {
     struct Reach {
         let kind: RuleKind
         let chainIDs: Set<ChainID>?
-        let domain: [NamedValue]?
+        let domain: Domain
         let contract: Address?
         let coins: Limit
         let tokens: Limit
@@ -104,7 +104,7 @@ extension Budgets {
         /// nil if it can match on all.
         fileprivate var chains: [ChainID?]? {
             guard kind.network?.family.hasManyCoins == true else { return [nil] }
-            if let domain { return [domain["chainId"]?.asAmount.map(ChainID.number)] }
+            if domain.fields != nil { return [domain.chainID] }
             guard !kind.allowsTypedData else { return chainIDs?.sorted() }
             // A transaction matches only on the chains of each symbol in its limits.
             var chains = chainIDs
@@ -122,7 +122,7 @@ extension Budgets {
             let named = tokens.entries.map(\.asset) + spent
             guard named.isEmpty else { return coin + named.filter { $0.isOn(chain) }.map(\.asset) }
             guard kind.subjects.contains(where: kind.isContractTheToken) else { return coin }
-            return coin + [.token(contract: contract ?? domain?["verifyingContract"]?.asAddress, decimals: nil)]
+            return coin + [.token(contract: contract ?? domain.verifyingContract, decimals: nil)]
         }
     }
 }

@@ -15,6 +15,12 @@ package struct Domain: ContentCondition {
     /// nil if the rule names chain ids and a contract instead.
     package let fields: [NamedValue]?
 
+    /// nil if the rule has no domain, or its domain names no chain.
+    package var chainID: ChainID? { fields?["chainId"]?.asAmount.map(ChainID.number) }
+
+    /// nil if the rule has no domain, or its domain names no contract.
+    package var verifyingContract: Address? { fields?["verifyingContract"]?.asAddress }
+
     static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
         subject == .sign(.typedData) ? .optional : .useless
     }
