@@ -60,6 +60,7 @@ let package = Package(
         // MARK: System libraries and C
 
         .systemLibrary(name: "CSodium"),
+        .systemLibrary(name: "CSQLite"),
         .systemLibrary(name: "CUTF8Proc"),
         .target(name: "CLinux"),
         .target(name: "CMachine"),
@@ -303,12 +304,14 @@ let package = Package(
         .target(
             name: "Signer",
             dependencies: [
-                "CRecovery", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent", "Networks",
-                "Primitives", "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats", "Wallets",
+                "CRecovery", "CSQLite", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent",
+                "Networks", "Primitives", "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats",
+                "Wallets",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "UnixSignals", package: "swift-service-lifecycle"),
             ]

@@ -56,11 +56,11 @@ struct Connection<Handler: Responder> {
             if !route.isOpen { exchange(&deadline, with: closing(in: Self.timeForRequest)).cancel() }
             try await read(head, from: &incoming, into: &body, limit: route.isOpen ? 0 : Handler.bodyLimit)
             deadline.cancel()
-            let client = Request<Handler.Route>.Client { [channel = parts.channel] in channel.isActive }
+            let client = Requester { [channel = parts.channel] in channel.isActive }
             let response = await handler.answer(Request(route: route, body: body, client: client))
             deadline = closing(in: Self.timeForRequest)
             let staysOpen = head.isKeepAlive && !head.offersUpgrade && !route.isOpen
-            try await write(response, keepAlive: staysOpen)
+            try await client.respond { try await write(response, keepAlive: staysOpen) }
             return staysOpen
         } catch let error as RequestError {
             exchange(&deadline, with: closing(in: Self.timeForStrangers)).cancel()

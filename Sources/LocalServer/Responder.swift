@@ -32,10 +32,7 @@ package protocol Route: Sendable {
 /// A whole request whose head was accepted.
 package struct Request<Route: Sendable>: Sendable {
     /// The sender.
-    package struct Client: Sendable {
-        /// False once it has closed its connection.
-        package let isWaiting: @Sendable () -> Bool
-    }
+    package typealias Client = Requester
 
     package let route: Route
     package let body: [UInt8]

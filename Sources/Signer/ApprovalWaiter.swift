@@ -51,7 +51,7 @@ struct ApprovalWaiter: Sendable {
     }
 
     /// - Returns: whether to ask again.
-    private func pause(until end: ContinuousClock.Instant, for client: SignerRequest.Client) async -> Bool {
+    func pause(until end: ContinuousClock.Instant, for client: SignerRequest.Client) async -> Bool {
         while client.isWaiting(), !Task.isShuttingDownGracefully, !Task.isCancelled {
             guard ContinuousClock.now < end else { return true }
             try? await Task.sleep(until: min(end, .now + Self.glance))
@@ -62,8 +62,5 @@ struct ApprovalWaiter: Sendable {
 
 extension SignerError {
     /// Whether a call that waits goes on after this. Prices fall again, and the inbox outlives its gateway.
-    fileprivate var mayPass: Bool {
-        guard let refusal else { return reason == Cause.gatewayUnavailable.rawValue }
-        return refusal.lacksApprovals || refusal.isTemporary || refusal.isOfMaxFee
-    }
+    fileprivate var mayPass: Bool { isTemporary || refusal?.lacksApprovals == true || refusal?.isOfMaxFee == true }
 }

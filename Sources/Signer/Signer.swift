@@ -21,24 +21,37 @@ package struct Signer: Sendable {
     private let web3Signer: Web3SignerCalls
     private let wallets: WalletProxy
     private let waiter: ApprovalWaiter
+    /// nil without a node.
+    private let paymentCalls: PaymentCalls?
 
-    private init(_ options: SignerOptions, accounts: Accounts, client: WalletClient, logger: Logger) {
+    /// Asks the enclave for the addresses, and opens the journal.
+    private init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
+        let accounts = try await Accounts(options, client: client, logger: logger)
         let node = options.node.map { Node($0, timeLimit: options.nodeTimeLimit) }
         let chain = ChainIdentity(named: options.chainID, node: node)
-        let waiter = ApprovalWaiter(limit: options.wait, logger: logger)
-        let sender = node.map {
-            TransactionSender(accounts: accounts, chain: chain, node: $0, waiter: waiter, maxFee: options.maxFee)
-        }
-        self.waiter = waiter
         token = options.token
         gateway = client.gateway
+        waiter = ApprovalWaiter(limit: options.wait, logger: logger)
         monitor = Monitor(logger: logger)
+        if let node {
+            let payments = Payments(
+                accounts: accounts, chain: chain, node: node,
+                journal: await Journal(in: options.sending.state, logger: logger), waiter: waiter,
+                monitor: PaymentMonitor(monitor), options: options.sending, maxFee: options.maxFee,
+                patience: options.nodeTimeLimit)
+            paymentCalls = PaymentCalls(
+                payments: payments, terms: PaymentTerms(accounts: accounts, chain: chain, node: node))
+        } else {
+            paymentCalls = nil
+        }
         rpc = RPCEndpoint(
             methods: EthereumMethods(
-                accounts: accounts, chain: chain, sender: sender, waiter: waiter, result: options.result),
+                accounts: accounts, chain: chain, payments: paymentCalls?.payments, waiter: waiter,
+                result: options.result),
             monitor: monitor)
         web3Signer = Web3SignerCalls(accounts: accounts, chain: chain)
         wallets = WalletProxy(client: client, wallet: options.wallets[0], accounts: accounts, chain: chain)
+        try await checkNode()
     }
 
     /// Serves until SIGTERM or SIGINT.
@@ -48,28 +61,54 @@ package struct Signer: Sendable {
         _ options: SignerOptions, client: WalletClient, logger: Logger,
         announce: @escaping @Sendable (String) throws -> Void
     ) async throws {
-        let accounts = try await Accounts(options, client: client, logger: logger)
-        let signer = Signer(options, accounts: accounts, client: client, logger: logger)
-        try await signer.checkNode()
-        let listener: Listener<SignerResponder>
-        do {
-            listener = try await Listener(SignerResponder(signer: signer), on: options.address.socket)
-        } catch let error as IOError {
-            let address = "\(options.address.host):\(options.address.socket.port ?? 0)"
-            throw CommandFailure.system("The signer cannot listen on \(address) (--listen)", error.errnoCode)
-        }
-        for account in accounts.all {
+        let signer = try await Signer(options, client: client, logger: logger)
+        let (listener, url) = try await signer.listen(on: options.address)
+        for account in signer.rpc.methods.accounts.all {
             logger.info("account", metadata: ["address": "\(account.address)", "path": "\(account.path)"])
         }
-        let url = "http://\(options.address.host):\(listener.port)"
         // The group handles signals before it starts a service.
         let service = ClosureService {
             logger.info("listening", metadata: ["url": "\(url)"])
             try announce(url)
-            try await listener.run()
+            try await signer.lookingAfterPayments { try await listener.run() }
         }
         try await ServiceGroup(services: [service], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger).run()
         logger.info("stopped")
+    }
+
+    /// Serves while a command runs. It handles no signal: the journal makes it safe to end at any time.
+    ///
+    /// - Parameter body: gets the URL with its token, and a slash at its end.
+    package static func withRunning<Value>(
+        _ options: SignerOptions, client: WalletClient, logger: Logger, _ body: (String) async throws -> Value
+    ) async throws -> Value {
+        let signer = try await Signer(options, client: client, logger: logger)
+        let (listener, url) = try await signer.listen(on: options.address)
+        return try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await signer.lookingAfterPayments { try await listener.run() } }
+            defer { group.cancelAll() }
+            return try await body("\(url)/\(options.token.map { "\($0)/" } ?? "")")
+        }
+    }
+
+    private func listen(on address: ListenAddress) async throws -> (Listener<SignerResponder>, url: String) {
+        do {
+            let listener = try await Listener(SignerResponder(signer: self), on: address.socket)
+            return (listener, "http://\(address.host):\(listener.port)")
+        } catch let error as IOError {
+            let text = "\(address.host):\(address.socket.port ?? 0)"
+            throw CommandFailure.system("The signer cannot listen on \(text) (--listen)", error.errnoCode)
+        }
+    }
+
+    private func lookingAfterPayments(while serve: () async throws -> Void) async throws {
+        guard let payments = paymentCalls?.payments else { return try await serve() }
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { await payments.watch() }
+            group.addTask { await payments.resumeWaiting() }
+            defer { group.cancelAll() }
+            try await serve()
+        }
     }
 
     /// A node on another chain is a mistake. One that is down may come back.
@@ -84,7 +123,12 @@ package struct Signer: Sendable {
 
     func answer(_ request: SignerRequest) async -> SignerResponse {
         switch request.route {
-        case .rpc: await rpc.answer(request)
+        case .rpc(let key): await rpc.answer(request, key: key)
+        case .payments(let route):
+            await rest(route.name) {
+                guard let paymentCalls else { throw EthereumMethods.needsNode(route.name) }
+                return SignerResponse(try await paymentCalls.answer(route, request.body))
+            }
         case .wallet(let call):
             await rest(call.declaration.path) {
                 guard WalletProxy.canWait(call, request.body) else {
@@ -100,8 +144,13 @@ package struct Signer: Sendable {
             }
         case .upcheck: SignerResponse(text: "OK")
         case .healthcheck: await web3Signer.health(of: gateway)
-        case .metrics: SignerResponse(text: monitor.exposition)
+        case .metrics: await metrics()
         }
+    }
+
+    private func metrics() async -> SignerResponse {
+        if let payments = paymentCalls?.payments { await payments.monitor.measure(payments) }
+        return SignerResponse(text: monitor.exposition)
     }
 
     /// The answer to a request that was not read to its end.

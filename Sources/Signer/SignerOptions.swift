@@ -31,8 +31,9 @@ package struct SignerOptions: Sendable {
     package var result = ResultForm.string
     /// How long a call waits for approvals.
     package var wait = Duration.zero
-    /// The highest fee of `eth_sendTransaction`. With it, approvals leave the nonce and the prices open.
-    package var maxFee: String?
+    /// The highest fee of a payment. With it, approvals leave the nonce and the prices open.
+    package var maxFee: FeeCap?
+    package var sending = SendingOptions()
 
     package init(wallets: [WalletSource], address: ListenAddress, token: String?) {
         self.wallets = wallets

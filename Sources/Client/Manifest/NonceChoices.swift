@@ -91,7 +91,7 @@ extension NonceChoices {
 
 extension CommandSession {
     /// Where the tool remembers things.
-    var stateDirectory: String? {
+    package var stateDirectory: String? {
         // The XDG Base Directory Specification: relative paths are ignored.
         if let base = environment("XDG_STATE_HOME"), base.hasPrefix("/") {
             return Directory.path(of: "renclave", in: base)

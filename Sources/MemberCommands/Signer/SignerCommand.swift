@@ -48,27 +48,12 @@ struct SignerCommand: MemberCommand {
     @Option(help: ArgumentHelp("If people must approve a call: how long it waits for them.", valueName: "seconds"))
     var wait: UInt32 = 0
 
-    @Option(
-        help: ArgumentHelp(
-            "The highest fee of eth_sendTransaction, such as \"0.02 ETH\". With it, approvals outlive the nonce.",
-            valueName: "amount"))
-    var maxFee: String?
-
+    @OptionGroup var journal: JournalOptions
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
         guard Limits.addresses.contains(count) else { throw ValidationError("--count must be from 1 to 100.") }
         guard !noToken || tokenFile == nil else { throw ValidationError("Use either --no-token or --token-file.") }
-        guard maxFee.map(Self.looksLikeAmount) ?? true else {
-            throw ValidationError("--max-fee must be an amount such as \"0.02 ETH\", or digits in wei.")
-        }
-    }
-
-    /// Only the enclave knows the symbol of the chain's coin.
-    private static func looksLikeAmount(_ text: String) -> Bool {
-        let words = text.split(separator: " ")
-        guard let number = words.first, words.count <= 2 else { return false }
-        return number.allSatisfy { $0.isASCII && $0.isNumber || $0 == "." && words.count == 2 }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -96,14 +81,13 @@ struct SignerCommand: MemberCommand {
         options.path = firstPath
         options.count = count
         try node.apply(to: &options, in: session)
-        guard maxFee == nil || options.node != nil else { throw .misuse("--max-fee needs --node.") }
-        if wait > 0, options.node != nil, maxFee == nil {
+        try journal.apply(to: &options, in: session)
+        if wait > 0, options.node != nil, options.maxFee == nil {
             session.output.remark(
                 "Warning: Without --max-fee, a payment that waits loses its approvals to the next one.")
         }
         options.result = result
         options.wait = .seconds(wait)
-        options.maxFee = maxFee
         return options
     }
 

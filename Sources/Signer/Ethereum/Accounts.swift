@@ -4,6 +4,7 @@
 import Chains
 import Client
 import Contract
+import Intent
 import Logging
 import Networks
 import Primitives
@@ -18,7 +19,19 @@ struct Accounts: Sendable {
         let wallet: WalletSource
         let path: DerivationPath
         let isOfFirstWallet: Bool
-        let nonces = NonceBook()
+        let turns = Turns()
+    }
+
+    /// What the enclave is told beside a transaction.
+    struct Labels: Sendable {
+        var identifier: String?
+        var note: String?
+        var flexible: FlexibleTerms?
+
+        fileprivate func write(to object: inout JSONObject) {
+            object.write(WalletCalls.request.note, note)
+            flexible?.write(to: &object)
+        }
     }
 
     static let network = Network.ethereum
@@ -76,9 +89,31 @@ struct Accounts: Sendable {
     // MARK: Signing
 
     func sign(
-        _ transaction: EthereumTransaction, as account: Account, flexible: FlexibleTerms? = nil
+        _ transaction: EthereumTransaction, as account: Account, labels: Labels = Labels()
     ) async throws -> SignedTransaction {
-        try await send(request(transaction, as: account, flexible: flexible))
+        try await send(request(transaction, as: account, labels: labels))
+    }
+
+    /// A dry run, whose result is only the gateway's word.
+    func wouldSign(_ transaction: EthereumTransaction, as account: Account, labels: Labels) async throws -> Bool {
+        let content = try transaction.content
+        let request = body(for: account) {
+            $0.write(WalletCalls.request.content(.transaction), content)
+            $0.write(WalletCalls.request.dryRun, true)
+            labels.write(to: &$0)
+        }
+        do {
+            return try await client.granted(.sign, request)[WalletCalls.answer.decision] == "sign"
+        } catch let error as SignerError where error.refusal?.isOfMaxFee == true {
+            return false
+        }
+    }
+
+    /// The enclave refuses `flexible` for a deployment or a delegation.
+    func canBeFlexible(_ transaction: EthereumTransaction, as account: Account) throws -> Bool {
+        let request = try SigningRequest(.transaction, transaction.content, on: Self.network, path: account.path)
+        let intent = try request.read().intent
+        return !intent.deploys && intent.delegations.isEmpty
     }
 
     func send<Value>(_ request: SignatureRequest<Value>) async throws -> Value {
@@ -86,11 +121,10 @@ struct Accounts: Sendable {
     }
 
     func request(
-        _ transaction: EthereumTransaction, as account: Account, flexible: FlexibleTerms? = nil
+        _ transaction: EthereumTransaction, as account: Account, labels: Labels = Labels()
     ) throws -> SignatureRequest<SignedTransaction> {
-        let payload = transaction.encoded()
-        let content = try WrittenJSON.data(payload).node(named: "transaction")
-        return signature(.transaction, content, payload, as: account, flexible: flexible).map { [logger] signature in
+        let (content, payload) = (try transaction.content, transaction.encoded())
+        return signature(.transaction, content, payload, as: account, labels: labels).map { [logger] signature in
             let signed = SignedTransaction(transaction, signature: signature)
             logger.info(
                 "signed a transaction",
@@ -114,12 +148,11 @@ struct Accounts: Sendable {
 
     /// Only the signature is taken from the answer, and only if the account's key made it for this payload.
     private func signature(
-        _ kind: SigningKind, _ content: JSONNode, _ payload: [UInt8], as account: Account,
-        flexible: FlexibleTerms? = nil
+        _ kind: SigningKind, _ content: JSONNode, _ payload: [UInt8], as account: Account, labels: Labels = Labels()
     ) -> SignatureRequest<[UInt8]> {
         let request = body(for: account) {
             $0.write(WalletCalls.request.content(kind), content)
-            flexible?.write(to: &$0)
+            labels.write(to: &$0)
         }
         return SignatureRequest(body: request) { exchange in
             guard let signature = try exchange[WalletCalls.answer.signature].flatMap(Hex.decode),
@@ -136,5 +169,12 @@ struct Accounts: Sendable {
         object.write(WalletCalls.request.path, "\(account.path)")
         fields(&object)
         return object.finished()
+    }
+}
+
+extension EthereumTransaction {
+    /// The field `transaction` of a request.
+    fileprivate var content: JSONNode {
+        get throws { try WrittenJSON.data(encoded()).node(named: "transaction") }
     }
 }

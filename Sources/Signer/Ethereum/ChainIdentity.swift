@@ -18,6 +18,9 @@ final class ChainIdentity: Sendable {
         self.node = node
     }
 
+    /// What the node has said, without asking it.
+    var knownNumber: Amount? { confirmed.withLock { $0 } }
+
     /// nil if there is neither an option nor a node.
     func number() async throws(SignerError) -> Amount? {
         guard let node else { return named }

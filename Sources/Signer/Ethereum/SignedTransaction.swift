@@ -7,7 +7,7 @@ import Primitives
 
 /// A transaction with its signature, in the forms that clients and nodes want.
 struct SignedTransaction: Sendable {
-    private let transaction: EthereumTransaction
+    let transaction: EthereumTransaction
     /// r ‖ s ‖ v, with v as 0 or 1.
     let signature: [UInt8]
     /// Without blobs.
@@ -71,7 +71,7 @@ extension EthereumTransaction {
 }
 
 extension SignedAuthorization {
-    fileprivate var object: WrittenJSON {
+    var object: WrittenJSON {
         .object([
             ("chainId", .quantity(authorization.chainID)), ("address", .data(authorization.address.bytes)),
             ("nonce", .quantity(authorization.nonce)), ("yParity", .quantity(Amount(UInt64(parity)))),

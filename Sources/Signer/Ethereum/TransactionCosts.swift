@@ -9,7 +9,7 @@ import TextFormats
 /// Fills in the gas and the prices that a client left out. A node that lies about them is held by the rules' `max_fee`.
 extension Node {
     private static let priceBits = 128
-    private static let gasOfPayment = Amount(21_000)
+    static let gasOfPayment = Amount(21_000)
     /// EIP-7825.
     private static let mostGas = Amount(1 << 24)
 
@@ -17,16 +17,11 @@ extension Node {
     func fillingCosts(of fields: TransactionFields, from sender: EthereumAddress) async throws -> TransactionFields {
         var fields = fields
         try await fillPrices(&fields)
-        if (try? fields["blobVersionedHashes"]?.elements(atMost: 128))?.isEmpty == false,
-            !fields.has("maxFeePerBlobGas", "blobFeeCap")
-        {
+        if fields.hasBlobs, !fields.has("maxFeePerBlobGas", "blobFeeCap") {
             fields.add("maxFeePerBlobGas", try await number("eth_blobBaseFee", bits: Self.priceBits).times(2))
         }
         guard !fields.has("gas", "gasLimit") else { return fields }
-        var draft = fields
-        draft.add("gas", .zero)
-        if !fields.has("nonce") { draft.add("nonce", .zero) }
-        let call = [("from", WrittenJSON.text(sender.description))] + (try draft.transaction().call(dataAs: "data"))
+        let call = [("from", WrittenJSON.text(sender.description))] + (try fields.draft().call(dataAs: "data"))
         let estimate = try await number("eth_estimateGas", .object(call), bits: 48)
         fields.add("gas", Self.gas(for: estimate))
         return fields
@@ -65,13 +60,5 @@ extension Node {
         } catch  where error.isOfNode {
             return try await number("eth_gasPrice", bits: Self.priceBits).reduced(by: base)
         }
-    }
-}
-
-extension TransactionFields {
-    /// Whether `type` says 0 or 1, which have a single price.
-    fileprivate var namesOldType: Bool {
-        guard let type = self["type"] else { return false }
-        return (try? EthereumTransaction.type(type)).map { $0 < 2 } ?? false
     }
 }

@@ -33,9 +33,26 @@ struct TransactionFields: Sendable {
 
     private let given: JSONBody
     private var added: WrittenJSON.Members = []
+    /// Fields that are for the signer.
+    private var removed: [String] = []
 
     init(_ node: JSONNode) throws(RequestError) {
         given = try node.object()
+    }
+
+    init(_ members: WrittenJSON.Members) throws {
+        try self.init(WrittenJSON.object(members).node(named: "transaction"))
+    }
+
+    /// What the client gave, without its blobs.
+    var bytes: [UInt8] { WrittenJSON.object(members(without: Sidecar.names)).bytes }
+
+    var hasPrices: Bool { has("gasPrice", "maxFeePerGas", "maxPriorityFeePerGas") }
+
+    func without(_ names: String...) -> TransactionFields {
+        var fields = self
+        fields.removed += names
+        return fields
     }
 
     subscript(name: String) -> JSONNode? { given[name] }
@@ -57,7 +74,38 @@ struct TransactionFields: Sendable {
         // Arbitrum's poster sends gasPrice beside the prices of EIP-1559, as go-ethereum reports it.
         let hasNewPrices = has("maxFeePerGas") && has("maxPriorityFeePerGas")
         let ignored = Sidecar.names + ["blobVersion"] + (hasNewPrices ? ["gasPrice"] : [])
-        let kept = given.written.filter { !ignored.contains($0.name) }
-        return try EthereumTransaction(WrittenJSON.object(kept + added).node(named: "transaction"))
+        return try EthereumTransaction(WrittenJSON.object(members(without: ignored) + added).node(named: "transaction"))
+    }
+
+    /// The same, with placeholders for all that the signer would fill in.
+    func draft() throws -> EthereumTransaction {
+        var draft = self
+        func fill(_ names: String..., with amount: Amount = .zero) {
+            let isPresent = names.contains { name in given[name] != nil || added.contains { $0.name == name } }
+            if !isPresent { draft.add(names[0], amount) }
+        }
+        fill("chainId", with: Amount(1))
+        fill("nonce")
+        fill("gas", "gasLimit")
+        if namesOldType || has("gasPrice") || added.contains(where: { $0.name == "gasPrice" }) {
+            fill("gasPrice")
+        } else {
+            fill("maxFeePerGas", with: .highest)
+            fill("maxPriorityFeePerGas")
+        }
+        if hasBlobs { fill("maxFeePerBlobGas", "blobFeeCap") }
+        return try draft.transaction()
+    }
+
+    /// Whether `type` says 0 or 1, which have a single price.
+    var namesOldType: Bool {
+        guard let type = self["type"] else { return false }
+        return (try? EthereumTransaction.type(type)).map { $0 < 2 } ?? false
+    }
+
+    var hasBlobs: Bool { (try? self["blobVersionedHashes"]?.elements(atMost: 128))?.isEmpty == false }
+
+    private func members(without ignored: [String]) -> WrittenJSON.Members {
+        given.written.filter { !ignored.contains($0.name) && !removed.contains($0.name) }
     }
 }

@@ -41,11 +41,13 @@ struct EthereumMethods: Sendable {
 
     /// The last version of geth's protocol.
     private static let gethVersion = "6.1.0"
+    /// The methods that find the bump of a payment by its first hash.
+    private static let lookUps = ["eth_getTransactionReceipt", "eth_getTransactionByHash"]
 
     let accounts: Accounts
     let chain: ChainIdentity
     /// nil without a node.
-    let sender: TransactionSender?
+    let payments: Payments?
     let waiter: ApprovalWaiter
     let result: SignerOptions.ResultForm
 
@@ -62,8 +64,9 @@ struct EthereumMethods: Sendable {
             try await chain.require(call.arguments("chain")[0].members(["chainId"]).required("chainId").quantity())
             return .null
         case .sendTransaction:
-            guard let sender else { throw Self.needsNode(method.rawValue) }
-            return .data(try await sender.send(TransactionFields(call.arguments("transaction")[0]), for: client))
+            guard let payments else { throw Self.needsNode(method.rawValue) }
+            let fields = try TransactionFields(call.arguments("transaction")[0])
+            return .data(try await payments.send(PaymentOrder(fields, key: call.key, among: accounts), for: client))
         }
     }
 
@@ -106,10 +109,15 @@ struct EthereumMethods: Sendable {
                 hint: "it signs transactions, messages and typed data of version 4, and never asks a node to sign")
         }
         guard let node = chain.node else { throw Self.needsNode(name) }
-        return try await node.call(method, parameters.map(WrittenJSON.init)).map(WrittenJSON.init) ?? .null
+        if let result = try await node.call(method, parameters.map(WrittenJSON.init)) { return WrittenJSON(result) }
+        guard Self.lookUps.contains(method), let hash = try? parameters?.elements(atMost: 1).first?.hex(count: 32)
+        else {
+            return .null
+        }
+        return try await payments?.lookUp(hash, by: method).map(WrittenJSON.init) ?? .null
     }
 
-    private static func needsNode(_ method: String, or option: String? = nil) -> SignerError {
+    static func needsNode(_ method: String, or option: String? = nil) -> SignerError {
         SignerError(
             .unknownMethod, .notSupported, "The method \(method) needs a node.",
             hint: "start the signer with --node" + (option.map { " or \($0)" } ?? ""))

@@ -18,10 +18,10 @@ struct RPCEndpoint: Sendable {
         hint: "send smaller batches")
 
     /// Errors have the status 200 too, because libraries do not read the body of another.
-    func answer(_ request: SignerRequest) async -> SignerResponse {
+    func answer(_ request: SignerRequest, key: String?) async -> SignerResponse {
         let message: RPCMessage
         do {
-            message = try RPCMessage(request.body)
+            message = try RPCMessage(request.body, key: key)
         } catch {
             monitor.count("invalid", error)
             return SignerResponse(RPCCall.answer(.null, .failure(error)))

@@ -12,7 +12,8 @@ struct RPCMessage: Sendable {
     let calls: [RPCCall]
     let isBatch: Bool
 
-    init(_ body: [UInt8]) throws(SignerError) {
+    /// - Parameter key: the header `Idempotency-Key`, which names one payment.
+    init(_ body: [UInt8], key: String? = nil) throws(SignerError) {
         let node: JSONNode
         do {
             node = try JSONNode(body: body)
@@ -23,7 +24,13 @@ struct RPCMessage: Sendable {
         guard let nodes = isBatch ? try? node.elements(atMost: Self.mostCalls) : [node], !nodes.isEmpty else {
             throw SignerError(.badRequest, .outOfRange, "A batch must have 1 to \(Self.mostCalls) calls.")
         }
-        calls = nodes.map(RPCCall.init)
+        calls = nodes.map { RPCCall($0, key: key) }
+        let payments = calls.count { $0.method == EthereumMethods.Method.sendTransaction.rawValue }
+        guard key == nil || payments <= 1 else {
+            throw SignerError(
+                .badRequest, .badRequest, "Idempotency-Key names one payment, but this batch has \(payments).",
+                hint: "give each transaction a payment_id")
+        }
     }
 }
 
@@ -35,8 +42,11 @@ struct RPCCall: Sendable {
     let method: String?
     /// A list or an object.
     let parameters: JSONNode?
+    /// The header `Idempotency-Key` of its request.
+    let key: String?
 
-    init(_ node: JSONNode) {
+    init(_ node: JSONNode, key: String?) {
+        self.key = key
         let object = try? node.members(["jsonrpc", "id", "method", "params"])
         let identifier = object?["id"]
         let hasValidIdentifier = [.string, .number, nil].contains(identifier?.kind)

@@ -27,6 +27,25 @@ struct SignerError: Error, Sendable {
         case nodeRefused = "node_refused"
         /// The node may have the transaction.
         case outcomeUnknown = "outcome_unknown"
+        case idConflict = "id_conflict"
+        case needsConfirmation = "needs_confirmation"
+        case addressInUse = "address_in_use"
+        case journalRequired = "journal_required"
+        case journalUnavailable = "journal_unavailable"
+        case noncePending = "nonce_pending"
+        case insufficientFunds = "insufficient_funds"
+        case unknownPayment = "unknown_payment"
+        case paymentClosed = "payment_closed"
+
+        fileprivate var status: Int {
+            switch self {
+            case .unknownAccount, .unknownPayment: 404
+            case .idConflict, .needsConfirmation, .addressInUse, .journalRequired, .insufficientFunds, .paymentClosed:
+                409
+            case .gatewayUnavailable, .forgedAnswer, .nodeUnavailable, .nodeRefused, .outcomeUnknown: 502
+            case .journalUnavailable, .noncePending: 503
+            }
+        }
     }
 
     let reason: String
@@ -63,9 +82,10 @@ struct SignerError: Error, Sendable {
         self.init(RequestError(reason, message: sentence, hint: hint), as: code)
     }
 
-    init(_ cause: Cause, _ sentence: String, hint: String? = nil, transaction: [UInt8]? = nil) {
+    /// - Parameter mayPass: true if this case of its cause can end by itself.
+    init(_ cause: Cause, _ sentence: String, hint: String? = nil, transaction: [UInt8]? = nil, mayPass: Bool = false) {
         self.init(
-            .failed, status: cause == .unknownAccount ? 404 : 502, reason: cause.rawValue, sentence,
+            .failed, status: mayPass ? 503 : cause.status, reason: cause.rawValue, sentence,
             [("hint", hint.map(WrittenJSON.text)), ("transaction_id", transaction.map(WrittenJSON.data))])
     }
 
@@ -110,6 +130,14 @@ struct SignerError: Error, Sendable {
     }
 
     static var forged: Self { Self(CommandFailure.forged) }
+
+    func isOf(_ cause: Cause) -> Bool { refusal == nil && reason == cause.rawValue }
+
+    /// Whether the same call may pass a moment later.
+    var isTemporary: Bool {
+        [429, 503, 504].contains(status) && reason != Reason.requestTimeout.rawValue || isOf(.gatewayUnavailable)
+            || isOf(.nodeUnavailable)
+    }
 
     /// Whether a node has answered, and said no.
     var isOfNode: Bool { original != nil }

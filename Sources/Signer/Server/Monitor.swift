@@ -54,6 +54,12 @@ struct Monitor: Sendable {
             metadata: ["call": "\(call)", "reason": "\(reason)", "error": "\(error.sentence.cut(toScalars: 300))"])
     }
 
+    /// Sets a gauge.
+    func set(_ name: String, _ labels: (String, String)..., to value: Int64, help: String) {
+        registry.describe(name, help: help)
+        registry.makeMeter(label: name, dimensions: labels).set(value)
+    }
+
     private func count(_ call: String, outcome: String) {
         registry.makeCounter(label: Self.calls, dimensions: [("call", call), ("outcome", outcome)]).increment(by: 1)
     }

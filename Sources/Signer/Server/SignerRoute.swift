@@ -10,7 +10,9 @@ import SecretMemory
 
 /// What a request asks for.
 enum SignerRoute: Route {
-    case rpc
+    /// With the header `Idempotency-Key`.
+    case rpc(key: String?)
+    case payments(PaymentRoute)
     case wallet(WalletRequest.Call)
     case signBatch
     case publicKeys
@@ -33,17 +35,21 @@ enum SignerRoute: Route {
         if Self.named(path)?.isOpen != true {
             if let token { path = try Self.path(path, below: token) } else { try Self.requireLoopback(head) }
         }
-        guard let route = Self.named(path) else {
+        let query = head.uri.drop { $0 != "?" }.dropFirst()
+        let payments = try PaymentRoute(path, query: query, method: head.method).map(SignerRoute.payments)
+        guard var route = payments ?? Self.named(path) else {
             throw RequestError(.notFound, message: "There is no such path.", hint: "send JSON-RPC to the signer's URL")
         }
         guard head.method == route.method else {
             throw RequestError(.methodNotAllowed, message: "This path takes only \(route.method.rawValue).")
         }
+        if case .rpc = route { route = .rpc(key: try Self.idempotencyKey(in: head)) }
         self = route
     }
 
     var method: HTTPMethod {
         switch self {
+        case .payments(let route): route.method
         case .rpc, .wallet, .signBatch, .signBytes: .POST
         case .publicKeys, .upcheck, .healthcheck, .metrics: .GET
         }
@@ -53,13 +59,13 @@ enum SignerRoute: Route {
     var isOpen: Bool {
         switch self {
         case .upcheck, .healthcheck: true
-        case .rpc, .wallet, .signBatch, .publicKeys, .signBytes, .metrics: false
+        case .rpc, .payments, .wallet, .signBatch, .publicKeys, .signBytes, .metrics: false
         }
     }
 
     private static func named(_ path: Substring) -> SignerRoute? {
         switch path {
-        case "", "/": .rpc
+        case "", "/": .rpc(key: nil)
         case "/upcheck": .upcheck
         case "/healthcheck": .healthcheck
         case "/metrics": .metrics
@@ -68,6 +74,14 @@ enum SignerRoute: Route {
         case _ where path.hasPrefix(signPrefix): .signBytes(key: String(path.dropFirst(signPrefix.count)))
         default: WalletRequest.Call.allCases.first { $0.declaration.path == path }.map(SignerRoute.wallet)
         }
+    }
+
+    /// The header's draft puts the key in quotes, and most clients do not.
+    private static func idempotencyKey(in head: HTTPRequestHead) throws(RequestError) -> String? {
+        let keys = head.headers["Idempotency-Key"]
+        guard keys.count <= 1 else { throw RequestError(.duplicateKey, "Idempotency-Key", "must be sent only once") }
+        guard let key = keys.first, key.count >= 2, key.hasPrefix("\""), key.hasSuffix("\"") else { return keys.first }
+        return String(key.dropFirst().dropLast())
     }
 
     /// What follows the token. A client that adds a path to a URL with a slash at its end writes two slashes.

@@ -33,6 +33,10 @@ def hang_up(_):
     raise Hangup
 
 
+def refuse(_):
+    raise ValueError("transaction underpriced")
+
+
 def test_unchanged_web3_deploys_a_contract_and_pays_through_it(bench, sender, node):
     eth = Web3(HTTPProvider(sender.url, {"timeout": PATIENCE})).eth
     eth.default_account, = eth.accounts
@@ -114,7 +118,7 @@ def test_blobs_go_to_the_node_and_not_to_the_enclave(sender, node, gateway, proo
     sidecar = [[b"\2" * 131072], [b"\3" * 48], [b"\4" * 48] * proofs]
     written = {name: ["0x" + each.hex() for each in part]
                for name, part in zip(("blobs", "commitments", "proofs"), sidecar, strict=True)}
-    node.faults |= {"eth_blobBaseFee": lambda _: "0x5", "eth_sendRawTransaction": lambda _: 1 / 0}
+    node.faults |= {"eth_blobBaseFee": lambda _: "0x5", "eth_sendRawTransaction": refuse}
     sender.rpc("eth_sendTransaction", payment(sender, blobVersionedHashes=["0x01" + "00" * 31], **written))
     raw = bytes.fromhex(dict(node.calls)["eth_sendRawTransaction"][0][2:])
     fields, *rest = rlp.decode(raw[1:])
@@ -125,9 +129,9 @@ def test_blobs_go_to_the_node_and_not_to_the_enclave(sender, node, gateway, proo
 
 def test_the_refusal_of_a_node_is_passed_on_and_its_nonce_is_used_again(sender, node):
     first = node.eth.get_transaction_count(sender.address)
-    node.faults["eth_sendRawTransaction"] = lambda _: 1 / 0
+    node.faults["eth_sendRawTransaction"] = refuse
     assert sender.rpc("eth_sendTransaction", payment(sender))["error"] == {"code": -32000,
-                                                                           "message": "division by zero"}
+                                                                           "message": "transaction underpriced"}
     node.faults.clear()
     assert pay(sender, node).nonce == first
 
@@ -147,14 +151,18 @@ def test_a_gateway_that_refuses_and_sends_the_payment_itself_does_not_get_it_rep
     assert node.count("eth_sendRawTransaction") == 1 and pay(sender, node, value="0x9").blockNumber
 
 
-@pytest.mark.parametrize("fault", [hang_up, lambda _: "0x" + "ab" * 32], ids=["lost", "another hash"])
-def test_a_transaction_that_the_node_does_not_have_leaves_its_nonce_to_the_next(sender, node, fault):
+@pytest.mark.parametrize("fault", [hang_up, lambda _: "0x" + "ab" * 32, lambda _: 1 / 0],
+                         ids=["lost", "another hash", "unknown words"])
+def test_a_transaction_that_the_node_may_have_is_sent_again_and_answers_its_repeat(sender, node, fault):
     first = node.eth.get_transaction_count(sender.address)
     node.faults["eth_sendRawTransaction"] = fault
-    error = sender.rpc("eth_sendTransaction", payment(sender, value="0x2"))["error"]
+    asked = payment(sender, value=hex(1000 + first))
+    error = sender.rpc("eth_sendTransaction", asked)["error"]
     assert error["data"]["reason"] == "outcome_unknown" and error["data"]["transaction_id"] in error["message"]
+    assert sender.result("eth_sendTransaction", asked) == error["data"]["transaction_id"]
     node.faults.clear()
-    assert pay(sender, node).nonce == first and node.count("eth_sendRawTransaction") == 2
+    wait_until("it is mined", lambda: sender.result("eth_getTransactionReceipt", error["data"]["transaction_id"]), 0.05)
+    assert pay(sender, node).nonce == first + 1
 
 
 def test_a_node_whose_count_lags_causes_no_second_use_of_a_nonce(sender, node):
@@ -201,7 +209,7 @@ def test_calls_without_a_key_are_passed_on_and_the_node_is_never_asked_to_sign(s
         assert sender.reason(method, {"from": node.eth.accounts[0]}) == (-32601, "not_supported")
     assert sender.reason("eth_sendTransaction", {"from": node.eth.accounts[0], "to": ANN}) == (-32000,
                                                                                                "unknown_account")
-    assert not node.calls
+    assert all(name.startswith(("eth_get", "eth_blockNumber")) for name, _ in node.calls)  # it watches its payments
 
 
 def test_a_long_answer_arrives_whole_on_a_connection_that_closes(sender, node):

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Signer
+
+/// Where a signer keeps its journal, and how it looks after the transactions in it.
+struct JournalOptions: ParsableArguments {
+    private static let stateVariable = "RENCLAVE_SIGNER_STATE"
+    private static let defaults = SendingOptions()
+
+    @Option(
+        help: ArgumentHelp(
+            "The folder of the journal of payments, or none. (default: \(stateVariable), or "
+                + "~/.local/state/renclave/signer)", valueName: "folder"),
+        completion: .directory)
+    var state: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The highest fee of a payment, such as \"0.02 ETH\". With it, approvals outlive the nonce.",
+            valueName: "amount"))
+    var maxFee: String?
+
+    @Flag(help: "Raise the prices of a transaction that is not mined, within --max-fee and the rules.")
+    var bump = false
+
+    @Option(help: ArgumentHelp("Send a transaction again this often, until it is mined.", valueName: "seconds"))
+    var resendAfter = UInt32(defaults.resendAfter.components.seconds)
+
+    @Option(help: ArgumentHelp("With --bump, raise its prices this often.", valueName: "seconds"))
+    var bumpAfter = UInt32(defaults.bumpAfter.components.seconds)
+
+    @Option(help: ArgumentHelp("Report a payment as stuck after this time.", valueName: "seconds"))
+    var stuckAfter = UInt32(defaults.stuckAfter.components.seconds)
+
+    @Option(help: ArgumentHelp("Watch a transaction until it is this many blocks deep.", valueName: "number"))
+    var confirmations = UInt32(defaults.confirmations)
+
+    func validate() throws {
+        guard maxFee.map({ FeeCap($0) != nil }) ?? true else { throw ValidationError("--max-fee \(FeeCap.rule).") }
+        guard !bump || maxFee != nil else { throw ValidationError("--bump needs --max-fee, which limits it.") }
+        guard confirmations > 0 else { throw ValidationError("--confirmations must be at least 1.") }
+        guard state != "" else { throw ValidationError("--state must name a folder, or be none.") }
+    }
+
+    /// nil if there is no place for a journal.
+    func directory(in session: CommandSession) -> String? {
+        let variable = session.environment(Self.stateVariable).flatMap { $0.isEmpty ? nil : $0 }
+        guard let named = state ?? variable else {
+            return session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
+        }
+        return named == "none" ? nil : named
+    }
+
+    /// Call it after ``NodeOptions/apply(to:in:)``.
+    func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
+        guard maxFee == nil || options.node != nil else { throw .misuse("--max-fee needs --node.") }
+        options.maxFee = maxFee.flatMap(FeeCap.init)
+        options.sending.state = directory(in: session)
+        options.sending.bumps = bump
+        options.sending.resendAfter = .seconds(resendAfter)
+        options.sending.bumpAfter = .seconds(bumpAfter)
+        options.sending.stuckAfter = .seconds(stuckAfter)
+        options.sending.confirmations = Int64(confirmations)
+    }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import TextFormats
+
+/// A nonce with which a transaction may have been sent. It goes to no other payment, unless a client names it.
+struct HeldNonce: Record {
+    enum Stage: String, ColumnValue {
+        /// None of its transactions is known to be mined.
+        case pending
+        case mined
+        /// Mined in a block that the node calls final.
+        case final
+        /// So deep in the chain that it is no longer watched.
+        case settled
+    }
+
+    static let table = "nonces"
+    static let key = "sender, nonce"
+
+    let sender: Int64
+    let nonce: Int64
+    var stage = Stage.pending
+    /// nil while it is pending, and if it is settled by a transaction that the journal does not have.
+    var receipt: Receipt?
+    /// When to send it again.
+    var resendAt: Moment
+    /// When its prices were last chosen.
+    var pricedAt: Moment
+    /// Since when and which block the chain counts it, although none of its transactions has a receipt.
+    var lost: (since: Moment, block: Int64)?
+
+    var isFinal: Bool { stage == .final || stage == .settled }
+
+    var columns: KeyValuePairs<String, any ColumnValue> {
+        [
+            "sender": sender, "nonce": nonce, "stage": stage, "mined_hash": receipt?.hash, "block": receipt?.block,
+            "succeeded": receipt?.succeeded, "resend_ms": resendAt, "priced_ms": pricedAt, "lost_ms": lost?.since,
+            "lost_block": lost?.block,
+        ]
+    }
+}
+
+extension HeldNonce {
+    init(_ row: Row) throws {
+        let (hash, lostSince): ([UInt8]?, Moment?) = try (row["mined_hash"], row["lost_ms"])
+        try self.init(
+            sender: row["sender"], nonce: row["nonce"], stage: row["stage"],
+            receipt: hash.map { try Receipt(hash: $0, block: row["block"], succeeded: row["succeeded"]) },
+            resendAt: row["resend_ms"], pricedAt: row["priced_ms"],
+            lost: lostSince.map { ($0, try row["lost_block"]) })
+    }
+}
+
+/// A signed transaction of a payment.
+struct StoredTransaction: NumberedRecord {
+    static let table = "transactions"
+
+    let number: Int64
+    let sender: Int64
+    let nonce: Int64
+    let payment: Int64
+    let hash: [UInt8]
+    let unsigned: EthereumTransaction
+    /// For the node, with its blobs; nil once its nonce is settled.
+    let raw: [UInt8]?
+    /// Whether it is meant to keep the payment from being mined.
+    let cancels: Bool
+
+    var columns: KeyValuePairs<String, any ColumnValue> {
+        [
+            "number": number, "sender": sender, "nonce": nonce, "payment": payment, "hash": hash, "unsigned": unsigned,
+            "raw": raw, "cancels": cancels,
+        ]
+    }
+}
+
+extension StoredTransaction {
+    init(_ row: Row) throws {
+        try self.init(
+            number: row["number"], sender: row["sender"], nonce: row["nonce"], payment: row["payment"],
+            hash: row["hash"], unsigned: row["unsigned"], raw: row["raw"], cancels: row["cancels"])
+    }
+}
+
+extension Records {
+    /// Bounds the work of one round of watching.
+    private static let mostInOneRound: Int64 = 256
+
+    func held(_ nonce: Int64, of sender: Int64) throws -> HeldNonce? {
+        try first("sender = ? AND nonce = ?", sender, nonce)
+    }
+
+    /// Changes a row as it is now.
+    func change(_ nonce: HeldNonce, _ change: (inout HeldNonce) -> Void) throws {
+        guard var present = try held(nonce.nonce, of: nonce.sender) else { return }
+        change(&present)
+        try save(present)
+    }
+
+    func firstFreeNonce(of sender: Sender, from start: Int64) throws -> Int64 {
+        var nonce = start
+        while try held(nonce, of: sender.number) != nil { nonce += 1 }
+        return nonce
+    }
+
+    /// The oldest first.
+    func transactions(at held: HeldNonce) throws -> [StoredTransaction] {
+        try all("sender = ? AND nonce = ? ORDER BY number", held.sender, held.nonce)
+    }
+
+    /// On a chain that was reset, the same bytes can be signed again. Then it is the newest.
+    func transaction(_ hash: [UInt8]) throws -> StoredTransaction? { try first("hash = ? ORDER BY sender DESC", hash) }
+
+    // MARK: For watching
+
+    func hasUnsettledNonces(_ sender: Sender) throws -> Bool {
+        try first("stage IN ('pending', 'mined', 'final') AND sender = ?", sender.number) as HeldNonce? != nil
+    }
+
+    /// Those of which the chain may have news: they are counted, no longer counted, final or deep.
+    func noncesToLookUp(of sender: Sender, on chain: ChainView) throws -> [HeldNonce] {
+        let counted: [HeldNonce] = try all(
+            "stage = 'pending' AND sender = ? AND nonce < ? ORDER BY nonce LIMIT ?",
+            sender.number, chain.count, Self.mostInOneRound)
+        let changed: [HeldNonce] = try all(
+            """
+            stage IN ('mined', 'final') AND sender = ?
+            AND (nonce >= ? OR block <= ? OR stage = 'mined' AND block <= ?) LIMIT ?
+            """, sender.number, chain.count, chain.lastDeepBlock, chain.lastFinalBlock, Self.mostInOneRound)
+        return counted + changed
+    }
+
+    /// - Parameter count: of the sender's mined transactions.
+    func noncesToResend(of sender: Sender, count: Int64) throws -> [HeldNonce] {
+        try all(
+            "stage = 'pending' AND sender = ? AND nonce >= ? AND resend_ms <= ? ORDER BY nonce LIMIT ?",
+            sender.number, count, Moment.now, Self.mostInOneRound)
+    }
+
+    /// Nothing is sent for a settled nonce, and blobs are large.
+    func dropBytes(at held: HeldNonce) throws {
+        try database.run(
+            "UPDATE transactions SET raw = NULL WHERE sender = ? AND nonce = ?", [held.sender, held.nonce])
+    }
+
+    /// Takes back a transaction that the node has certainly refused, and its nonce unless another has it too.
+    func withdraw(_ transaction: StoredTransaction) throws {
+        try database.run("DELETE FROM transactions WHERE number = ?", [transaction.number])
+        try database.run(
+            """
+            DELETE FROM nonces WHERE sender = ?1 AND nonce = ?2
+            AND NOT EXISTS (SELECT 1 FROM transactions WHERE sender = ?1 AND nonce = ?2)
+            """, [transaction.sender, transaction.nonce])
+    }
+
+    /// For a journal in memory, which has no ids: forgets all that has ended and is older than the newest payments.
+    func forgetEnded(keeping count: Int64) throws {
+        let first = try nextNumber(of: Payment.self) - count
+        let ended = "(sender, nonce) NOT IN (SELECT sender, nonce FROM nonces WHERE stage != 'settled')"
+        try database.run("DELETE FROM transactions WHERE payment < ? AND \(ended)", [first])
+        try database.run("DELETE FROM payments WHERE number < ? AND \(ended)", [first])
+        try database.run(
+            """
+            DELETE FROM nonces WHERE stage = 'settled' AND (sender, nonce) NOT IN (SELECT sender, nonce FROM payments)
+            AND nonce < (SELECT min(next_nonce, known_count) FROM senders WHERE number = sender)
+            """)
+    }
+}

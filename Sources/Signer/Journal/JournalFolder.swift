@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Glibc
+
+/// Why the journal cannot be used.
+enum JournalFault: Error, Equatable {
+    case damaged(String)
+    case newer(version: Int64)
+    case full
+    /// It cannot be read or written at the moment.
+    case unreachable(String)
+
+    /// Whether only an operator can end it.
+    var lasts: Bool {
+        switch self {
+        case .damaged, .newer: true
+        case .full, .unreachable: false
+        }
+    }
+
+    /// Follows the journal's name.
+    var words: String {
+        switch self {
+        case .damaged(let how): "is damaged (\(how))"
+        case .newer(let version): "has version \(version), which only a newer release of renclave reads"
+        case .full: "cannot grow, because its disk is full"
+        case .unreachable(let why): "cannot be read or written (\(why))"
+        }
+    }
+
+    var hint: String {
+        switch self {
+        case .damaged: "stop the signer and restore a backup; see \"The journal\" in docs/payments.md"
+        case .newer: "run the release that wrote it"
+        case .full: "make room on that disk, and ask again"
+        case .unreachable: "check its disk and its permissions, and ask again"
+        }
+    }
+
+    fileprivate init(errno code: CInt) {
+        // The text is copied at once.
+        self = code == ENOSPC || code == EDQUOT ? .full : .unreachable(unsafe String(cString: strerror(code)))
+    }
+}
+
+/// The journal's folder. `docs/payments.md` describes it.
+struct JournalFolder: Sendable {
+    let path: String
+
+    var file: String { Directory.path(of: "payments.sqlite", in: path) }
+
+    /// True also if it cannot be told, because the folder may not be entered.
+    var mayHaveFile: Bool {
+        var status = stat()
+        // The path is copied for the call.
+        return unsafe lstat(file, &status) == 0 || errno == EACCES && MemberFiles.isDirectory(path)
+    }
+
+    /// Whether a signer has sent from here before.
+    var wasUsed: Bool { Directory.files(in: path).contains { $0.hasSuffix(".lock") } }
+
+    /// Whether the folder can be written, or could be if its disk had room. It is created if missing.
+    func prepare() -> Bool {
+        if (try? Directory.make(path)) == nil, errno == ENOSPC || errno == EDQUOT { return true }
+        // The path is copied for the call.
+        return MemberFiles.isDirectory(path) && (unsafe access(path, W_OK | X_OK)) == 0
+    }
+
+    /// The file appears whole or not at all. So an empty file is damage, and is never taken for a new journal.
+    func createFileIfMissing() throws(JournalFault) {
+        guard !mayHaveFile else { return }
+        guard (try? Directory.make(path)) != nil else { throw JournalFault(errno: errno) }
+        let folder = try descriptor(of: path, O_RDONLY | O_DIRECTORY)
+        defer { close(folder) }
+        guard flock(folder, LOCK_EX) == 0 else { throw JournalFault(errno: errno) }
+        guard !mayHaveFile else { return }
+        let draft = "\(file).new"
+        close(try descriptor(of: draft, O_CREAT | O_TRUNC | O_WRONLY | O_NOFOLLOW))
+        try JournalSchema.create(in: Database(draft))
+        // The paths are copied for the calls. What a lost journal has left to roll back must not touch the new one.
+        unsafe unlink("\(file)-journal")
+        guard unsafe rename(draft, file) == 0, fsync(folder) == 0 else { throw JournalFault(errno: errno) }
+    }
+
+    /// Takes a lock that ends with this process.
+    ///
+    /// - Returns: false if another process has it.
+    func lock(_ name: String) throws(JournalFault) -> Bool {
+        let lock = try descriptor(of: Directory.path(of: "\(name).lock", in: path), O_CREAT | O_RDWR | O_NOFOLLOW)
+        if flock(lock, LOCK_EX | LOCK_NB) == 0 { return true }
+        let code = errno
+        close(lock)
+        guard code == EWOULDBLOCK else { throw JournalFault(errno: code) }
+        return false
+    }
+
+    private func descriptor(of path: String, _ flags: CInt) throws(JournalFault) -> CInt {
+        // The path is copied for the call.
+        let number = unsafe open(path, flags | O_CLOEXEC, 0o600)
+        guard number >= 0 else { throw JournalFault(errno: errno) }
+        return number
+    }
+}

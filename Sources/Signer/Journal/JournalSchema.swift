@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// The tables of the journal. The types with the same names explain their columns.
+enum JournalSchema {
+    private static let version: Int64 = 1
+    /// "rncl".
+    private static let application: Int64 = 0x726E_636C
+
+    private static let tables = """
+        CREATE TABLE senders (
+            number INTEGER PRIMARY KEY, chain_id TEXT NOT NULL, address BLOB NOT NULL, genesis BLOB,
+            is_current INTEGER NOT NULL, next_nonce INTEGER NOT NULL, known_count INTEGER NOT NULL,
+            mined_count INTEGER NOT NULL, final_count INTEGER NOT NULL, head INTEGER NOT NULL, doubt TEXT);
+        CREATE UNIQUE INDEX current_senders ON senders (chain_id, address) WHERE is_current;
+
+        CREATE TABLE payments (
+            number INTEGER PRIMARY KEY, id TEXT UNIQUE, sender INTEGER NOT NULL, effect BLOB NOT NULL, note TEXT,
+            receiver TEXT, name TEXT, amount TEXT, fields BLOB, names_nonce INTEGER NOT NULL, max_fee TEXT,
+            goes_on INTEGER NOT NULL, state TEXT NOT NULL, reason TEXT, explanation TEXT, request TEXT,
+            asked BLOB NOT NULL, nonce INTEGER NOT NULL, first_hash BLOB, twin TEXT, was_dropped INTEGER NOT NULL,
+            created_ms INTEGER NOT NULL, since_ms INTEGER NOT NULL);
+        CREATE INDEX payments_by_state ON payments (state, number);
+        CREATE INDEX payments_without_id ON payments (sender, effect, state) WHERE id IS NULL;
+        CREATE INDEX twins ON payments (sender, effect) WHERE twin IS NOT NULL;
+
+        CREATE TABLE nonces (
+            sender INTEGER NOT NULL, nonce INTEGER NOT NULL, stage TEXT NOT NULL, mined_hash BLOB, block INTEGER,
+            succeeded INTEGER, resend_ms INTEGER NOT NULL, priced_ms INTEGER NOT NULL, lost_ms INTEGER,
+            lost_block INTEGER, PRIMARY KEY (sender, nonce)) WITHOUT ROWID;
+        CREATE INDEX nonces_by_stage ON nonces (stage, sender, nonce);
+
+        CREATE TABLE transactions (
+            number INTEGER PRIMARY KEY, sender INTEGER NOT NULL, nonce INTEGER NOT NULL, payment INTEGER NOT NULL,
+            hash BLOB NOT NULL, unsigned BLOB NOT NULL, raw BLOB, cancels INTEGER NOT NULL, UNIQUE (hash, sender));
+        CREATE INDEX transactions_by_nonce ON transactions (sender, nonce);
+        """
+
+    static func create(in database: Database) throws(JournalFault) {
+        try database.execute(
+            script: """
+                BEGIN; \(tables)
+                PRAGMA application_id = \(application); PRAGMA user_version = \(version); COMMIT;
+                """)
+    }
+
+    /// Refuses other files and other versions, and changes neither.
+    static func requireOwn(_ database: Database) throws(JournalFault) {
+        guard try database.run("PRAGMA application_id").first?.columns["application_id"] == .integer(application)
+        else { throw .damaged("it is empty, or not a journal of renclave") }
+        let found: Int64? = try database.run("PRAGMA user_version").first?["user_version"]
+        guard let found, found >= version else { throw .damaged("it has no version") }
+        guard found == version else { throw .newer(version: found) }
+    }
+
+    /// Reads the whole file. An index that lacks an id would let that id be paid again.
+    static func prepareToSend(_ database: Database) throws(JournalFault) {
+        try requireOwn(database)
+        guard try database.run("PRAGMA integrity_check(1)").first?.columns["integrity_check"] == .text("ok") else {
+            throw .damaged("SQLite's integrity check fails")
+        }
+        // With a write-ahead log, a copy of the one file would lack the newest payments.
+        try database.execute(script: "PRAGMA journal_mode = TRUNCATE; PRAGMA synchronous = FULL")
+    }
+}

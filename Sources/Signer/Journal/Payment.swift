@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Intent
+import TextFormats
+
+/// How far a payment has come. `docs/payments.md` explains each state.
+enum PaymentState: String, CaseIterable, ColumnValue {
+    case waiting
+    case rejected
+    case sent
+    case stuck
+    case mined
+    case failed
+    case replaced
+    case cancelled
+    case outcomeUnknown = "outcome_unknown"
+}
+
+/// What a client wants to be mined once. It can have several transactions, but all signed ones have the same nonce.
+struct Payment: NumberedRecord {
+    /// What the next equal request must be told, because it may be a repeat. Only for payments without an id.
+    enum Twin: String, ColumnValue {
+        /// The hash has not reached its client.
+        case untold
+        /// The node had dropped the transaction, so its client may think that it is gone.
+        case dropped
+        /// It was not signed as far as the signer knows, but an unknown transaction has its nonce.
+        case unknown
+    }
+
+    static let table = "payments"
+
+    let number: Int64
+    let identifier: String?
+    let sender: Int64
+    /// See ``PaymentOrder/effect``.
+    let effect: [UInt8]
+    let created: Moment
+    var note: String?
+    /// For people; see ``PaymentOrder/Shown``.
+    var receiver: String?
+    var name: String?
+    var amount: String?
+    /// The transaction as the client wrote it, until it is signed.
+    var fields: [UInt8]?
+    var namesNonce = false
+    /// The limit in its flexible approvals; nil if they cover the exact bytes.
+    var maxFee: String?
+    /// Whether the signer asks again by itself while it waits.
+    var goesOn = false
+    var state = PaymentState.waiting
+    /// Of the last refusal of its transaction, or of a bump or a cancellation.
+    var reason: String?
+    var explanation: String?
+    /// Its entry in the inbox.
+    var request: String?
+    /// The last transaction whose signature was asked for. The gateway may have that signature, whatever it answered.
+    var asked: EthereumTransaction
+    /// Of its first signed transaction.
+    var firstHash: [UInt8]?
+    var twin: Twin?
+    /// Its twin is warned only once.
+    var wasDropped = false
+    /// When it began to wait, or was first signed.
+    var since: Moment
+
+    var isSigned: Bool { firstHash != nil }
+    /// The last one that it was asked with. It holds that nonce only if it is signed.
+    var nonce: Int64 { Int64(clamping: asked.nonce.low) }
+
+    /// Changes the state, and forgets what was said of the one before.
+    mutating func enter(_ new: PaymentState, _ explanation: String? = nil) {
+        state = new
+        self.explanation = explanation
+        reason = nil
+        request = nil
+        goesOn = false
+    }
+
+    var columns: KeyValuePairs<String, any ColumnValue> {
+        [
+            "number": number, "id": identifier, "sender": sender, "effect": effect, "created_ms": created, "note": note,
+            "receiver": receiver, "name": name, "amount": amount, "fields": fields, "names_nonce": namesNonce,
+            "max_fee": maxFee, "goes_on": goesOn, "state": state, "reason": reason, "explanation": explanation,
+            "request": request, "asked": asked, "nonce": nonce, "first_hash": firstHash, "twin": twin,
+            "was_dropped": wasDropped, "since_ms": since,
+        ]
+    }
+}
+
+extension Payment {
+    init(_ row: Row) throws {
+        try self.init(
+            number: row["number"], identifier: row["id"], sender: row["sender"], effect: row["effect"],
+            created: row["created_ms"], note: row["note"], receiver: row["receiver"], name: row["name"],
+            amount: row["amount"], fields: row["fields"], namesNonce: row["names_nonce"], maxFee: row["max_fee"],
+            goesOn: row["goes_on"], state: row["state"], reason: row["reason"], explanation: row["explanation"],
+            request: row["request"], asked: row["asked"], firstHash: row["first_hash"], twin: row["twin"],
+            wasDropped: row["was_dropped"], since: row["since_ms"])
+    }
+}
+
+extension Records {
+    func payment(named identifier: String) throws -> Payment? { try first("id = ?", identifier) }
+
+    /// By its id, or by the hash of one of its transactions.
+    func payment(knownAs name: String) throws -> Payment? {
+        if let named = try payment(named: name) { return named }
+        guard let hash = Hex.decode(name), let transaction = try transaction(hash) else { return nil }
+        return try numbered(transaction.payment) as Payment
+    }
+
+    /// The newest first.
+    func payments(in state: PaymentState?, before: Int64, limit: Int64) throws -> [Payment] {
+        guard let state else { return try all("number < ? ORDER BY number DESC LIMIT ?", before, limit) }
+        return try all("state = ? AND number < ? ORDER BY number DESC LIMIT ?", state, before, limit)
+    }
+
+    /// The payments of a sender that have been in a state since a moment or longer.
+    func payments(of sender: Sender, in state: PaymentState, since latest: Moment) throws -> [Payment] {
+        try all("state = ? AND sender = ? AND since_ms <= ?", state, sender.number, latest)
+    }
+
+    /// Those that go on by themselves, the oldest first.
+    func waitingPayments(of sender: Sender) throws -> [Int64] {
+        try database.run(
+            "SELECT number FROM payments WHERE state = 'waiting' AND goes_on AND sender = ? ORDER BY number",
+            [sender.number]
+        ).map { try $0["number"] }
+    }
+
+    /// - Parameter senders: only theirs count.
+    func countOfPayments(in state: PaymentState, of senders: [Sender]) throws -> Int64 {
+        try senders.reduce(0) { sum, sender in
+            let sql = "SELECT count(*) AS count FROM payments WHERE state = ? AND sender = ?"
+            return try sum + (database.run(sql, [state, sender.number]).first?["count"] ?? 0)
+        }
+    }
+
+    // MARK: Without an id
+
+    /// The oldest first.
+    func twins(of effect: [UInt8], from sender: Sender) throws -> [Payment] {
+        try all("sender = ? AND effect = ? AND twin IS NOT NULL ORDER BY number", sender.number, effect)
+    }
+
+    /// The oldest in each of these states.
+    func paymentsWithoutID(_ effect: [UInt8], from sender: Sender, in states: [PaymentState]) throws -> [Payment] {
+        try states.compactMap {
+            try first(
+                "id IS NULL AND sender = ? AND effect = ? AND state = ? ORDER BY number", sender.number, effect, $0)
+        }
+    }
+
+    func unsignedPaymentWithoutID(_ effect: [UInt8], from sender: Sender, at nonce: Int64) throws -> Payment? {
+        try first(
+            "id IS NULL AND sender = ? AND effect = ? AND state IN ('waiting', 'rejected') AND nonce = ?",
+            sender.number, effect, nonce)
+    }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import TextFormats
+
+/// A value as SQLite stores it.
+enum Column: Equatable {
+    case null
+    case integer(Int64)
+    case text(String)
+    case blob([UInt8])
+}
+
+/// One result of a statement.
+struct Row {
+    let columns: [String: Column]
+
+    /// A column that is missing or has another type is damage, never a default.
+    subscript<Value: ColumnValue>(name: String) -> Value {
+        get throws(JournalFault) {
+            guard let column = columns[name], let value = Value(column: column) else {
+                throw .damaged("the column \(name) has an invalid value")
+            }
+            return value
+        }
+    }
+}
+
+/// What a column can hold.
+protocol ColumnValue {
+    init?(column: Column)
+    var column: Column { get }
+}
+
+extension Int64: ColumnValue {
+    /// Every number in the journal is a count or a time. With this limit, no sum of two overflows.
+    static let mostInJournal: Int64 = (1 << 62) - 1
+
+    init?(column: Column) {
+        guard case .integer(let number) = column, (0...Self.mostInJournal + 1).contains(number) else { return nil }
+        self = number
+    }
+
+    var column: Column { .integer(self) }
+}
+
+extension Bool: ColumnValue {
+    init?(column: Column) {
+        guard column == .integer(0) || column == .integer(1) else { return nil }
+        self = column == .integer(1)
+    }
+
+    var column: Column { .integer(self ? 1 : 0) }
+}
+
+extension String: ColumnValue {
+    init?(column: Column) {
+        guard case .text(let text) = column else { return nil }
+        self = text
+    }
+
+    var column: Column { .text(self) }
+}
+
+extension [UInt8]: ColumnValue {
+    init?(column: Column) {
+        guard case .blob(let bytes) = column else { return nil }
+        self = bytes
+    }
+
+    var column: Column { .blob(self) }
+}
+
+extension Optional: ColumnValue where Wrapped: ColumnValue {
+    init?(column: Column) {
+        if column == .null {
+            self = .none
+        } else if let value = Wrapped(column: column) {
+            self = .some(value)
+        } else {
+            return nil
+        }
+    }
+
+    var column: Column { self?.column ?? .null }
+}
+
+extension Moment: ColumnValue {
+    init?(column: Column) {
+        guard let milliseconds = Int64(column: column) else { return nil }
+        self.init(milliseconds: milliseconds)
+    }
+
+    var column: Column { .integer(milliseconds) }
+
+    /// A later moment, or an earlier one for a negative time.
+    func adding(_ time: Duration) -> Moment { Moment(milliseconds: milliseconds + Int64(time / .milliseconds(1))) }
+
+    /// Whether at least this time has passed since.
+    func isPast(by time: Duration) -> Bool { adding(time).milliseconds <= Moment.now.milliseconds }
+}
+
+extension EthereumAddress: ColumnValue {
+    init?(column: Column) {
+        guard let bytes = [UInt8](column: column), let address = try? EthereumAddress(bytes) else { return nil }
+        self = address
+    }
+
+    var column: Column { .blob(bytes) }
+}
+
+extension EthereumTransaction: ColumnValue {
+    init?(column: Column) {
+        guard let bytes = [UInt8](column: column), let read = try? EthereumTransaction(bytes: bytes) else { return nil }
+        self = read
+    }
+
+    var column: Column { .blob(encoded()) }
+}
+
+extension ColumnValue where Self: RawRepresentable<String> {
+    init?(column: Column) {
+        guard let text = String(column: column) else { return nil }
+        self.init(rawValue: text)
+    }
+
+    var column: Column { .text(rawValue) }
+}

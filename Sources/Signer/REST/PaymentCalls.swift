@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Contract
+import NIOHTTP1
+import TextFormats
+
+/// A path below `payments`.
+enum PaymentRoute: Sendable {
+    case submit
+    case list(PaymentSelection)
+    case show(String)
+    case cancel(String)
+    case check
+    case confirm
+
+    /// nil for other paths. Only `POST` tells `check` and `confirm` from ids.
+    init?(_ path: Substring, query: Substring, method: HTTPMethod) throws(RequestError) {
+        let steps = path.dropFirst().split(separator: "/", omittingEmptySubsequences: false)
+        guard steps.first == "payments" else { return nil }
+        switch Array(steps.dropFirst()) {
+        case []: self = method == .POST ? .submit : .list(try PaymentSelection(query: query))
+        case ["check"] where method == .POST: self = .check
+        case ["confirm"] where method == .POST: self = .confirm
+        case let rest where rest.count == 1: self = .show(try rest[0].withoutPercents())
+        case let rest where rest.count == 2 && rest[1] == "cancel": self = .cancel(try rest[0].withoutPercents())
+        default: return nil
+        }
+    }
+
+    var method: HTTPMethod {
+        switch self {
+        case .list, .show: .GET
+        case .submit, .cancel, .check, .confirm: .POST
+        }
+    }
+
+    /// For metrics and the log, which get no id.
+    var name: String {
+        switch self {
+        case .submit: "POST /payments"
+        case .list: "GET /payments"
+        case .show: "GET /payments/ID"
+        case .cancel: "POST /payments/ID/cancel"
+        case .check: "POST /payments/check"
+        case .confirm: "POST /payments/confirm"
+        }
+    }
+}
+
+/// Answers the paths below `payments`.
+struct PaymentCalls: Sendable {
+    let payments: Payments
+    let terms: PaymentTerms
+
+    func answer(_ route: PaymentRoute, _ body: [UInt8]) async throws -> WrittenJSON {
+        switch route {
+        case .submit: try await payments.submit(terms.order(from: body)).json
+        case .list(let selection): try await payments.journal.read { try $0.list(selection) }
+        case .show(let name): try await payments.report(on: name).json
+        case .cancel(let name): try await payments.cancel(name).json
+        case .check: try await terms.check(body, in: payments)
+        case .confirm: try await confirm()
+        }
+    }
+
+    /// Other signers may send for some of the addresses.
+    private func confirm() async throws -> WrittenJSON {
+        var confirmed: [WrittenJSON] = []
+        var inUse: SignerError?
+        for account in payments.accounts.all {
+            do {
+                guard let doubt = try await payments.confirm(account) else { continue }
+                confirmed.append(.object([("address", .text(account.address.description)), ("doubt", .text(doubt))]))
+            } catch let error as SignerError where error.isOf(.addressInUse) {
+                inUse = error
+            }
+        }
+        if let inUse, confirmed.isEmpty { throw inUse }
+        return .object([("confirmed", .list(confirmed))])
+    }
+}
+
+extension PaymentSelection {
+    init(state: String?, before: Int64?, limit: Int64?) throws(RequestError) {
+        if let state {
+            guard let known = PaymentState(rawValue: state) else {
+                let names = PaymentState.allCases.map(\.rawValue).joined(separator: ", ")
+                throw RequestError(.outOfRange, "state", "must be one of \(names)")
+            }
+            self.state = known
+        }
+        self.before = before ?? self.before
+        self.limit = limit ?? self.limit
+        guard Self.limits.contains(self.limit) else {
+            throw RequestError(.outOfRange, "limit", "must be from 1 to \(Self.limits.upperBound)")
+        }
+    }
+
+    fileprivate init(query: Substring) throws(RequestError) {
+        var given: [Substring: String] = [:]
+        for pair in query.split(separator: "&") {
+            let name = pair.prefix { $0 != "=" }
+            guard ["state", "before", "limit"].contains(name) else {
+                throw RequestError(.unknownField, message: "The query takes only state, before and limit.")
+            }
+            given[name] = String(pair[name.endIndex...].dropFirst())
+        }
+        func number(_ name: Substring) throws(RequestError) -> Int64? {
+            guard let text = given[name] else { return nil }
+            guard let number = Int64(text) else { throw RequestError(.wrongType, String(name), "must be a number") }
+            return number
+        }
+        try self.init(state: given["state"], before: number("before"), limit: number("limit"))
+    }
+}
+
+extension Substring {
+    /// A step of a path, as RFC 3986 encodes it.
+    fileprivate func withoutPercents() throws(RequestError) -> String {
+        let invalid = RequestError(.badEncoding, message: "The id in the path is not percent-encoded UTF-8.")
+        var bytes: [UInt8] = []
+        var rest = Array(utf8)[...]
+        while let byte = rest.popFirst() {
+            guard byte == UInt8(ascii: "%") else {
+                bytes.append(byte)
+                continue
+            }
+            let digits = String(decoding: rest.prefix(2), as: UTF8.self)
+            guard let decoded = Hex.decode(digits), decoded.count == 1 else { throw invalid }
+            bytes += decoded
+            rest = rest.dropFirst(2)
+        }
+        guard let text = String(validating: bytes, as: UTF8.self) else { throw invalid }
+        return text
+    }
+}
