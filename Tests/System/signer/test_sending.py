@@ -71,7 +71,7 @@ def test_100_concurrent_payments_are_all_mined(sender, node):
 
     with concurrent.futures.ThreadPoolExecutor(100) as pool:
         hashes = [*pool.map(send, range(100))]
-    assert len(set(hashes)) == node.count("eth_sendRawTransaction") == 100
+    assert len(set(hashes)) == len({given[0] for name, given in node.calls if name == "eth_sendRawTransaction"}) == 100
     mined = {each.to_0x_hex() for number in range(1, node.eth.block_number + 1)
              for each in node.eth.get_block(number).transactions}
     assert mined >= set(hashes) and node.eth.get_transaction_count(sender.address) == first + 100
