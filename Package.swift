@@ -69,6 +69,7 @@ let package = Package(
         .target(name: "CPrimitives", linkerSettings: [.linkedLibrary("crypto"), .linkedLibrary("secp256k1")]),
         .target(name: "CClock"),
         .target(name: "CNetwork"),
+        .systemLibrary(name: "CMalloc"),
         .target(name: "CTokenHash"),
         .target(name: "CRecovery", linkerSettings: [.linkedLibrary("secp256k1")]),
         .target(name: "CConsolePage", exclude: ["Page"]),
@@ -306,7 +307,7 @@ let package = Package(
             dependencies: [
                 "CRecovery", "CSQLite", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent",
                 "Networks", "Primitives", "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats",
-                "Wallets",
+                "Wallets", "CMalloc",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),

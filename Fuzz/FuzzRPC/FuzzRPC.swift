@@ -12,6 +12,7 @@ import FuzzKit
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
     _ = NodeAddress(String(decoding: bytes, as: UTF8.self))
+    _ = DeepJSON.result(in: bytes)
     for call in (try? RPCMessage(bytes))?.calls ?? [] {
         _ = call.method.map(NodeMethod.isPassed)
         let answer = RPCCall.answer(call.identifier ?? .null, .failure(RPCCall.invalid))

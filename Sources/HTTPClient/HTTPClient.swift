@@ -7,6 +7,9 @@ import NIOPosix
 package import NIOSSL
 import Synchronization
 
+/// The caller had no room for the answer.
+package struct NoRoomForAnswer: Error {}
+
 /// Makes requests of HTTP/1.1, and keeps connections open between them. It never follows a redirect, repeats a request
 /// or uses a proxy (`docs/decisions/0014-a-small-http-client.md`).
 package final class HTTPClient: Sendable {
@@ -53,8 +56,11 @@ package final class HTTPClient: Sendable {
     /// - Parameters:
     ///   - tls: for an encrypted origin; nil for the system's authorities.
     ///   - limit: after this time, it throws ``TimeLimitExceeded``.
+    ///   - hasRoom: gets the length that the answer will at least have, before those bytes are kept. After false, it
+    ///     throws ``NoRoomForAnswer``.
     package func send(
-        _ request: JSONRequest, to origin: HTTPOrigin, tls: TLSConfiguration? = nil, within limit: Duration? = nil
+        _ request: JSONRequest, to origin: HTTPOrigin, tls: TLSConfiguration? = nil, within limit: Duration? = nil,
+        hasRoom: (@Sendable (Int) -> Bool)? = nil
     ) async throws -> HTTPReply {
         try Task.checkCancellation()
         let context = origin.isEncrypted ? try context(for: tls ?? .makeClientConfiguration()) : nil
@@ -62,7 +68,7 @@ package final class HTTPClient: Sendable {
             takeIdle(to: origin, context).map { $0.eventLoop.makeSucceededFuture($0) } ?? connect(to: origin, context)
         let outcome = connection.eventLoop.makePromise(of: ReplyCollector.Outcome.self)
         let exchange = ReplyCollector.Exchange(
-            head: request.head(for: origin), body: request.body ?? [], outcome: outcome)
+            head: request.head(for: origin), body: request.body ?? [], outcome: outcome, hasRoom: hasRoom)
         connection.whenComplete { Self.begin(exchange, on: $0) }
         let timer = limit.map {
             connection.eventLoop.scheduleTask(in: TimeAmount($0)) { outcome.fail(TimeLimitExceeded()) }

@@ -13,6 +13,7 @@ final class ReplyCollector: ChannelDuplexHandler {
         let head: HTTPRequestHead
         let body: [UInt8]
         let outcome: EventLoopPromise<Outcome>
+        let hasRoom: (@Sendable (Int) -> Bool)?
     }
 
     struct Outcome: Sendable {
@@ -27,6 +28,7 @@ final class ReplyCollector: ChannelDuplexHandler {
 
     private struct Pending {
         let outcome: EventLoopPromise<Outcome>
+        let hasRoom: (@Sendable (Int) -> Bool)?
         var isWritten = false
         var head: HTTPResponseHead?
         var body: [UInt8] = []
@@ -45,7 +47,7 @@ final class ReplyCollector: ChannelDuplexHandler {
         let exchange = Self.unwrapOutboundIn(data)
         promise?.succeed()
         if let failure { return exchange.outcome.fail(failure) }
-        pending = Pending(outcome: exchange.outcome)
+        pending = Pending(outcome: exchange.outcome, hasRoom: exchange.hasRoom)
         context.write(Self.wrapOutboundOut(.head(exchange.head)), promise: nil)
         if !exchange.body.isEmpty {
             context.write(Self.wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: exchange.body)))), promise: nil)
@@ -57,11 +59,11 @@ final class ReplyCollector: ChannelDuplexHandler {
         switch Self.unwrapInboundIn(data) {
         case .head(let head):
             let announced = head.headers.first(name: "Content-Length").flatMap { UInt64($0) } ?? 0
-            guard announced <= bodyLimit else { return end(with: HTTPClientError.tooLong, context) }
+            if let refusal = refusal(ofLength: Int(clamping: announced)) { return end(with: refusal, context) }
             pending?.head = head
         case .body(let bytes):
             guard let count = pending?.body.count else { return }
-            guard count + bytes.readableBytes <= bodyLimit else { return end(with: HTTPClientError.tooLong, context) }
+            if let refusal = refusal(ofLength: count + bytes.readableBytes) { return end(with: refusal, context) }
             pending?.body += bytes.readableBytesView
         case .end:
             guard let head = pending?.head, let done = pending.take() else { return }
@@ -82,6 +84,12 @@ final class ReplyCollector: ChannelDuplexHandler {
 
     func channelInactive(context: ChannelHandlerContext) {
         end(with: HTTPClientError.closed, context)
+    }
+
+    private func refusal(ofLength length: Int) -> (any Error)? {
+        guard length <= bodyLimit else { return HTTPClientError.tooLong }
+        guard let hasRoom = pending?.hasRoom else { return nil }
+        return hasRoom(length) ? nil : NoRoomForAnswer()
     }
 
     private func end(with error: any Error, _ context: ChannelHandlerContext) {

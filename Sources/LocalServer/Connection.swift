@@ -24,6 +24,8 @@ struct Connection<Handler: Responder> {
     private static var timeForStrangers: TimeAmount { .seconds(10) }
     /// Longer than clients keep an idle connection, so that none is closed while a request is on its way.
     private static var timeForRequest: TimeAmount { .seconds(300) }
+    /// A long body is written in pieces, so that it is not in memory twice.
+    private static var pieceBytes: Int { 256 << 10 }
 
     let parts: Parts
     let handler: Handler
@@ -60,7 +62,7 @@ struct Connection<Handler: Responder> {
             let response = await handler.answer(Request(route: route, body: body, client: client))
             deadline = closing(in: Self.timeForRequest)
             let staysOpen = head.isKeepAlive && !head.offersUpgrade && !route.isOpen
-            try await client.respond { try await write(response, keepAlive: staysOpen) }
+            try await client.respond { try await write(response, to: head, keepAlive: staysOpen) }
             return staysOpen
         } catch let error as RequestError {
             exchange(&deadline, with: closing(in: Self.timeForStrangers)).cancel()
@@ -68,7 +70,7 @@ struct Connection<Handler: Responder> {
             if !body.isEmpty || !head.expectsContinue {
                 while case .body = try await incoming.next(isolation: #isolation) {}
             }
-            try await write(handler.refusal(error, on: known), keepAlive: false)
+            try await write(handler.refusal(error, on: known), to: head, keepAlive: false)
             return false
         }
     }
@@ -104,10 +106,17 @@ struct Connection<Handler: Responder> {
     }
 
     /// Returns when all is written, so that closing cuts nothing off.
-    private func write(_ response: Response, keepAlive: Bool) async throws {
+    private func write(_ response: Response, to request: HTTPRequestHead, keepAlive: Bool) async throws {
+        defer { withExtendedLifetime(response.reservation) {} }
         let channel = parts.channel
         channel.write(Part.head(response.head(keepAlive: keepAlive)), promise: nil)
-        channel.write(Part.body(.byteBuffer(ByteBuffer(bytes: response.body))), promise: nil)
+        var rest = request.method == .HEAD ? [] : response.body[...]
+        while rest.count > Self.pieceBytes {
+            try await channel.writeAndFlush(Part.body(.byteBuffer(ByteBuffer(bytes: rest.prefix(Self.pieceBytes)))))
+                .get()
+            rest = rest.dropFirst(Self.pieceBytes)
+        }
+        channel.write(Part.body(.byteBuffer(ByteBuffer(bytes: rest))), promise: nil)
         try await channel.writeAndFlush(Part.end(nil)).get()
     }
 }

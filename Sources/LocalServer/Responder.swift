@@ -45,6 +45,8 @@ package struct Response: Sendable {
     private let mediaType: String
     private let fields: HTTPHeaders
     let body: [UInt8]
+    /// Lives until the body is written, such as its share of a budget of memory.
+    package var reservation: (any Sendable)?
 
     /// - Parameter fields: further header fields.
     package init(_ body: [UInt8], mediaType: String, status: Int = 200, fields: HTTPHeaders = [:]) {

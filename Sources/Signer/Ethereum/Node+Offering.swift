@@ -66,10 +66,5 @@ extension SignerError {
     }
 
     /// Empty unless it is the node's error.
-    fileprivate var nodeLetters: String {
-        guard isOfNode, let message = try? object.node(named: "").members(["message"])["message"]?.string() else {
-            return ""
-        }
-        return message.prefix(1024).lowercased().filter(\.isLetter)
-    }
+    fileprivate var nodeLetters: String { (nodeMessage ?? "").lowercased().filter(\.isLetter) }
 }

@@ -6,6 +6,7 @@ import Client
 import Contract
 import HTTPClient
 import Intent
+import NIOHTTP1
 import TextFormats
 
 /// Calls a node. No call is ever repeated.
@@ -15,27 +16,35 @@ struct Node: Sendable {
     private let address: NodeAddress
     private let timeLimit: Duration
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: mostAnswerBytes)
+    private let budget = AnswerBudget()
 
     init(_ address: NodeAddress, timeLimit: Duration) {
         self.address = address
         self.timeLimit = timeLimit
     }
 
-    /// The request is written again, so the node reads no other method in it than the signer did.
+    /// A call of the signer itself.
     ///
     /// - Returns: nil for the result `null`.
     func call(_ method: String, _ parameters: WrittenJSON?) async throws(SignerError) -> JSONNode? {
-        let body = WrittenJSON.object([
-            ("jsonrpc", .text("2.0")), ("id", WrittenJSON(.number(1))), ("method", .text(method)),
-            ("params", parameters ?? .list([])),
-        ])
-        let reply = try await send(address.request(posting: body.bytes))
-        let node = try? JSONNode(parsing: reply.body)
-        let answer = try? node?.members(["result", "error"])
-        if let error = answer?["error"], error.kind == .object { throw SignerError(ofNode: error) }
-        if reply.status == 200, let result = answer?["result"] { return result }
-        if reply.status == 200, node?.hasNull("result") == true { return nil }
-        throw unavailable("sent an answer that is not JSON-RPC (HTTP \(reply.status))")
+        let claim = AnswerBudget.Claim(on: budget, for: .signer)
+        defer { withExtendedLifetime(claim) {} }
+        return try result(of: method, in: await send(method, parameters, claim))
+    }
+
+    /// A client's call, whose result the signer does not read.
+    func pass(
+        _ method: String, _ parameters: WrittenJSON?, keptIn reservation: AnswerBudget.Reservation
+    ) async throws(SignerError) -> WrittenJSON {
+        let claim = AnswerBudget.Claim(on: budget, for: .client)
+        let reply = try await send(method, parameters, claim)
+        reservation.keep(claim)
+        do throws(SignerError) {
+            return try result(of: method, in: reply).map(WrittenJSON.init) ?? .null
+        } catch {
+            guard !error.isOfNode, reply.status == 200, let deep = DeepJSON.result(in: reply.body) else { throw error }
+            return deep
+        }
     }
 
     /// Calls a method whose result is a number.
@@ -50,9 +59,22 @@ struct Node: Sendable {
         return number
     }
 
-    private func send(_ request: JSONRequest) async throws(SignerError) -> HTTPReply {
+    /// The request is written again, so the node reads no other method in it than the signer did.
+    private func send(
+        _ method: String, _ parameters: WrittenJSON?, _ claim: AnswerBudget.Claim
+    ) async throws(SignerError) -> HTTPReply {
+        let body = WrittenJSON.object([
+            ("jsonrpc", .text("2.0")), ("id", WrittenJSON(.number(1))), ("method", .text(method)),
+            ("params", parameters ?? .list([])),
+        ])
         do {
-            return try await http.send(request, to: address.server.origin, within: timeLimit)
+            return try await http.send(
+                address.request(posting: body.bytes), to: address.server.origin, within: timeLimit,
+                hasRoom: { claim.grow(to: $0) })
+        } catch is NoRoomForAnswer {
+            throw SignerError(
+                .failed, .busy, "The signer dropped the node's answer, because it holds too many long answers.",
+                hint: "try again, with fewer long calls at a time")
         } catch is TimeLimitExceeded {
             throw unavailable("did not answer within \(timeLimit.components.seconds) s")
         } catch HTTPClientError.tooLong {
@@ -62,7 +84,67 @@ struct Node: Sendable {
         }
     }
 
+    private func result(of method: String, in reply: HTTPReply) throws(SignerError) -> JSONNode? {
+        let node = try? JSONNode(parsing: reply.body)
+        let answer = try? node?.members(["result", "error"])
+        var failure: SignerError
+        if let error = answer?["error"], error.kind == .object {
+            failure = SignerError(ofNode: error)
+        } else if reply.status == 200, let result = answer?["result"] {
+            return result
+        } else if reply.status == 200, node?.hasNull("result") == true {
+            return nil
+        } else {
+            failure = unavailable(Self.flaw(of: reply))
+        }
+        // A node can take a transaction and still answer 429.
+        if reply.status == SlowDown.status, !NodeMethod.sends(method) {
+            failure.askToSlowDown(SlowDown(retryAfter: reply.headers.first(name: "Retry-After")))
+        }
+        throw failure
+    }
+
+    /// Why a reply has neither a result nor an error. It repeats no header: a redirect may hold the URL's key.
+    private static func flaw(of reply: HTTPReply) -> String {
+        let status = "(HTTP \(reply.status))"
+        switch reply.status {
+        case 401, 403: return "denies access \(status). Check the key or password in its URL, and its headers"
+        case 429: return "limits the rate of calls \(status)"
+        case 301, 302, 303, 307, 308: return "redirects \(status), and the signer does not follow. Use the final URL"
+        case 500...: return "has failed \(status)"
+        default: break
+        }
+        if reply.headers["Content-Encoding"].contains(where: { $0.lowercased() != "identity" }) {
+            return "sent a compressed answer, although the signer asked for none \(status)"
+        }
+        do throws(JSONFault) {
+            _ = try JSONNode(parsing: reply.body)
+        } catch {
+            if error.kind == .tooDeep { return "sent an answer that is nested too deeply, or is not JSON \(status)" }
+        }
+        return "sent an answer that is not JSON-RPC \(status)"
+    }
+
     private func unavailable(_ what: String) -> SignerError {
         SignerError(.nodeUnavailable, "The node at \(address.server.text) \(what).")
+    }
+}
+
+/// A node's HTTP 429, on its way to the client.
+struct SlowDown: Sendable {
+    static let status = 429
+
+    /// For the signer's response.
+    let fields: HTTPHeaders
+
+    /// - Parameter retryAfter: seconds or a date. Anything that cannot be one is left out.
+    init(retryAfter: String?) {
+        guard let retryAfter, (1...40).contains(retryAfter.utf8.count),
+            retryAfter.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || " ,:-".contains($0)) })
+        else {
+            fields = [:]
+            return
+        }
+        fields = ["Retry-After": retryAfter]
     }
 }

@@ -24,6 +24,8 @@ import CSQLite
         }
         unsafe handle = opened
         unsafe sqlite3_busy_timeout(handle, Self.busyMilliseconds)
+        // In a container, only the journal's own folder can be written.
+        try execute(script: "PRAGMA temp_store = MEMORY")
     }
 
     deinit {

@@ -101,7 +101,9 @@ struct EthereumMethods: Sendable {
     }
 
     /// Passes any other method to the node.
-    func pass(_ method: String, _ parameters: JSONNode?) async throws -> WrittenJSON {
+    func pass(
+        _ method: String, _ parameters: JSONNode?, keptIn reservation: AnswerBudget.Reservation
+    ) async throws -> WrittenJSON {
         var name: String { method.cut(toScalars: 64).quoted }
         guard NodeMethod.isPassed(method) else {
             throw SignerError(
@@ -109,12 +111,11 @@ struct EthereumMethods: Sendable {
                 hint: "it signs transactions, messages and typed data of version 4, and never asks a node to sign")
         }
         guard let node = chain.node else { throw Self.needsNode(name) }
-        if let result = try await node.call(method, parameters.map(WrittenJSON.init)) { return WrittenJSON(result) }
-        guard Self.lookUps.contains(method), let hash = try? parameters?.elements(atMost: 1).first?.hex(count: 32)
-        else {
-            return .null
-        }
-        return try await payments?.lookUp(hash, by: method).map(WrittenJSON.init) ?? .null
+        let result = try await node.pass(method, parameters.map(WrittenJSON.init), keptIn: reservation)
+        guard result.bytes == WrittenJSON.null.bytes, Self.lookUps.contains(method),
+            let hash = try? parameters?.elements(atMost: 1).first?.hex(count: 32)
+        else { return result }
+        return try await payments?.lookUp(hash, by: method).map(WrittenJSON.init) ?? result
     }
 
     static func needsNode(_ method: String, or option: String? = nil) -> SignerError {

@@ -13,6 +13,11 @@ enum NodeMethod {
     private static let wordsForKeys = ["sign", "send", "post", "crypt", "unlock", "import"]
     /// These send what is signed already.
     private static let signedSends = ["sendraw", "sendprivate", "sendbundle", "senduseroperation"]
+    private static let otherReads: Set<String> = [
+        "eth_accounts", "eth_blobBaseFee", "eth_blockNumber", "eth_call", "eth_chainId", "eth_createAccessList",
+        "eth_estimateGas", "eth_feeHistory", "eth_gasPrice", "eth_maxPriorityFeePerGas", "eth_simulateV1",
+        "eth_syncing", "net_version", "web3_clientVersion",
+    ]
 
     static func isPassed(_ method: String) -> Bool {
         guard method.utf8.count <= 128, method.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") })
@@ -24,9 +29,17 @@ enum NodeMethod {
         return !wordsForKeys.contains { verb.contains($0) }
     }
 
+    /// Whether it sends what is signed already.
+    static func sends(_ method: String) -> Bool {
+        let name = method.lowercased()
+        return signedSends.contains { name.contains($0) }
+    }
+
+    /// Whether making it again, after it has succeeded, does no harm. A filter tells each change only once.
+    static func canRepeat(_ method: String) -> Bool { onlyReads(method) && method != "eth_getFilterChanges" }
+
     /// Whether it changes nothing, so that its place in a batch does not matter.
     static func onlyReads(_ method: String) -> Bool {
-        method.hasPrefix("eth_get")
-            || ["eth_call", "eth_blockNumber", "eth_chainId", "eth_estimateGas"].contains(method)
+        ["eth_get", "debug_trace", "trace_"].contains(where: method.hasPrefix) || otherReads.contains(method)
     }
 }

@@ -3,6 +3,7 @@
 
 import Contract
 import LocalServer
+import NIOHTTP1
 
 /// Answers a body of JSON-RPC.
 struct RPCEndpoint: Sendable {
@@ -16,8 +17,12 @@ struct RPCEndpoint: Sendable {
     private static let tooLong = SignerError(
         .failed, .bodyTooLarge, "This call was not made, because the answers before it are too long.",
         hint: "send smaller batches")
+    private static let skipped = SignerError(
+        .nodeUnavailable, "This call was not made, because the node limits the rate of calls.",
+        hint: "wait, then ask again")
 
-    /// Errors have the status 200 too, because libraries do not read the body of another.
+    /// Errors have the status 200 too, because libraries do not read the body of another. Only a node's 429 is passed
+    /// on, if the client may repeat its whole request.
     func answer(_ request: SignerRequest, key: String?) async -> SignerResponse {
         let message: RPCMessage
         do {
@@ -26,13 +31,22 @@ struct RPCEndpoint: Sendable {
             monitor.count("invalid", error)
             return SignerResponse(RPCCall.answer(.null, .failure(error)))
         }
-        let answers = await answers(to: message.calls, for: request.client)
+        let reservation = AnswerBudget.Reservation()
+        let (answers, slowDown) = await answers(to: message.calls, for: request.client, reservation)
         guard let first = answers.first else { return SignerResponse(text: "", status: 204) }
-        return SignerResponse(message.isBatch ? .list(answers) : first)
+        let body = message.isBatch ? .list(answers) : first
+        var response =
+            slowDown.map { SignerResponse(body, status: SlowDown.status, fields: $0.fields) } ?? SignerResponse(body)
+        response.reservation = reservation
+        return response
     }
 
     /// The enclave judges the calls in their order, and the transactions of a batch get their nonces in that order.
-    private func answers(to calls: [RPCCall], for client: SignerRequest.Client) async -> [WrittenJSON] {
+    private func answers(
+        to calls: [RPCCall], for client: SignerRequest.Client, _ reservation: AnswerBudget.Reservation
+    ) async -> ([WrittenJSON], SlowDown?) {
+        let canRepeat = calls.count == 1 || calls.allSatisfy { $0.method.map(NodeMethod.canRepeat) ?? false }
+        var slowDown: SlowDown?
         let width = calls.allSatisfy { $0.method.map(NodeMethod.onlyReads) ?? false } ? Self.width : 1
         var answers: [WrittenJSON] = []
         var byteCount = 0
@@ -46,34 +60,41 @@ struct RPCEndpoint: Sendable {
             let outcomes: [Outcome] =
                 if let call = batched.removeValue(forKey: start), let name = calls[start].method {
                     [await monitor.watch(name, since: call.start) { try await methods.answer(call, for: client) }]
+                } else if slowDown != nil {
+                    group.map { _ in .failure(Self.skipped) }
                 } else if hasRoom {
-                    await outcomes(of: group, for: client)
+                    await outcomes(of: group, for: client, reservation)
                 } else {
                     group.map { _ in .failure(Self.tooLong) }
                 }
             for (call, outcome) in zip(group, outcomes) {
+                if canRepeat, slowDown == nil, case .failure(let error) = outcome { slowDown = error.slowDown }
                 guard let identifier = call.identifier else { continue }
                 let answer = RPCCall.answer(identifier, outcome)
                 byteCount += answer.bytes.count
                 answers.append(answer)
             }
         }
-        return answers
+        return (answers, slowDown)
     }
 
     private typealias Outcome = Result<WrittenJSON, SignerError>
 
-    private func outcomes(of calls: [RPCCall], for client: SignerRequest.Client) async -> [Outcome] {
-        guard calls.count > 1 else { return [await outcome(of: calls[0], for: client)] }
+    private func outcomes(
+        of calls: [RPCCall], for client: SignerRequest.Client, _ reservation: AnswerBudget.Reservation
+    ) async -> [Outcome] {
+        guard calls.count > 1 else { return [await outcome(of: calls[0], for: client, reservation)] }
         return await withTaskGroup { group in
             for (place, call) in calls.enumerated() {
-                group.addTask { (place: place, outcome: await outcome(of: call, for: client)) }
+                group.addTask { (place: place, outcome: await outcome(of: call, for: client, reservation)) }
             }
             return await group.reduce(into: []) { $0.append($1) }.sorted { $0.place < $1.place }.map(\.outcome)
         }
     }
 
-    private func outcome(of call: RPCCall, for client: SignerRequest.Client) async -> Outcome {
+    private func outcome(
+        of call: RPCCall, for client: SignerRequest.Client, _ reservation: AnswerBudget.Reservation
+    ) async -> Outcome {
         guard let name = call.method else {
             monitor.count("invalid", RPCCall.invalid)
             return .failure(RPCCall.invalid)
@@ -82,7 +103,7 @@ struct RPCEndpoint: Sendable {
             return await monitor.watch(name) { try await methods.answer(method, call, for: client) }
         }
         guard let method = EthereumMethods.Method(rawValue: name) else {
-            return await monitor.watch("other") { try await methods.pass(name, call.parameters) }
+            return await monitor.watch("other") { try await methods.pass(name, call.parameters, keptIn: reservation) }
         }
         return await monitor.watch(name) { try await methods.answer(method, call, for: client) }
     }

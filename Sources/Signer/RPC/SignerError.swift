@@ -51,11 +51,16 @@ struct SignerError: Error, Sendable {
     let reason: String
     let sentence: String
     /// For REST.
-    let status: Int
+    private(set) var status: Int
+    /// Set if the node has answered 429 to a call that sends nothing. Such an error must not leave a call that has
+    /// signed or sent anything, because clients repeat it.
+    private(set) var slowDown: SlowDown?
     /// The body of a refusal, as the gateway writes it.
     private(set) var body: WrittenJSON
     /// Set if the gateway has refused.
     private(set) var refusal: GatewayRefusal?
+    /// The start of a node's own words, which are foreign text.
+    private(set) var nodeMessage: String?
     private let code: Code
     /// The error object of a node, which clients get as it came.
     private var original: WrittenJSON?
@@ -115,7 +120,9 @@ struct SignerError: Error, Sendable {
 
     /// The node's own error, such as the data of a revert.
     init(ofNode error: JSONNode) {
-        self.init(.nodeRefused, "The node refused the call.")
+        let message = try? error.members(["message"]).required("message").string().cut(toScalars: 200)
+        self.init(.nodeRefused, "The node refused the call." + (message.map { " It says \($0.quoted)." } ?? ""))
+        nodeMessage = message
         original = WrittenJSON(error)
     }
 
@@ -127,6 +134,12 @@ struct SignerError: Error, Sendable {
         case let failure as CommandFailure: self.init(.gatewayUnavailable, failure.sentence)
         default: self.init(.failed, .internal, "The signer failed.")
         }
+    }
+
+    mutating func askToSlowDown(_ slowDown: SlowDown) {
+        self.slowDown = slowDown
+        status = SlowDown.status
+        body = Self(code, status: status, reason: reason, sentence, [("hint", .text("wait, then ask again"))]).body
     }
 
     static var forged: Self { Self(CommandFailure.forged) }

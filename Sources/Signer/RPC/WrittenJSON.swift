@@ -14,7 +14,8 @@ struct WrittenJSON: Sendable {
 
     static let null = WrittenJSON(JSONValue.null)
 
-    private init(bytes: [UInt8]) {
+    /// - Parameter bytes: one value, which the caller has written or checked.
+    init(valid bytes: [UInt8]) {
         self.bytes = bytes
     }
 
@@ -37,24 +38,26 @@ struct WrittenJSON: Sendable {
         return .text("0x" + (digits.isEmpty ? "0" : digits))
     }
 
-    static func list(_ elements: [WrittenJSON]) -> Self { joined(elements.map(\.bytes), "[", "]") }
+    static func list(_ elements: [WrittenJSON]) -> Self { joined(elements.map { [$0.bytes] }, "[", "]") }
 
     /// Members without a value are left out.
     static func object(_ members: Members) -> Self {
         let written = members.compactMap { name, value in
-            value.map { Self.text(name).bytes + [UInt8(ascii: ":")] + $0.bytes }
+            value.map { [Self.text(name).bytes, [UInt8(ascii: ":")], $0.bytes] }
         }
         return joined(written, "{", "}")
     }
 
-    private static func joined(_ parts: [[UInt8]], _ first: Unicode.Scalar, _ last: Unicode.Scalar) -> Self {
+    /// Copies each byte once, because a node's answer can be long.
+    private static func joined(_ items: [[[UInt8]]], _ first: Unicode.Scalar, _ last: Unicode.Scalar) -> Self {
         var bytes = [UInt8(ascii: first)]
-        for (index, part) in parts.enumerated() {
+        bytes.reserveCapacity(items.joined().reduce(items.count + 2) { $0 + $1.count })
+        for (index, parts) in items.enumerated() {
             if index > 0 { bytes.append(UInt8(ascii: ",")) }
-            bytes += part
+            for part in parts { bytes += part }
         }
         bytes.append(UInt8(ascii: last))
-        return Self(bytes: bytes)
+        return Self(valid: bytes)
     }
 
     /// The same, to be read.

@@ -9,8 +9,8 @@ typealias SignerRequest = Request<SignerRoute>
 typealias SignerResponse = Response
 
 extension Response {
-    init(_ json: WrittenJSON, status: Int = 200) {
-        self.init(json.bytes, mediaType: "application/json", status: status)
+    init(_ json: WrittenJSON, status: Int = 200, fields: HTTPHeaders = [:]) {
+        self.init(json.bytes, mediaType: "application/json", status: status, fields: fields)
     }
 
     init(text: String, status: Int = 200) {
@@ -19,7 +19,7 @@ extension Response {
 
     /// A refusal in the form of the REST API.
     init(_ error: SignerError) {
-        self.init(error.body, status: error.status)
+        self.init(error.body, status: error.status, fields: error.slowDown?.fields ?? [:])
     }
 }
 

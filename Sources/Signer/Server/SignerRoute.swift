@@ -40,7 +40,7 @@ enum SignerRoute: Route {
         guard var route = payments ?? Self.named(path) else {
             throw RequestError(.notFound, message: "There is no such path.", hint: "send JSON-RPC to the signer's URL")
         }
-        guard head.method == route.method else {
+        guard head.method == route.method || head.method == .HEAD && route.isOpen else {
             throw RequestError(.methodNotAllowed, message: "This path takes only \(route.method.rawValue).")
         }
         if case .rpc = route { route = .rpc(key: try Self.idempotencyKey(in: head)) }
