@@ -19,7 +19,7 @@ FROM ${RUNTIME_IMAGE} AS system
 
 # The renclave tool needs the libraries; nodes and webhooks behind https need the certificate authorities. If the base
 # image has them all, this step needs no network.
-RUN needed='ca-certificates libsecp256k1-1 libsodium23 libssl3'; dpkg --status $needed >/dev/null 2>&1 \
+RUN needed='ca-certificates libsecp256k1-1 libsodium23 libsqlite3-0 libssl3'; dpkg --status $needed >/dev/null 2>&1 \
     || { apt-get update && apt-get install -y --no-install-recommends $needed; }
 
 # Fixed user ids, so that compose files, charts and volumes can use them.
@@ -59,8 +59,10 @@ COPY docker/scripts/ask.sh docker/scripts/check-network.sh docker/scripts/health
     docker/scripts/start-gateway.sh docker/scripts/start-server.sh docker/scripts/start-services.sh /app/scripts/
 
 # A gateway on loopback cannot be reached from outside the container. The documentation maps either port.
+# A signer's journal would vanish with its container, so it has no place until a deployment gives it a volume.
 ENV PATH=/app/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     RENCLAVE_BIN=/app/bin \
+    RENCLAVE_SIGNER_STATE=none \
     HOST_ADDRESS=0.0.0.0 \
     HOST_PORT=3000,8080
 EXPOSE 3000 8080
@@ -119,7 +121,7 @@ COPY docker/prebuilt/ /app/
 
 FROM ${SWIFT_IMAGE} AS toolchain
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        binutils git libsecp256k1-dev libsodium-dev libssl-dev libutf8proc-dev python3 \
+        binutils git libsecp256k1-dev libsodium-dev libsqlite3-dev libssl-dev libutf8proc-dev python3 \
     && rm -rf /var/lib/apt/lists/*
 # The executables contain paths, so this path must not change.
 WORKDIR /source

@@ -161,6 +161,9 @@ services:
       RENCLAVE_QUORUM: quorum
       RENCLAVE_CALLER: ${SIGNER_CALLER:-payouts}.pem
       RENCLAVE_NODE:
+      RENCLAVE_NODE_HEADER:
+      # Beside its files, because SIGNER_USER could not write a named volume, and "down -v" would delete one.
+      RENCLAVE_SIGNER_STATE: /signer/journal
     healthcheck:
       test: ["CMD", "/app/scripts/ask.sh", "GET", "http://127.0.0.1:8550/upcheck"]
       interval: 10s

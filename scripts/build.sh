@@ -41,7 +41,7 @@ release_flags() {
     flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
     if [[ -n ${RENCLAVE_PORTABLE:-} ]]; then
         portable=$PWD/.build/portable
-        link_statically "$portable" crypto secp256k1 sodium stdc++ utf8proc
+        link_statically "$portable" crypto secp256k1 sodium sqlite3 stdc++ utf8proc
         clang -O2 -fPIC -fno-builtin -c packaging/archive/hypot.c -o "$portable/hypot.o" || exit 1
         flags+=(-Xlinker "$portable/hypot.o" -Xlinker --wrap=hypot -Xlinker --wrap=hypotf)
         return

@@ -28,6 +28,7 @@ libsodium-dev|-|locked memory and random numbers in the enclave
 libssl-dev|-|SHA-2, HMAC and PBKDF2 in the enclave (libcrypto)
 libsecp256k1-dev|-|keys and signatures of Bitcoin and Ethereum
 libutf8proc-dev|-|Unicode normalisation of seed phrases and passphrases
+libsqlite3-dev|-|the journal of payments in the signer
 curl|curl|sends the first requests of the README
 jq|jq|reads their answers
 '

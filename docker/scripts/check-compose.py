@@ -41,6 +41,7 @@ def main():
 def promises_of_names(made):
     """The documentation and users' commands rely on these names, and on the separation of gateway and enclave."""
     gateway, enclave = made["services"]["renclave-v2"], made["services"]["renclave-v2-enclave"]
+    signer = made["services"]["renclave-v2-signer"]
     return {
         "renclave-v2 uses the image docker-renclave-v2": gateway["image"] == "docker-renclave-v2",
         "renclave-v2 is the container renclave-v2-testing": gateway["container_name"] == "renclave-v2-testing",
@@ -49,6 +50,8 @@ def promises_of_names(made):
         "renclave-v2 and renclave-v2-enclave have different users": gateway["user"] != enclave["user"],
         "renclave-v2-enclave runs only the enclave": enclave["command"] == ENCLAVE,
         "renclave-v2-enclave has no network": enclave.get("network_mode") == "none",
+        "the signer's journal is in docker/signer, which it can write": "./signer:/signer" in signer["volumes"]
+        and signer["environment"].get("RENCLAVE_SIGNER_STATE") == "/signer/journal",
         "the network is docker_renclave-net": made["networks"]["renclave-net"]["name"] == "docker_renclave-net",
         "the network of the network test is isolated": made["networks"]["network-test"]["internal"] is True,
     }

@@ -6,12 +6,25 @@
 #
 #   kubectl create secret generic payouts-signer --from-file=payouts.pem --from-file=hot.wallet \
 #       --from-file=quorum=treasury.quorum --from-file=gateway-token --from-literal=node=https://…
+#
+# The signer's journal is on a claim of its own. It survives the container, the pod and the Deployment, but not
+# "kubectl delete -f" of this file, which deletes the claim too.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: payouts-journal
+spec:
+  # A block volume: SQLite's locks are not reliable on a network file system.
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests: {storage: 2Gi}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: payouts
 spec:
-  # Two signers that send for one address would take each other's nonces.
+  # One signer sends for an address. A second with its own journal would take its nonces, and pay its ids again.
   replicas: 1
   strategy:
     type: Recreate
@@ -26,6 +39,8 @@ spec:
       automountServiceAccountToken: false
       securityContext:
         fsGroup: 10000
+        # Otherwise each start opens the journal's files to the group.
+        fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: application
           image: payouts
@@ -41,6 +56,7 @@ spec:
           env:
             - {name: RENCLAVE_URL, value: "http://renclave:3000"}
             - {name: RENCLAVE_TOKEN_FILE, value: gateway-token}
+            - {name: RENCLAVE_SIGNER_STATE, value: /state/journal}
             - {name: LOG_FORMAT, value: json}
             - name: RENCLAVE_NODE
               valueFrom:
@@ -67,7 +83,10 @@ spec:
               type: RuntimeDefault
           volumeMounts:
             - {name: signer, mountPath: /signer, readOnly: true}
+            - {name: state, mountPath: /state}
       volumes:
+        - name: state
+          persistentVolumeClaim: {claimName: payouts-journal}
         - name: signer
           secret:
             secretName: payouts-signer

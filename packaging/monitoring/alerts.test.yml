@@ -213,3 +213,82 @@ tests:
       - expr: *firing
         eval_time: 1d
         exp_samples: [{labels: '{alertname="RenclaveApprovalsWait", instance="a"}', value: 1}]
+
+  - name: a signer that does not answer, but not one that restarts
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'up{job="renclave-signer", instance="a"}', values: 1 0x4}
+      - {series: 'up{job="renclave-signer", instance="b"}', values: 1 0 1x3}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m}
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: [{labels: '{alertname="RenclaveSignerDown", instance="a"}', value: 1}]
+
+  - name: a stuck payment until it is mined, but none that waits or is on its way
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_signer_payments{instance="a", state="stuck"}', values: 0 1 1 0}
+      - {series: 'renclave_signer_payments{instance="b", state="stuck"}', values: 0x3}
+      - {series: 'renclave_signer_payments{instance="b", state="sent"}', values: 9x3}
+      - {series: 'renclave_signer_payments{instance="b", state="waiting"}', values: 9x3}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="RenclavePaymentStuck", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 3m}
+
+  - name: a wallet that cannot pay its fees, until it is funded
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_signer_lacks_fees{instance="a", address="0x1"}', values: 0 1 1 0}
+      - {series: 'renclave_signer_lacks_fees{instance="a", address="0x2"}', values: 0x3}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="RenclaveWalletLacksFees", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 3m}
+
+  - name: a journal that cannot be used
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_signer_journal_usable{instance="a"}', values: 1 0 0 1}
+      - {series: 'renclave_signer_journal_usable{instance="b"}', values: 1x3}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="RenclaveJournalUnusable", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 3m}
+
+  - name: a journal that is behind the chain, until it is confirmed
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_signer_needs_confirmation{instance="a", address="0x1"}', values: 0 1 1 0}
+      - {series: 'renclave_signer_needs_confirmation{instance="b", address="0x2"}', values: 0x3}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="RenclaveJournalUnconfirmed", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 3m}
+
+  - name: a new unknown outcome for an hour, but no old one, also after a restart
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'renclave_signer_payments{instance="a", state="outcome_unknown"}', values: 1 1 2x70}
+      - {series: 'renclave_signer_payments{instance="b", state="outcome_unknown"}', values: 3 stale 3x70}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m}
+      - expr: *firing
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="RenclaveOutcomeUnknown", instance="a"}', value: 1}]
+      - {expr: *firing, eval_time: 63m}

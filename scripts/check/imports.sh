@@ -27,7 +27,7 @@ common+='|libFoundationEssentials\.so|lib(dispatch|swiftDispatch|BlocksRuntime)\
 secrets='lib(sodium|crypto|secp256k1|utf8proc)\.so\.[0-9]+'
 gateway_libraries="^(?!($common)$)"
 enclave_libraries="^(?!($common|$secrets)$)"
-tool_libraries="^(?!($common|$secrets)$)"
+tool_libraries="^(?!($common|$secrets|libsqlite3\.so\.0)$)"
 
 # Symbols that must not be in the gateway: those of libraries for secrets and of enclave modules. BoringSSL's symbols
 # have a prefix, except for three hooks.
@@ -136,8 +136,20 @@ check_module() {
     done
 }
 
+# Prints the traces of SQLite, loaded or linked statically: the name of its library, or the header of its files.
+sqlite_traces() { grep -oam 1 -E 'libsqlite3\.so|SQLite format 3'; }
+
+check_sqlite() {
+    local name
+    [[ -n $(sqlite_traces <"$bin_dir/renclave") ]] || refuse "the check of SQLite finds nothing in" renclave
+    for name in renclave-host "${enclaves[@]}"; do
+        refuse "$name contains SQLite" "$(sqlite_traces <"$bin_dir/$name")"
+    done
+}
+
 check_loading() {
     local name row
+    check_sqlite
     for row in "${confined_modules[@]}"; do check_module $row; done
     check_libraries "$gateway_libraries" renclave-host
     check_libraries "$enclave_libraries" "${enclaves[@]}"
@@ -206,11 +218,12 @@ finds() { same "the pattern $1" "$(printf '%s\n' $2)" "$(printf '%s\n' $2 $3 | g
 
 self_check() {
     local parts
-    finds "$gateway_libraries" 'libsodium.so.23 libcrypto.so.3 libFoundation.so libssl.so.3' \
+    finds "$gateway_libraries" 'libsodium.so.23 libcrypto.so.3 libFoundation.so libssl.so.3 libsqlite3.so.0' \
         'libc.so.6 libswiftCore.so'
-    finds "$enclave_libraries" 'libcurl.so.4 libFoundation.so lib_FoundationICU.so libz.so.1 libssl.so.3' \
+    finds "$enclave_libraries" 'libcurl.so.4 libFoundation.so lib_FoundationICU.so libz.so.1 libssl.so.3
+        libsqlite3.so.0' \
         'libc.so.6 libFoundationEssentials.so libdispatch.so libsodium.so.23 libcrypto.so.3'
-    finds "$tool_libraries" 'libFoundation.so libssl.so.3' 'libc.so.6 libcrypto.so.3'
+    finds "$tool_libraries" 'libFoundation.so libssl.so.3' 'libc.so.6 libcrypto.so.3 libsqlite3.so.0'
     finds "$gateway_symbols" 'sodium_malloc crypto_auth EVP_DigestInit_ex OPENSSL_cleanse OPENSSL_memory_allocate
         $s11EnclaveCore8MnemonicV $s12SecretMemory0A5ArenaC $s6Quorum5ShareV $s11Attestation8DocumentV
         $s19EmulatedAttestation4RootV $s7CSodiumMXM $s10Primitives4P256O $s11CPrimitivesMXM
@@ -220,6 +233,7 @@ self_check() {
         $s10HTTPClientAAC $s11HostGateway5RouteV' '$s7Logging6LoggerV sodium_malloc $s11EnclaveCore8MnemonicV'
     same "a stripped module" StoredState "$(printf '\xffStoredState\0' | module_traces StoredState)"
     same "a module's symbol" '$s11StoredState' "$(printf '\0$s11StoredState4FileV\0' | module_traces StoredState)"
+    same "a static SQLite" 'SQLite format 3' "$(sqlite_traces <"$(clang -print-file-name=libsqlite3.a)" | sort -u)"
     same "other names" '' "$(printf 'hasStoredState\0StoredStates\0' | module_traces StoredState)"
 
     mkdir -p "$work"/planted/{EnclaveCore,HostGateway,CLinux,CPrimitives/include}

@@ -14,7 +14,7 @@ umask 022
 folder=$(realpath -m "${1:?usage: scripts/machine/build-debian.sh FOLDER}")
 tree=$folder/tree
 installed=systemd,systemd-sysv,systemd-timesyncd,udev,kmod,dbus,sudo
-offered=(ca-certificates libsodium23 libutf8proc2 libsecp256k1-1 openssl tpm2-tools)
+offered=(ca-certificates libsodium23 libutf8proc2 libsecp256k1-1 libsqlite3-0 openssl tpm2-tools)
 
 ! cmp -s "$0" "$folder/recipe" || exit 0
 printf 'Building the disk of a Debian 12 in %s.\n' "$folder" >&2

@@ -170,6 +170,8 @@ a capability|s/^    - ALL/    - NET_RAW/
 a published port in the network test|s/^      - network-test$/&\n    ports: ["5:5"]/
 an enclave's setting from the environment|s/^  EXPECTED_QUORUM_KEY:/&\n  RUST_LOG:/
 memory that can be swapped|/^    memswap_limit: 64m$/d
+a signer without a journal|/RENCLAVE_SIGNER_STATE/d
+a journal that cannot be written|s,./signer:/signer,&:ro,
 another name of the network|s/docker_renclave-net/renclave-net/
 CHANGES
     check_compose_file docker/server/docker-compose.yml <<'CHANGES'
@@ -182,6 +184,9 @@ test_dockerfile() {
     equal "the Dockerfile has the product's version" \
         "$(sed -n 's/.*static let product = "\(.*\)"/\1/p' Sources/Protocol/Version.swift)" \
         "$(sed -n 's/^ARG VERSION=//p' docker/Dockerfile)"
+    run "the image gives a signer's journal no place" grep -q '^    RENCLAVE_SIGNER_STATE=none ' docker/Dockerfile
+    equal "the image has SQLite, to run and to build" 'libsqlite3-0 libsqlite3-dev' \
+        "$(grep -o 'libsqlite3-\w*' docker/Dockerfile | xargs)"
     grep -oE ' (docker|packaging|scripts)/[^ ]+' docker/Dockerfile >"$folder/names"
     ends "the Dockerfile names existing files" 0 docker/scripts/start-services.sh xargs -a "$folder/names" ls -d
 }

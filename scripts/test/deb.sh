@@ -13,7 +13,7 @@ set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 packages=$(readlink -f "${1:-.build/deb}")
 included=systemd,systemd-sysv,dbus,curl,ca-certificates,libsodium23,libssl3,libutf8proc2,libstdc++6,nftables
-included+=,libsecp256k1-1,tpm2-tools
+included+=,libsecp256k1-1,libsqlite3-0,tpm2-tools
 container=renclave-test-deb-$$
 folder=$(mktemp -d) || exit 1
 chmod 755 "$folder"

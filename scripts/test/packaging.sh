@@ -100,6 +100,9 @@ test_units() {
     test_unit renclave-host 14
     test_unit renclave-network 18
     test_unit renclave-signer@ 15
+    equal "each caller's journal is in the state directory of its unit" 'renclave-signer/%i renclave-signer/%i' \
+        "$(sed -nE 's,^(StateDirectory=|Environment=RENCLAVE_SIGNER_STATE=%S/),,p' \
+            packaging/systemd/renclave-signer@.service | xargs)"
     printf '[Service]\nType=oneshot\nExecStart=/bin/true\n' >"$folder/units/nftables.service"
     sed 's,/usr/bin/renclave,/bin/true,' packaging/systemd/nftables.service.d/renclave.conf \
         >"$folder/units/nftables.service.d/renclave.conf"

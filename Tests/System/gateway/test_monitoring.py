@@ -12,7 +12,8 @@ from needs import find_tool, lacks_tool
 from rules_trial import SMALL, payment
 
 MONITORING = ROOT / "packaging/monitoring"
-ALERTS = re.findall(r"expr: (.*)", (MONITORING / "alerts.yml").read_text())
+# Tests/System/signer/test_deployment.py has those of the signer.
+ALERTS = re.findall(r"expr: (.*)", (MONITORING / "alerts.yml").read_text().split("- name: renclave-signer")[0])
 PANELS = [target["expr"] for panel in json.loads((MONITORING / "dashboard.json").read_text())["panels"]
           for target in panel["targets"]]
 

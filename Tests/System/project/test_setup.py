@@ -8,8 +8,8 @@ import subprocess
 import pytest
 from instances import ROOT
 
-TO_RUN = {"git", "binutils", "libsodium-dev", "libssl-dev", "libsecp256k1-dev", "libutf8proc-dev", "curl",
-          "jq"}
+TO_RUN = {"git", "binutils", "libsodium-dev", "libssl-dev", "libsecp256k1-dev", "libutf8proc-dev",
+          "libsqlite3-dev", "curl", "jq"}
 
 
 def installed_by(target, folder):
