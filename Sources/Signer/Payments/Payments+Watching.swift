@@ -147,6 +147,7 @@ extension Payments {
         case done
         /// The node did not have it.
         case wasDropped
+        case lacksFunds
         /// The node does not answer clearly, so more would not help now.
         case unclear
     }
@@ -157,8 +158,9 @@ extension Payments {
             return present.isCurrent ? try records.noncesToResend(of: present, count: view.count) : []
         }
         for held in overdue {
-            guard try await resend(held, of: account) != .unclear else { return }
-            guard options.bumps, held.pricedAt.isPast(by: options.bumpAfter) else { continue }
+            let resending = try await resend(held, of: account)
+            guard resending != .unclear else { return }
+            guard options.bumps, resending != .lacksFunds, held.pricedAt.isPast(by: options.bumpAfter) else { continue }
             do {
                 try await bump(held, of: account, isFirstInLine: held.nonce == view.count)
             } catch let error as SignerError where error.refusal != nil {
@@ -177,19 +179,24 @@ extension Payments {
         }
         guard let newest = all.last else { return .done }
         let equal = all.reversed().filter { $0.payment == newest.payment && $0.cancels == newest.cancels }
-        var firstRefusal: NodeVerdict?
+        var refusal: SignerError?
         for transaction in equal {
             guard let raw = transaction.raw else { continue }
             switch await node.offer(raw, hash: transaction.hash) {
             case .taken: return try await noteDrop(of: transaction, raw)
             case .known, .nonceUsed: return .done
-            case .refused(let error): firstRefusal = firstRefusal ?? .refused(error)
-            case .unclear(let error) where error.isOfNode: firstRefusal = firstRefusal ?? .refused(error)
+            case .refused(let error): refusal = refusal ?? error
+            case .unclear(let error) where error.isOfNode:
+                // It may pass, such as a limit of the rate, so the payment is not stuck yet.
+                try await journal.write { records in
+                    try records.change(records.numbered(newest.payment) as Payment) { $0.explanation = error.sentence }
+                }
             case .unclear: return .unclear
             }
         }
-        if let firstRefusal { await note(firstRefusal, on: newest, of: account) }
-        return .done
+        guard let refusal else { return .done }
+        await note(.refused(refusal), on: newest, of: account)
+        return refusal.lacksFunds ? .lacksFunds : .done
     }
 
     /// Some nodes take the same bytes any number of times. One that knows them now did not have them before.
