@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Primitives
 package import Protocol
 package import Quorum
 package import TextFormats
@@ -152,19 +153,37 @@ extension Receipt {
         return Receipt(run: run, number: number, hash: hash, signature: try key.sign(unsigned.message), nonce: nonce)
     }
 
-    private var message: [UInt8] {
+    fileprivate var message: [UInt8] {
         var message = Array((nonce == nil ? "renclave/audit/v1\0" : "renclave/audit-head/v1\0").utf8)
         for part in [run, number.littleEndianBytes, hash, nonce ?? []] { message += part }
         return message
     }
 
     /// Whether the enclave with this live key has signed it.
-    package func isSigned(by key: QuorumPublicKey) -> Bool {
-        run == key.run && (try? key.verify(signature, of: message)) != nil
-    }
+    package func isSigned(by key: QuorumPublicKey) -> Bool { RunKey(key).hasSigned(self) }
 
     /// The start of the run, and the number.
     package var name: String { "\(Hex.encode(run).prefix(8))/\(number)" }
+}
+
+/// The live key of a run, read once for all its signatures.
+package struct RunKey: Sendable {
+    package let publicKey: QuorumPublicKey
+    private let run: [UInt8]
+    /// nil if libcrypto has failed. Then no signature is valid.
+    private let point: P256.VerifyingKey?
+
+    package init(_ key: QuorumPublicKey) {
+        publicKey = key
+        run = key.run
+        point = try? P256.VerifyingKey(point: key.signingPoint)
+    }
+
+    /// Whether the receipt is of this run, and has its signature.
+    package func hasSigned(_ receipt: Receipt) -> Bool {
+        guard receipt.run == run, let point else { return false }
+        return (try? point.verify(receipt.signature, digest: SHA256.digest(receipt.message))) == .valid
+    }
 }
 
 extension QuorumPublicKey {

@@ -32,7 +32,7 @@ package struct AuditCheck {
         package var flaw: Flaw?
     }
 
-    private var runs: [[UInt8]: (key: QuorumPublicKey, last: Receipt)] = [:]
+    private var runs: [[UInt8]: (key: RunKey, last: Receipt)] = [:]
     /// The hash of the last entry of each run without a start. Nothing proves these entries.
     private var unstarted: [[UInt8]: [UInt8]] = [:]
     /// The hash of the line before, in this file.
@@ -55,7 +55,7 @@ package struct AuditCheck {
     }
 
     /// The live keys so far, by their runs.
-    var keys: [[UInt8]: QuorumPublicKey] { runs.mapValues(\.key) }
+    var keys: [[UInt8]: RunKey] { runs.mapValues(\.key) }
 
     /// Whether entries wait for the signature of their batch.
     package var isInBatch: Bool { !held.isEmpty }
@@ -116,14 +116,14 @@ package struct AuditCheck {
         with entry: AuditEntry, _ line: Int, _ attested: QuorumPublicKey?, signer: QuorumPublicKey?
     ) -> [Finding] {
         let (receipt, run) = (entry.receipt, runs[entry.receipt.run])
-        guard let key = run?.key ?? attested else {
+        guard let key = run?.key ?? attested.map(RunKey.init) else {
             let lines = (releaseHeld().first?.line ?? line)...line
             guard receipt.number > 0 else { return [reject(lines, as: .foreign)] }
             before = nil
             let isFirst = unstarted.updateValue(receipt.hash, forKey: receipt.run) == nil
             return isFirst ? [reject(lines.lowerBound...lines.lowerBound, as: .noStart)] : []
         }
-        guard signer == key || receipt.isSigned(by: key) else {
+        guard signer == key.publicKey || key.hasSigned(receipt) else {
             return dropHeld(as: .brokenBatch) + [reject(line...line, as: run == nil ? .foreign : .changed)]
         }
         return (releaseHeld() + [(line, entry)]).compactMap { settle($0.entry, $0.line, key) }
@@ -150,7 +150,7 @@ package struct AuditCheck {
     // MARK: The chain
 
     /// Takes an entry that a signature of this key covers. After a flaw, the chain goes on from it.
-    private mutating func settle(_ entry: AuditEntry, _ line: Int, _ key: QuorumPublicKey) -> Finding? {
+    private mutating func settle(_ entry: AuditEntry, _ line: Int, _ key: RunKey) -> Finding? {
         do {
             return try extendChain(with: entry, key) ? Finding(lines: line...line, entry: entry) : nil
         } catch {
@@ -164,7 +164,7 @@ package struct AuditCheck {
     }
 
     /// - Returns: false if an earlier file had the entry.
-    private mutating func extendChain(with entry: AuditEntry, _ key: QuorumPublicKey) throws(Flaw) -> Bool {
+    private mutating func extendChain(with entry: AuditEntry, _ key: RunKey) throws(Flaw) -> Bool {
         let receipt = entry.receipt
         let mayFollowAny = exchange(&beginsStretch, with: false)
         if let last = runs[receipt.run]?.last {
@@ -181,7 +181,7 @@ package struct AuditCheck {
         }
         guard before ?? entry.previous == entry.previous else { throw .gap }
         (runs[receipt.run], before, count) = ((key, receipt), receipt.hash, count + 1)
-        missing.removeAll { $0.number == receipt.number && $0.hash == receipt.hash && $0.isSigned(by: key) }
+        missing.removeAll { $0.number == receipt.number && $0.hash == receipt.hash && key.hasSigned($0) }
         (mayRepeat, unproven) = (false, 0)
         return true
     }

@@ -17,11 +17,11 @@ package struct ParsedLine: Sendable {
     package let signer: QuorumPublicKey?
 
     /// - Parameter keys: by their runs.
-    private init(_ line: LogLine, keys: [[UInt8]: QuorumPublicKey]) {
+    private init(_ line: LogLine, keys: [[UInt8]: RunKey]) {
         self.line = line
         entry = line.isWhole ? AuditEntry(line: line.bytes) : nil
-        if let entry, entry.hasSignature, let key = keys[entry.receipt.run], entry.receipt.isSigned(by: key) {
-            signer = key
+        if let entry, entry.hasSignature, let key = keys[entry.receipt.run], key.hasSigned(entry.receipt) {
+            signer = key.publicKey
         } else {
             signer = nil
         }
