@@ -29,7 +29,7 @@ extension Payments {
         guard let hash = twin.firstHash else { throw Self.mayBeMade(twin) }
         if twin.twin == .untold, !twin.since.isPast(by: Self.timeForRepeat) { return hash }
         let history =
-            twin.twin == .dropped ? "The node had dropped it, and it was sent again" : "Its client missed that"
+            twin.twin == .dropped ? "The node had lost it, so the signer sends it again" : "Its client missed that"
         throw SignerError(
             .outcomeUnknown,
             "An equal payment has the transaction 0x\(Hex.encode(hash)), and is \(twin.state.rawValue). \(history). "
@@ -48,13 +48,25 @@ extension Payments {
     private func findsDroppedPayment(equalTo order: PaymentOrder, from sender: Sender) async throws -> Bool {
         let open = try await journal.read { records -> (Payment, HeldNonce)? in
             let payments = try records.paymentsWithoutID(order.effect, from: sender, in: [.stuck, .sent])
-            guard let payment = payments.first(where: { $0.twin == nil && !$0.wasDropped && !$0.namesNonce }),
+            guard let payment = payments.first(where: \.mayWarnOfDrop),
                 let held = try records.held(payment.nonce, of: sender.number), held.stage == .pending
             else { return nil }
             return (payment, held)
         }
         guard let (payment, held) = open, let hash = payment.firstHash, await !node.has(hash) else { return false }
-        return try await resend(held, of: order.account) == .wasDropped
+        // A node that hides its pool still knows the transaction when it gets it again.
+        if case .nothingLost = try await resend(held, of: order.account) { return false }
+        try await noteDrop(of: payment.number)
+        return true
+    }
+
+    func noteDrop(of number: Int64) async throws {
+        try await journal.write { records in
+            var payment: Payment = try records.numbered(number)
+            guard payment.mayWarnOfDrop else { return }
+            (payment.twin, payment.wasDropped) = (.dropped, true)
+            try records.save(payment)
+        }
     }
 
     /// Once this client has its response, an equal request is a payment of its own again.
@@ -72,6 +84,10 @@ extension Payments {
             }
         }
     }
+}
+
+extension Payment {
+    fileprivate var mayWarnOfDrop: Bool { identifier == nil && !namesNonce && twin == nil && !wasDropped }
 }
 
 /// The payments whose clients are about to get their response, or have just got it.

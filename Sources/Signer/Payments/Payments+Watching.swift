@@ -4,10 +4,9 @@
 import Chains
 import Intent
 import Logging
-import Synchronization
 import TextFormats
 
-// Follows each held nonce until it is settled, and sends again what the node lacks.
+// Follows each held nonce until it is settled.
 
 extension Payments {
     /// What the watch keeps between its rounds.
@@ -140,103 +139,4 @@ extension Payments {
         if !changed.isEmpty { activity.note() }
         for payment in changed { monitor.log(payment) }
     }
-
-    // MARK: What is not
-
-    enum Resending {
-        case done
-        /// The node did not have it.
-        case wasDropped
-        case lacksFunds
-        /// The node does not answer clearly, so more would not help now.
-        case unclear
-    }
-
-    private func resendOverdue(of sender: Sender, _ account: Accounts.Account, on view: ChainView) async throws {
-        let overdue = try await journal.read { records -> [HeldNonce] in
-            let present: Sender = try records.numbered(sender.number)
-            return present.isCurrent ? try records.noncesToResend(of: present, count: view.count) : []
-        }
-        for held in overdue {
-            let resending = try await resend(held, of: account)
-            guard resending != .unclear else { return }
-            guard options.bumps, resending != .lacksFunds, held.pricedAt.isPast(by: options.bumpAfter) else { continue }
-            do {
-                try await bump(held, of: account, isFirstInLine: held.nonce == view.count)
-            } catch let error as SignerError where error.refusal != nil {
-                // The payment tells it, and its first transaction is still sent.
-                logger.debug("a bump is refused", metadata: ["nonce": "\(held.nonce)", "reason": "\(error.reason)"])
-            }
-        }
-    }
-
-    /// Sends the newest transaction with a nonce again, or an earlier equal one if the node refuses a bump. It runs in
-    /// the account's turn.
-    func resend(_ held: HeldNonce, of account: Accounts.Account) async throws -> Resending {
-        let all = try await journal.write { [options] records in
-            try records.change(held) { $0.resendAt = Moment.now.adding(options.resendAfter) }
-            return try records.transactions(at: held)
-        }
-        guard let newest = all.last else { return .done }
-        let equal = all.reversed().filter { $0.payment == newest.payment && $0.cancels == newest.cancels }
-        var refusal: SignerError?
-        for transaction in equal {
-            guard let raw = transaction.raw else { continue }
-            switch await node.offer(raw, hash: transaction.hash) {
-            case .taken: return try await noteDrop(of: transaction, raw)
-            case .known, .nonceUsed: return .done
-            case .refused(let error): refusal = refusal ?? error
-            case .unclear(let error) where error.isOfNode:
-                // It may pass, such as a limit of the rate, so the payment is not stuck yet.
-                try await journal.write { records in
-                    try records.change(records.numbered(newest.payment) as Payment) { $0.explanation = error.sentence }
-                }
-            case .unclear: return .unclear
-            }
-        }
-        guard let refusal else { return .done }
-        await note(.refused(refusal), on: newest, of: account)
-        return refusal.lacksFunds ? .lacksFunds : .done
-    }
-
-    /// Some nodes take the same bytes any number of times. One that knows them now did not have them before.
-    private func noteDrop(of transaction: StoredTransaction, _ raw: [UInt8]) async throws -> Resending {
-        if case .taken = await node.offer(raw, hash: transaction.hash) { return .done }
-        activity.note()
-        logger.info(
-            "sent a transaction again that the node lacked",
-            metadata: ["nonce": "\(transaction.nonce)", "transaction_id": "0x\(Hex.encode(transaction.hash))"])
-        try await journal.write { records in
-            var payment: Payment = try records.numbered(transaction.payment)
-            guard payment.identifier == nil, !payment.namesNonce, payment.twin == nil, !payment.wasDropped else {
-                return
-            }
-            (payment.twin, payment.wasDropped) = (.dropped, true)
-            try records.save(payment)
-        }
-        return .wasDropped
-    }
-}
-
-/// When something last happened. The longer ago that is, the less often the node is asked.
-final class Activity: Sendable {
-    private static let pauses = Duration.milliseconds(250)...Duration.seconds(4)
-
-    private let last = Mutex(ContinuousClock.now)
-    private let mayHaveWaiting = Atomic(true)
-
-    func note() { last.withLock { $0 = .now } }
-
-    /// Ends early if something happens.
-    func pause() async {
-        let start = ContinuousClock.now
-        repeat {
-            try? await Task.sleep(for: Self.pauses.lowerBound)
-        } while !Task.isCancelled && .now - start < min((.now - last.withLock { $0 }) / 8, Self.pauses.upperBound)
-    }
-
-    /// A payment has begun to wait.
-    func noteWaiting() { mayHaveWaiting.store(true, ordering: .sequentiallyConsistent) }
-
-    func takeWaiting() -> Bool { mayHaveWaiting.exchange(false, ordering: .sequentiallyConsistent) }
 }
