@@ -10,6 +10,8 @@ import TextFormats
 struct Receipt: Equatable, Sendable {
     let hash: [UInt8]
     let block: Int64
+    /// nil if the node does not tell it.
+    let blockHash: [UInt8]?
     let succeeded: Bool
 }
 
@@ -71,11 +73,12 @@ extension Node {
     func receipt(of hash: [UInt8]) async throws -> Receipt? {
         let method = "eth_getTransactionReceipt"
         guard let found = try await call(method, .list([.data(hash)])) else { return nil }
-        let fields = try found.members(["blockNumber", "status"])
+        let fields = try found.members(["blockNumber", "blockHash", "status"])
         // Some nodes give a receipt without a block while the transaction is pending.
         guard let block = fields["blockNumber"] else { return nil }
         return Receipt(
             hash: hash, block: Int64(try number(in: block, of: method, bits: Self.countBits).low),
+            blockHash: try? fields["blockHash"]?.hex(count: 32),
             succeeded: try number(in: fields["status"], of: method, bits: 1) != .zero)
     }
 

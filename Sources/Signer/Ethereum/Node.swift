@@ -23,6 +23,9 @@ struct Node: Sendable {
         self.timeLimit = timeLimit
     }
 
+    /// Its scheme, host and port, which hold no key.
+    var origin: String { address.server.text }
+
     /// A call of the signer itself.
     ///
     /// - Returns: nil for the result `null`.

@@ -28,28 +28,27 @@ struct HeldNonce: Record {
     var resendAt: Moment
     /// When its prices were last chosen.
     var pricedAt: Moment
-    /// Since when and which block the chain counts it, although none of its transactions has a receipt.
-    var lost: (since: Moment, block: Int64)?
 
     var isFinal: Bool { stage == .final || stage == .settled }
 
     var columns: KeyValuePairs<String, any ColumnValue> {
         [
             "sender": sender, "nonce": nonce, "stage": stage, "mined_hash": receipt?.hash, "block": receipt?.block,
-            "succeeded": receipt?.succeeded, "resend_ms": resendAt, "priced_ms": pricedAt, "lost_ms": lost?.since,
-            "lost_block": lost?.block,
+            "block_hash": receipt?.blockHash, "succeeded": receipt?.succeeded, "resend_ms": resendAt,
+            "priced_ms": pricedAt,
         ]
     }
 }
 
 extension HeldNonce {
     init(_ row: Row) throws {
-        let (hash, lostSince): ([UInt8]?, Moment?) = try (row["mined_hash"], row["lost_ms"])
+        let hash: [UInt8]? = try row["mined_hash"]
+        let receipt = try hash.map {
+            try Receipt(hash: $0, block: row["block"], blockHash: row["block_hash"], succeeded: row["succeeded"])
+        }
         try self.init(
-            sender: row["sender"], nonce: row["nonce"], stage: row["stage"],
-            receipt: hash.map { try Receipt(hash: $0, block: row["block"], succeeded: row["succeeded"]) },
-            resendAt: row["resend_ms"], pricedAt: row["priced_ms"],
-            lost: lostSince.map { ($0, try row["lost_block"]) })
+            sender: row["sender"], nonce: row["nonce"], stage: row["stage"], receipt: receipt,
+            resendAt: row["resend_ms"], pricedAt: row["priced_ms"])
     }
 }
 
@@ -87,6 +86,7 @@ extension StoredTransaction {
 extension Records {
     /// Bounds the work of one round of watching.
     private static let mostInOneRound: Int64 = 256
+    private static let byStage = "nonces_by_stage"
 
     func held(_ nonce: Int64, of sender: Int64) throws -> HeldNonce? {
         try first("sender = ? AND nonce = ?", sender, nonce)
@@ -116,15 +116,17 @@ extension Records {
     // MARK: For watching
 
     func hasUnsettledNonces(_ sender: Sender) throws -> Bool {
-        try first("stage IN ('pending', 'mined', 'final') AND sender = ?", sender.number) as HeldNonce? != nil
+        let condition = "stage IN ('pending', 'mined', 'final') AND sender = ?"
+        return try first(by: Self.byStage, condition, sender.number) as HeldNonce? != nil
     }
 
     /// Those of which the chain may have news: they are counted, no longer counted, final or deep.
     func noncesToLookUp(of sender: Sender, on chain: ChainView) throws -> [HeldNonce] {
         let counted: [HeldNonce] = try all(
-            "stage = 'pending' AND sender = ? AND nonce < ? ORDER BY nonce LIMIT ?",
+            by: Self.byStage, "stage = 'pending' AND sender = ? AND nonce < ? ORDER BY nonce LIMIT ?",
             sender.number, chain.count, Self.mostInOneRound)
         let changed: [HeldNonce] = try all(
+            by: Self.byStage,
             """
             stage IN ('mined', 'final') AND sender = ?
             AND (nonce >= ? OR block <= ? OR stage = 'mined' AND block <= ?) LIMIT ?
@@ -132,11 +134,22 @@ extension Records {
         return counted + changed
     }
 
-    /// - Parameter count: of the sender's mined transactions.
-    func noncesToResend(of sender: Sender, count: Int64) throws -> [HeldNonce] {
+    /// Those that are mined and not settled, the newest first.
+    func minedNonces(of sender: Sender, limit: Int64 = .max) throws -> [HeldNonce] {
         try all(
-            "stage = 'pending' AND sender = ? AND nonce >= ? AND resend_ms <= ? ORDER BY nonce LIMIT ?",
+            by: Self.byStage, "stage IN ('mined', 'final') AND sender = ? ORDER BY nonce DESC LIMIT ?", sender.number,
+            limit)
+    }
+
+    /// The longest overdue first.
+    ///
+    /// - Parameter count: of the sender's mined transactions.
+    func noncesToResend(of sender: Sender, count: Int64) throws -> [Int64] {
+        let overdue: [HeldNonce] = try all(
+            by: Self.byStage,
+            "stage = 'pending' AND sender = ? AND nonce >= ? AND resend_ms <= ? ORDER BY resend_ms, nonce LIMIT ?",
             sender.number, count, Moment.now, Self.mostInOneRound)
+        return overdue.map(\.nonce)
     }
 
     /// Nothing is sent for a settled nonce, and blobs are large.

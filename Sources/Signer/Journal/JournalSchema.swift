@@ -11,7 +11,8 @@ enum JournalSchema {
         CREATE TABLE senders (
             number INTEGER PRIMARY KEY, chain_id TEXT NOT NULL, address BLOB NOT NULL, genesis BLOB,
             is_current INTEGER NOT NULL, next_nonce INTEGER NOT NULL, known_count INTEGER NOT NULL,
-            mined_count INTEGER NOT NULL, final_count INTEGER NOT NULL, head INTEGER NOT NULL, doubt TEXT);
+            mined_count INTEGER NOT NULL, final_count INTEGER NOT NULL, head INTEGER NOT NULL, node TEXT NOT NULL,
+            doubt TEXT, lack TEXT);
         CREATE UNIQUE INDEX current_senders ON senders (chain_id, address) WHERE is_current;
 
         CREATE TABLE payments (
@@ -26,8 +27,8 @@ enum JournalSchema {
 
         CREATE TABLE nonces (
             sender INTEGER NOT NULL, nonce INTEGER NOT NULL, stage TEXT NOT NULL, mined_hash BLOB, block INTEGER,
-            succeeded INTEGER, resend_ms INTEGER NOT NULL, priced_ms INTEGER NOT NULL, lost_ms INTEGER,
-            lost_block INTEGER, PRIMARY KEY (sender, nonce)) WITHOUT ROWID;
+            block_hash BLOB, succeeded INTEGER, resend_ms INTEGER NOT NULL, priced_ms INTEGER NOT NULL,
+            PRIMARY KEY (sender, nonce)) WITHOUT ROWID;
         CREATE INDEX nonces_by_stage ON nonces (stage, sender, nonce);
 
         CREATE TABLE transactions (

@@ -51,17 +51,18 @@ struct Payment: NumberedRecord {
     /// Whether the signer asks again by itself while it waits.
     var goesOn = false
     var state = PaymentState.waiting
-    /// Of the last refusal of its transaction, or of a bump or a cancellation.
+    /// Why ``asked`` is not signed.
     var reason: String?
     var explanation: String?
-    /// Its entry in the inbox.
+    /// The entry of ``asked`` in the inbox.
     var request: String?
     /// The last transaction whose signature was asked for. The gateway may have that signature, whatever it answered.
+    /// Once the payment is signed, it can be a bump or a cancellation, which has the same nonce.
     var asked: EthereumTransaction
     /// Of its first signed transaction.
     var firstHash: [UInt8]?
     var twin: Twin?
-    /// Its twin is warned only once.
+    /// Whether the node was ever found to lack it. Its twin is warned only once.
     var wasDropped = false
     /// When it began to wait, or was first signed.
     var since: Moment
@@ -146,17 +147,28 @@ extension Records {
         try all("sender = ? AND effect = ? AND twin IS NOT NULL ORDER BY number", sender.number, effect)
     }
 
-    /// The oldest in each of these states.
-    func paymentsWithoutID(_ effect: [UInt8], from sender: Sender, in states: [PaymentState]) throws -> [Payment] {
-        try states.compactMap {
-            try first(
-                "id IS NULL AND sender = ? AND effect = ? AND state = ? ORDER BY number", sender.number, effect, $0)
-        }
+    /// The oldest that is not signed.
+    ///
+    /// - Parameter nonce: if given, only one that was asked for with it.
+    func unsignedPaymentWithoutID(_ effect: [UInt8], from sender: Sender, at nonce: Int64?) throws -> Payment? {
+        try first(
+            by: "payments_without_id",
+            """
+            id IS NULL AND sender = ?1 AND effect = ?2 AND state IN ('waiting', 'rejected')
+            AND (?3 IS NULL OR nonce = ?3) ORDER BY number
+            """, sender.number, effect, nonce)
     }
 
-    func unsignedPaymentWithoutID(_ effect: [UInt8], from sender: Sender, at nonce: Int64) throws -> Payment? {
-        try first(
-            "id IS NULL AND sender = ? AND effect = ? AND state IN ('waiting', 'rejected') AND nonce = ?",
-            sender.number, effect, nonce)
+    /// Of the open ones whose twin would be warned of a drop: the first that the node does not count, and the last.
+    func paymentsThatMayBeDropped(_ effect: [UInt8], from sender: Sender, count: Int64) throws -> [Payment] {
+        let open = """
+            id IS NULL AND sender = ? AND effect = ? AND state IN ('sent', 'stuck')
+            AND twin IS NULL AND NOT was_dropped AND NOT names_nonce AND nonce >= ?
+            """
+        let index = "payments_without_id"
+        let oldest: Payment? = try first(by: index, "\(open) ORDER BY nonce", sender.number, effect, count)
+        let after = oldest.map { $0.nonce + 1 } ?? 0
+        let newest: Payment? = try first(by: index, "\(open) ORDER BY nonce DESC", sender.number, effect, after)
+        return [oldest, newest].compactMap(\.self)
     }
 }

@@ -5,13 +5,25 @@
 struct Records {
     let database: Database
 
-    /// - Parameter condition: all that follows `WHERE`.
-    func all<Kind: Record>(_ condition: String, _ values: any ColumnValue...) throws -> [Kind] {
-        try database.run("SELECT * FROM \(Kind.table) WHERE \(condition)", values).map(Kind.init)
+    /// - Parameters:
+    ///   - index: where SQLite would choose one with which the work grows with the journal.
+    ///   - condition: all that follows `WHERE`.
+    func all<Kind: Record>(by index: String? = nil, _ condition: String, _ values: any ColumnValue...) throws -> [Kind]
+    {
+        try select(by: index, condition, values)
     }
 
-    func first<Kind: Record>(_ condition: String, _ values: any ColumnValue...) throws -> Kind? {
-        try database.run("SELECT * FROM \(Kind.table) WHERE \(condition) LIMIT 1", values).first.map(Kind.init)
+    func first<Kind: Record>(by index: String? = nil, _ condition: String, _ values: any ColumnValue...) throws -> Kind?
+    {
+        let found: [Kind] = try select(by: index, "\(condition) LIMIT 1", values)
+        return found.first
+    }
+
+    private func select<Kind: Record>(
+        by index: String?, _ condition: String, _ values: [any ColumnValue]
+    ) throws -> [Kind] {
+        let source = Kind.table + (index.map { " INDEXED BY \($0)" } ?? "")
+        return try database.run("SELECT * FROM \(source) WHERE \(condition)", values).map(Kind.init)
     }
 
     /// A row that another one names.

@@ -35,10 +35,10 @@ protocol ColumnValue {
 
 extension Int64: ColumnValue {
     /// Every number in the journal is a count or a time. With this limit, no sum of two overflows.
-    static let mostInJournal: Int64 = (1 << 62) - 1
+    private static let mostInJournal: Int64 = (1 << 62) - 1
 
     init?(column: Column) {
-        guard case .integer(let number) = column, (0...Self.mostInJournal + 1).contains(number) else { return nil }
+        guard case .integer(let number) = column, (0...Self.mostInJournal).contains(number) else { return nil }
         self = number
     }
 

@@ -10,10 +10,16 @@ struct Sender: NumberedRecord {
     enum Doubt: String, ColumnValue {
         /// The node counts transactions that are not in the journal.
         case ahead
-        /// The node lacks transactions that were final. This ends by itself if the node catches up.
-        case behind
         /// The chain has another first block.
         case reset
+    }
+
+    /// Why a new transaction would not be mined. Nothing is sent until the node catches up, or an operator confirms.
+    enum Lack: String, ColumnValue {
+        /// The node lacks transactions that were final.
+        case behind
+        /// The node lacks transactions that went to another one, which may have been a copy of the chain.
+        case otherNode = "other_node"
     }
 
     static let table = "senders"
@@ -23,6 +29,8 @@ struct Sender: NumberedRecord {
     let address: EthereumAddress
     /// The hash of the chain's first block; nil if the node does not tell it.
     let genesis: [UInt8]?
+    /// The node that its transactions go to.
+    var node: String
     /// False once the chain was reset. Its payments stay, and nothing of it is sent again.
     var isCurrent = true
     /// No lower nonce is free.
@@ -35,12 +43,13 @@ struct Sender: NumberedRecord {
     /// The newest block at the last change.
     var head: Int64 = 0
     var doubt: Doubt?
+    var lack: Lack?
 
     var columns: KeyValuePairs<String, any ColumnValue> {
         [
             "number": number, "chain_id": chainID, "address": address, "genesis": genesis, "is_current": isCurrent,
             "next_nonce": nextNonce, "known_count": knownCount, "mined_count": minedCount, "final_count": finalCount,
-            "head": head, "doubt": doubt,
+            "head": head, "node": node, "doubt": doubt, "lack": lack,
         ]
     }
 
@@ -49,9 +58,17 @@ struct Sender: NumberedRecord {
         case .ahead:
             "\(address) has sent transactions on chain \(chainID) that this journal does not have, so the journal "
                 + "cannot know which ids they have paid."
+        case .reset: "Chain \(chainID) was reset since \(address) last sent."
+        }
+    }
+
+    func words(for lack: Lack) -> String {
+        switch lack {
         case .behind:
             "The node lacks transactions of \(address) that were final. It lags, or chain \(chainID) was reset."
-        case .reset: "Chain \(chainID) was reset since \(address) last sent."
+        case .otherNode:
+            "The node lacks transactions of \(address) that went to \(node). If that was a rehearsal, they must not be "
+                + "sent here."
         }
     }
 }
@@ -60,8 +77,10 @@ extension Sender {
     init(_ row: Row) throws {
         try self.init(
             number: row["number"], chainID: row["chain_id"], address: row["address"], genesis: row["genesis"],
-            isCurrent: row["is_current"], nextNonce: row["next_nonce"], knownCount: row["known_count"],
-            minedCount: row["mined_count"], finalCount: row["final_count"], head: row["head"], doubt: row["doubt"])
+            node: row["node"], isCurrent: row["is_current"], nextNonce: row["next_nonce"],
+            knownCount: row["known_count"],
+            minedCount: row["mined_count"], finalCount: row["final_count"], head: row["head"], doubt: row["doubt"],
+            lack: row["lack"])
     }
 }
 
@@ -76,21 +95,21 @@ extension Records {
 
     func senders(on chain: Amount) throws -> [Sender] { try all("chain_id = ? AND is_current", chain.description) }
 
-    func addSender(_ address: EthereumAddress, on chainID: String, genesis: [UInt8]?) throws -> Sender {
-        let sender = Sender(
-            number: try nextNumber(of: Sender.self), chainID: chainID, address: address, genesis: genesis)
+    func addSender(_ address: EthereumAddress, on chainID: String, genesis: [UInt8]?, node: String) throws -> Sender {
+        let number = try nextNumber(of: Sender.self)
+        let sender = Sender(number: number, chainID: chainID, address: address, genesis: genesis, node: node)
         try save(sender)
         return sender
     }
 
     /// Begins again on a chain that was reset. Nothing is erased, and what was still open has an unknown outcome.
-    func restart(_ old: Sender, genesis: [UInt8]?) throws -> Sender {
+    func restart(_ old: Sender, genesis: [UInt8]?, node: String) throws -> Sender {
         try change(old) { $0.isCurrent = false }
         for state in [PaymentState.waiting, .sent, .stuck] {
             for payment in try all("state = ? AND sender = ?", state, old.number) as [Payment] {
                 try change(payment) { $0.enter(.outcomeUnknown, "The chain was reset while this payment was open.") }
             }
         }
-        return try addSender(old.address, on: old.chainID, genesis: genesis)
+        return try addSender(old.address, on: old.chainID, genesis: genesis, node: node)
     }
 }

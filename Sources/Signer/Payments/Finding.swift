@@ -11,28 +11,19 @@ struct Finding: Sendable {
     let hashes: [[UInt8]]
     /// nil if none of them is mined.
     let receipt: Receipt?
+    /// Whether the chain has counted the nonce for long, although none of them is mined.
+    var isLost = false
 }
 
 extension HeldNonce {
-    /// - Parameter lostAfter: how long receipts may lag behind the count.
-    fileprivate mutating func enter(_ found: Receipt?, on chain: ChainView, lostAfter: Duration) {
-        let wasMined = receipt != nil
-        receipt = found
-        if let found {
-            stage = chain.stage(of: found)
-            lost = nil
-            return
+    fileprivate mutating func enter(_ finding: Finding, on chain: ChainView) {
+        if receipt != nil, finding.receipt == nil { resendAt = .now }
+        receipt = finding.receipt
+        if let receipt {
+            stage = chain.stage(of: receipt)
+        } else {
+            stage = finding.isLost ? .settled : .pending
         }
-        stage = .pending
-        if wasMined { resendAt = .now }
-        guard nonce < chain.count else {
-            lost = nil
-            return
-        }
-        // A transaction that the journal does not have may have used the nonce.
-        let first = lost ?? (.now, chain.head)
-        lost = first
-        if first.block <= chain.lastFinalBlock, first.since.isPast(by: lostAfter) { stage = .settled }
     }
 
     /// Bad news waits for a final block, because it leads people to pay again.
@@ -62,7 +53,7 @@ extension Records {
     }
 
     /// - Returns: the payments whose state has changed.
-    func enter(_ findings: [Finding], of sender: Sender, on chain: ChainView, lostAfter: Duration) throws -> [Payment] {
+    func enter(_ findings: [Finding], of sender: Sender, on chain: ChainView) throws -> [Payment] {
         var sender: Sender = try numbered(sender.number)
         guard sender.isCurrent else { return [] }
         var changed: [Payment] = []
@@ -71,7 +62,7 @@ extension Records {
             guard var held = try held(finding.nonce, of: sender.number), try hashes(at: held) == finding.hashes else {
                 continue
             }
-            held.enter(finding.receipt, on: chain, lostAfter: lostAfter)
+            held.enter(finding, on: chain)
             try save(held)
             if held.stage == .settled { try dropBytes(at: held) }
             changed += try restatePayments(at: held)

@@ -68,9 +68,11 @@ final class PaymentMonitor: Sendable {
             let label = ("address", address.description)
             monitor.set(
                 "renclave_signer_lacks_fees", label, to: shortages[address] == nil ? 0 : 1,
-                help: "1 while the wallet cannot pay for a transaction.")
+                help: "1 while the wallet cannot pay the fee of a transaction.")
             guard let senders = found?.senders else { continue }
-            let isInDoubt = payments.journal.isDurable && senders.contains { $0.address == address && $0.doubt != nil }
+            let isInDoubt = senders.contains {
+                $0.address == address && ($0.lack != nil || $0.doubt != nil && payments.journal.isDurable)
+            }
             monitor.set(
                 "renclave_signer_needs_confirmation", label, to: isInDoubt ? 1 : 0,
                 help: "1 while ids are refused, because the journal does not fit the chain.")

@@ -14,8 +14,8 @@ struct Asking: Sendable {
     /// What the node has said for an order. It is kept for a while, so that waiting costs the node little.
     struct Quote: Sendable {
         let fields: TransactionFields
-        /// Of the sender's transactions, with those in the node's pool.
-        let count: Int64
+        /// Of the sender's transactions, with those in the node's pool. It is asked for at each attempt.
+        var count: Int64
         /// Only for an order with an id.
         let balance: Amount?
         /// Twice the base fee outlasts six full blocks of twelve seconds.
@@ -44,7 +44,9 @@ extension Payments {
         let quote = await quote(for: fields, of: order, &asking)
         return try await order.account.turns.take {
             try Self.require(asking.client)
-            if let hash = try await hashForTwin(of: order, client: asking.client) { return hash }
+            if let hash = try await hashForTwin(of: order, count: try? quote.get().count, client: asking.client) {
+                return hash
+            }
             var payment = try await earlierPayment(for: order)
             if let hash = payment?.firstHash { return hash }
             try Self.requireOpen(payment, asking)
@@ -59,9 +61,12 @@ extension Payments {
     private func quote(
         for fields: TransactionFields, of order: PaymentOrder, _ asking: inout Asking
     ) async -> Result<Asking.Quote, SignerError> {
-        if let quote = asking.quote, .now < quote.end { return .success(quote) }
         do {
             let address = order.account.address
+            if var quote = asking.quote, .now < quote.end {
+                quote.count = try await node.count(of: address, at: "pending")
+                return .success(quote)
+            }
             async let count = node.count(of: address, at: "pending")
             async let balance = order.identifier == nil ? nil : node.balance(of: address)
             let quote = try await Asking.Quote(
@@ -83,10 +88,7 @@ extension Payments {
         let chain = try await chainID()
         return try await journal.read { records in
             guard let sender = try records.sender(order.account.address, on: chain) else { return nil }
-            if let nonce = order.namedNonce {
-                return try records.unsignedPaymentWithoutID(order.effect, from: sender, at: nonce)
-            }
-            return try records.paymentsWithoutID(order.effect, from: sender, in: [.waiting, .rejected]).first
+            return try records.unsignedPaymentWithoutID(order.effect, from: sender, at: order.namedNonce)
         }
     }
 
@@ -100,6 +102,7 @@ extension Payments {
         if asking.resumes, payment?.goesOn != true {
             throw SignerError(.paymentClosed, "The payment has stopped waiting.")
         }
+        if let payment, payment.state == .outcomeUnknown { throw mayBeMade(payment) }
         guard payment?.state == .cancelled else { return }
         throw SignerError(
             .paymentClosed, "The payment with this id was cancelled.", hint: "to pay after all, use a new id")
@@ -111,7 +114,8 @@ extension Payments {
     private func pay(
         _ order: PaymentOrder, as payment: inout Payment?, _ quote: Asking.Quote, _ asking: inout Asking
     ) async throws -> [UInt8] {
-        let sender = try await checkedSender(order.account, count: quote.count, forID: order.identifier != nil)
+        let sender = try await checkedSender(order.account, count: quote.count)
+        try requireNoLack(sender)
         let nonce = try await nonce(for: order, after: payment, of: sender, count: quote.count)
         if order.identifier != nil { try requireNoDoubt(sender) }
 
@@ -119,7 +123,7 @@ extension Payments {
         let transaction = try transaction(for: order, after: payment, at: nonce, quote, outbidding: occupants, asking)
         if let replaced = try await paymentReplaced(by: order, among: occupants, of: sender) {
             asking.exact = transaction
-            return try await replace(replaced, with: transaction, for: order)
+            return try await replace(replaced, with: transaction, for: order, asking.client)
         }
         if let balance = quote.balance { try Self.require(balance, for: transaction, from: sender.address) }
 

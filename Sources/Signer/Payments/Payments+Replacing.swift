@@ -5,6 +5,7 @@ import Chains
 import Client
 import Contract
 import Intent
+import LocalServer
 import Logging
 import TextFormats
 
@@ -37,9 +38,11 @@ extension Payments {
 
     /// The client gets the node's refusal, as it would without a signer.
     func replace(
-        _ payment: Payment, with transaction: EthereumTransaction, for order: PaymentOrder
+        _ payment: Payment, with transaction: EthereumTransaction, for order: PaymentOrder,
+        _ client: SignerRequest.Client?
     ) async throws -> [UInt8] {
         let signed = try await signReplacement(transaction, of: payment, as: order.account)
+        try Self.require(client)
         let known = try await journal.read { try $0.transaction(signed.hash) }.flatMap {
             $0.sender == payment.sender ? $0 : nil
         }
@@ -75,16 +78,27 @@ extension Payments {
             let payment: Payment = try await journal.read { try $0.numbered(found.payment.number) }
             switch payment.state {
             case .cancelled: break
-            case .waiting, .rejected:
-                try await journal.write {
-                    try $0.change(payment) { $0.enter(.cancelled, "The signer has not sent it.") }
-                }
+            case .waiting, .rejected: try await cancel(unsigned: payment, of: account)
             case .sent, .stuck: try await sendCancellation(of: payment, as: account)
             case .mined, .failed, .replaced, .outcomeUnknown:
                 throw Self.tooLate("That payment is \(payment.state.rawValue)")
             }
         }
         return try await report(on: name)
+    }
+
+    /// `cancelled` leads people to pay again, so it is not said of what may have been paid.
+    private func cancel(unsigned payment: Payment, of account: Accounts.Account) async throws {
+        let count = try await node.count(of: account.address, at: "pending")
+        let sender = try await checkedSender(account, count: count)
+        if try await lastNonce(of: payment, from: sender, count: count) == .usedByUnknown {
+            let unknown = Self.mayBeMade(payment)
+            monitor.log(
+                try await journal.write { try $0.change(payment) { $0.enter(.outcomeUnknown, unknown.sentence) } })
+            throw unknown
+        }
+        try requireNoDoubt(sender)
+        try await journal.write { try $0.change(payment) { $0.enter(.cancelled, "The signer has not sent it.") } }
     }
 
     private static func tooLate(_ why: String) -> SignerError {
@@ -100,19 +114,19 @@ extension Payments {
         }
         guard let newest = occupants.last else { throw Self.tooLate("A transaction with its nonce is mined") }
         guard newest.payment == payment.number else { throw Self.tooLate("Another payment is taking its nonce") }
-        guard !newest.cancels else { return }
 
         let least = Prices(outbidding: occupants)
-        var cancellation = payment.asked
-        if !payment.awaitsApprovals(covering: least) || !cancellation.cancels(for: account.address) {
-            let fields = try TransactionFields([
-                ("to", .text(account.address.description)), ("chainId", .quantity(payment.asked.chainID)),
-                ("nonce", .quantity(payment.asked.nonce)),
-            ])
-            let priced = try await node.fillingCosts(of: fields, from: account.address).transaction()
-            cancellation = try priced.with(least.raised(to: Prices(priced)))
+        if payment.awaitsApprovals(covering: least), payment.asked.cancels(for: account.address) {
+            return try await sendReplacement(payment.asked, of: payment, as: account)
         }
-        try await sendReplacement(cancellation, of: payment, as: account)
+        let fields = try TransactionFields([
+            ("to", .text(account.address.description)), ("chainId", .quantity(payment.asked.chainID)),
+            ("nonce", .quantity(payment.asked.nonce)),
+        ])
+        let priced = try await node.fillingCosts(of: fields, from: account.address).transaction()
+        // To cancel twice does nothing, unless prices have risen.
+        if newest.cancels, Prices(newest.unsigned).covers(Prices(priced)) { return }
+        try await sendReplacement(priced.with(least.raised(to: Prices(priced))), of: payment, as: account)
     }
 
     // MARK: Bumping
@@ -187,14 +201,16 @@ extension Payment {
     fileprivate func mayBeBumped(from newest: StoredTransaction) -> Bool {
         // A client that numbers its transactions also replaces them, and blobs need other prices.
         let isClientsOwn = identifier == nil && namesNonce
-        let awaitsCancellation = request != nil && asked.effect != newest.unsigned.effect
-        return !isClientsOwn && newest.unsigned.type != 3 && !awaitsCancellation && reason != Reason.rejected.rawValue
+        guard !isClientsOwn, newest.unsigned.type != 3 else { return false }
+        let hasAskedToCancel = asked.effect != newest.unsigned.effect
+        return hasAskedToCancel ? request == nil : reason != Reason.rejected.rawValue
     }
 
     fileprivate mutating func noteReplacement(refusedBy error: SignerError) {
         reason = error.reason
         explanation = "Its \(asked.effect == effect ? "bump" : "cancellation") is not signed. \(error.sentence)"
-        if !error.isTemporary { request = error.refusal?.inboxRequest }
+        guard !error.isTemporary else { return }
+        request = error.refusal?.lacksApprovals == true ? error.refusal?.inboxRequest : nil
     }
 }
 

@@ -35,12 +35,16 @@ extension Payments {
         }
     }
 
-    /// Sends the first transaction of a payment. With an id, this never fails: the signer goes on sending it, so the
-    /// client must get its hash.
+    /// Sends the first transaction of a payment. With an id, no answer of the node fails it: the signer goes on
+    /// sending it, so the client must get its hash.
     func sendFirst(
         _ transaction: StoredTransaction, of payment: Payment, _ order: PaymentOrder, to client: SignerRequest.Client?
     ) async throws {
         let verdict = await offer(transaction)
+        if case .nonceUsed = verdict, order.namedNonce == nil {
+            try await noteUnknownTransaction(of: payment.sender)
+            try await journal.write { try $0.change(payment) { $0.wasDropped = true } }
+        }
         guard order.identifier == nil else { return await note(verdict, on: transaction, of: order.account) }
         switch verdict {
         case .taken, .known:
@@ -88,9 +92,7 @@ extension Payments {
         switch verdict {
         case .taken, .known, .nonceUsed: return
         case .refused(let error):
-            if error.lacksFunds {
-                await noteShortage(of: account, needing: transaction.unsigned.value + transaction.unsigned.highestFee)
-            }
+            if error.lacksFunds { await noteShortage(of: account, needing: transaction.unsigned.highestFee) }
             await markStuck(transaction.payment, because: error.sentence)
         case .unclear:
             try? await journal.write { [options] records in

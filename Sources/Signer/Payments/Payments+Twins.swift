@@ -14,22 +14,24 @@ extension Payments {
 
     /// Runs in the account's turn.
     ///
+    /// - Parameter count: the node's, with its pool; nil if it has not answered.
     /// - Returns: nil if the order is a payment of its own.
     /// - Throws: `outcome_unknown`, once, if it may be a repeat.
-    func hashForTwin(of order: PaymentOrder, client: SignerRequest.Client?) async throws -> [UInt8]? {
+    func hashForTwin(of order: PaymentOrder, count: Int64?, client: SignerRequest.Client?) async throws -> [UInt8]? {
         guard order.identifier == nil, order.namedNonce == nil else { return nil }
         let (address, chain) = (order.account.address, try await chainID())
         guard let sender = try await journal.read({ try $0.sender(address, on: chain) }) else { return nil }
         var twin = try await firstTwin(of: order, from: sender)
-        if twin == nil, try await findsDroppedPayment(equalTo: order, from: sender) {
+        if twin == nil, let count {
+            try await lookForDrops(equalTo: order, from: sender, count: count)
             twin = try await firstTwin(of: order, from: sender)
         }
         guard let twin else { return nil }
         tell(twin, to: client)
         guard let hash = twin.firstHash else { throw Self.mayBeMade(twin) }
-        if twin.twin == .untold, !twin.since.isPast(by: Self.timeForRepeat) { return hash }
-        let history =
-            twin.twin == .dropped ? "The node had lost it, so the signer sends it again" : "Its client missed that"
+        let isFresh = twin.twin == .untold && !twin.since.isPast(by: Self.timeForRepeat)
+        if isFresh, await mayBeMined(twin, hash) { return hash }
+        let history = twin.wasDropped ? "The node was found to lack it" : "Its client missed that"
         throw SignerError(
             .outcomeUnknown,
             "An equal payment has the transaction 0x\(Hex.encode(hash)), and is \(twin.state.rawValue). \(history). "
@@ -44,28 +46,18 @@ extension Payments {
             .first { !told.contains($0.number) }
     }
 
-    /// The client may have missed the transaction at the node before the signer has.
-    private func findsDroppedPayment(equalTo order: PaymentOrder, from sender: Sender) async throws -> Bool {
-        let open = try await journal.read { records -> (Payment, HeldNonce)? in
-            let payments = try records.paymentsWithoutID(order.effect, from: sender, in: [.stuck, .sent])
-            guard let payment = payments.first(where: \.mayWarnOfDrop),
-                let held = try records.held(payment.nonce, of: sender.number), held.stage == .pending
-            else { return nil }
-            return (payment, held)
-        }
-        guard let (payment, held) = open, let hash = payment.firstHash, await !node.has(hash) else { return false }
-        // A node that hides its pool still knows the transaction when it gets it again.
-        if case .nothingLost = try await resend(held, of: order.account) { return false }
-        try await noteDrop(of: payment.number)
-        return true
+    /// A hash that can never be mined must not pass for success.
+    private func mayBeMined(_ payment: Payment, _ hash: [UInt8]) async -> Bool {
+        guard ![.replaced, .cancelled, .outcomeUnknown].contains(payment.state) else { return false }
+        return payment.wasDropped ? await node.has(hash) : true
     }
 
-    func noteDrop(of number: Int64) async throws {
-        try await journal.write { records in
-            var payment: Payment = try records.numbered(number)
-            guard payment.mayWarnOfDrop else { return }
-            (payment.twin, payment.wasDropped) = (.dropped, true)
-            try records.save(payment)
+    /// The client may have missed a transaction at the node before the signer has.
+    private func lookForDrops(equalTo order: PaymentOrder, from sender: Sender, count: Int64) async throws {
+        let open = try await journal.read { try $0.paymentsThatMayBeDropped(order.effect, from: sender, count: count) }
+        for payment in open {
+            guard let hash = payment.firstHash, await !node.has(hash) else { continue }
+            _ = try await resend(payment.nonce, of: sender, order.account)
         }
     }
 
@@ -84,10 +76,6 @@ extension Payments {
             }
         }
     }
-}
-
-extension Payment {
-    fileprivate var mayWarnOfDrop: Bool { identifier == nil && !namesNonce && twin == nil && !wasDropped }
 }
 
 /// The payments whose clients are about to get their response, or have just got it.

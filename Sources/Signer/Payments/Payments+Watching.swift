@@ -13,10 +13,21 @@ extension Payments {
     private struct Watch {
         /// By the number of the sender.
         var views: [Int64: (view: ChainView, end: ContinuousClock.Instant)] = [:]
+        /// By the number of the sender, and the nonce.
+        var absences: [Int64: [Int64: Absence]] = [:]
         var lastFailure: String?
         var rounds = 0
     }
 
+    /// Since when the chain counts a nonce in every round, although none of its transactions has a receipt.
+    private struct Absence {
+        let time = ContinuousClock.now
+        let block: Int64
+    }
+
+    /// The signer before this one may still be stopping. Later, only a payment takes an address, so that an idle signer
+    /// never takes one from a signer that restarts.
+    private static let timeToTakeOver = Duration.seconds(60)
     /// How long a view of the chain is good while no block comes.
     private static let timeForView = Duration.seconds(2)
     private static let paymentsKeptInMemory: Int64 = 10_000
@@ -55,7 +66,7 @@ extension Payments {
         for (sender, account) in open {
             do {
                 let view = try await view(at: head, of: sender, account, &watch)
-                try await account.turns.take { try await resendOverdue(of: sender, account, on: view) }
+                try await resendOverdue(of: sender, account, on: view)
             } catch {
                 failure = error
             }
@@ -71,10 +82,9 @@ extension Payments {
         let chain = try await chainID()
         let busy = try await journal.read { records in try records.senders(on: chain).filter { try work(records, $0) } }
         return busy.compactMap { sender in
-            guard let account = try? accounts.account(sender.address),
-                (try? journal.claim(sender.address, on: chain)) != nil
-            else { return nil }
-            return (sender, account)
+            guard let account = try? accounts.account(sender.address) else { return nil }
+            if .now < start + Self.timeToTakeOver { try? journal.claim(sender.address, on: chain) }
+            return journal.hasClaimed(sender.address, on: chain) ? (sender, account) : nil
         }
     }
 
@@ -99,29 +109,55 @@ extension Payments {
     ) async throws -> ChainView {
         if let last = watch.views[sender.number], last.view.head == head, .now < last.end { return last.view }
         let count = try await node.count(of: sender.address, at: "latest")
-        if count < sender.minedCount {
-            _ = try await account.turns.take { try await currentSender(account, count: count) }
-        }
+        try await requireSameChain(as: sender, account, count: count)
         let view = ChainView(
             head: head, count: count, confirmations: options.confirmations, finalized: await node.finalizedBlock())
 
         // The node is asked outside the turn, so that payments go on meanwhile.
-        let questions = try await journal.read { records in
-            try records.noncesToLookUp(of: sender, on: view).map { (held: $0, hashes: try records.hashes(at: $0)) }
-        }
         var findings: [Finding] = []
         var failure: (any Error)?
         do {
-            for (held, hashes) in questions {
-                findings.append(Finding(nonce: held.nonce, hashes: hashes, receipt: try await receipt(among: hashes)))
-            }
+            try await lookUp(into: &findings) { try $0.noncesToLookUp(of: sender, on: view) }
+            if try await hasMovedBlocks(sender) { try await lookUp(into: &findings) { try $0.minedNonces(of: sender) } }
         } catch {
             failure = error
         }
+        markLost(&findings, on: view, &watch.absences[sender.number, default: [:]])
         try await account.turns.take { try await enter(findings, of: sender, on: view) }
         if let failure { throw failure }
         watch.views[sender.number] = (view, .now + Self.timeForView)
         return view
+    }
+
+    /// Nothing may be sent again to a chain that was reset, or whose copy it was meant for.
+    private func requireSameChain(as sender: Sender, _ account: Accounts.Account, count: Int64) async throws {
+        if sender.node != node.origin {
+            let pending = try await node.count(of: sender.address, at: "pending")
+            try requireNoLack(await account.turns.take { try await checkedSender(account, count: pending) })
+        } else if count < sender.minedCount {
+            _ = try await account.turns.take { try await currentSender(account, count: count) }
+        }
+    }
+
+    /// If the newest mined transaction is still in its block, so are all earlier ones.
+    private func hasMovedBlocks(_ sender: Sender) async throws -> Bool {
+        guard let known = try await journal.read({ try $0.minedNonces(of: sender, limit: 1) }).first?.receipt else {
+            return false
+        }
+        return try await node.receipt(of: known.hash) != known
+    }
+
+    /// What was found before a failure stays.
+    private func lookUp(
+        into findings: inout [Finding], _ nonces: @escaping @Sendable (Records) throws -> [HeldNonce]
+    ) async throws {
+        let questions = try await journal.read { records in
+            try nonces(records).map { (nonce: $0.nonce, hashes: try records.hashes(at: $0)) }
+        }
+        let known = Set(findings.map(\.nonce))
+        for (nonce, hashes) in questions where !known.contains(nonce) {
+            findings.append(Finding(nonce: nonce, hashes: hashes, receipt: try await receipt(among: hashes)))
+        }
     }
 
     private func receipt(among hashes: [[UInt8]]) async throws -> Receipt? {
@@ -131,11 +167,20 @@ extension Payments {
         return nil
     }
 
+    /// Receipts can lag behind the count, so a nonce is lost only after a final block and `--stuck-after`.
+    private func markLost(_ findings: inout [Finding], on view: ChainView, _ absences: inout [Int64: Absence]) {
+        let earlier = exchange(&absences, with: [:])
+        for (place, finding) in findings.enumerated() where finding.receipt == nil && finding.nonce < view.count {
+            absences[finding.nonce] = earlier[finding.nonce] ?? Absence(block: view.head)
+            guard let absence = earlier[finding.nonce] else { continue }
+            findings[place].isLost = absence.block <= view.lastFinalBlock && absence.time + options.stuckAfter <= .now
+        }
+    }
+
     private func enter(_ findings: [Finding], of sender: Sender, on view: ChainView) async throws {
         guard !findings.isEmpty || view.head != sender.head else { return }
-        let changed = try await journal.write { [options] in
-            try $0.enter(findings, of: sender, on: view, lostAfter: options.stuckAfter)
-        }
+        if findings.contains(where: \.isLost) { try await noteUnknownTransaction(of: sender.number) }
+        let changed = try await journal.write { try $0.enter(findings, of: sender, on: view) }
         if !changed.isEmpty { activity.note() }
         for payment in changed { monitor.log(payment) }
     }

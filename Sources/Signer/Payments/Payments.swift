@@ -31,6 +31,7 @@ struct Payments: Sendable {
     let patience: Duration
     let answering = AnswersUnderway()
     let activity = Activity()
+    let start = ContinuousClock.now
 
     var logger: Logger { monitor.logger }
 
@@ -100,7 +101,9 @@ struct Payments: Sendable {
         try requireDurableJournal()
         try journal.claim(account.address, on: await chainID())
         let count = try await node.count(of: account.address, at: "pending")
-        try await account.turns.take { try requireNoDoubt(await checkedSender(account, count: count, forID: true)) }
+        let sender = try await account.turns.take { try await checkedSender(account, count: count) }
+        try requireNoLack(sender)
+        try requireNoDoubt(sender)
     }
 
     /// What the node says about the mined bump of a payment, if it has nothing on the hash that the client knows. A

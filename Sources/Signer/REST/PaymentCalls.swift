@@ -61,17 +61,18 @@ struct PaymentCalls: Sendable {
         case .show(let name): try await payments.report(on: name).json
         case .cancel(let name): try await payments.cancel(name).json
         case .check: try await terms.check(body, in: payments)
-        case .confirm: try await confirm()
+        case .confirm: try await confirm(body)
         }
     }
 
     /// Other signers may send for some of the addresses.
-    private func confirm() async throws -> WrittenJSON {
+    private func confirm(_ body: [UInt8]) async throws -> WrittenJSON {
+        let isReset = try !body.isEmpty && JSONNode(body: body).object(["reset"])["reset"]?.truth() == true
         var confirmed: [WrittenJSON] = []
         var inUse: SignerError?
         for account in payments.accounts.all {
             do {
-                guard let doubt = try await payments.confirm(account) else { continue }
+                guard let doubt = try await payments.confirm(account, asReset: isReset) else { continue }
                 confirmed.append(.object([("address", .text(account.address.description)), ("doubt", .text(doubt))]))
             } catch let error as SignerError where error.isOf(.addressInUse) {
                 inUse = error
