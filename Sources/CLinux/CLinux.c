@@ -103,6 +103,15 @@ static int keep_from_children(void *address, size_t bytes) {
     return errno == EINVAL ? madvise(address, bytes, MADV_DONTFORK) : -1;
 }
 
+// All bytes count against the limit at once, but a page takes memory only from its first use. A kernel that cannot do
+// that provides all pages now.
+static int lock_pages(void *address, size_t bytes) {
+    if (mlock2(address, bytes, MLOCK_ONFAULT) == 0) {
+        return 0;
+    }
+    return errno == EINVAL || errno == ENOSYS ? mlock(address, bytes) : -1;
+}
+
 int renclave_map_locked(size_t bytes, void **address) {
     const size_t page = renclave_page_bytes();
     char *whole = mmap(NULL, bytes + 2 * page, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -111,7 +120,7 @@ int renclave_map_locked(size_t bytes, void **address) {
     }
     char *usable = whole + page;
     if (mprotect(usable, bytes, PROT_READ | PROT_WRITE) != 0 || madvise(usable, bytes, MADV_DONTDUMP) != 0 ||
-        keep_from_children(usable, bytes) != 0 || mlock(usable, bytes) != 0) {
+        keep_from_children(usable, bytes) != 0 || lock_pages(usable, bytes) != 0) {
         int error = errno;
         munmap(whole, bytes + 2 * page);
         return error;

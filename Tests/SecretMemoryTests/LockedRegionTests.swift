@@ -26,6 +26,16 @@ struct LockedRegionTests {
         #expect(flags.isSuperset(of: ["lo", "dd", "wf", "rd", "wr"]))
     }
 
+    @Test("a page of a region takes memory only from its first use")
+    func fromFirstUse() throws {
+        let region = try LockedRegion(count: 131_072)
+        let address = unsafe UInt(bitPattern: region.base)
+        #expect(try ProcessMemory.residentKiB(ofMappingAt: address) == 0)
+        unsafe region.base.pointee = 1
+        #expect(try ProcessMemory.residentKiB(ofMappingAt: address) == 4)
+        #expect(region.count == 131_072)
+    }
+
     @Test("if the kernel cannot empty a region in child processes, as in gVisor, they do not get it")
     func withoutWiping() async {
         await #expect(processExitsWith: .success) {

@@ -14,10 +14,19 @@ enum ProcessMemory {
 
     /// The flags of the mapping that begins at an address, such as `lo` for locked.
     static func flags(ofMappingAt address: UInt) throws -> Set<Substring> {
+        try Set(words(after: "VmFlags:", ofMappingAt: address))
+    }
+
+    /// The KiB of that mapping that are in memory.
+    static func residentKiB(ofMappingAt address: UInt) throws -> Int? {
+        try words(after: "Rss:", ofMappingAt: address).compactMap { Int($0) }.first
+    }
+
+    private static func words(after label: String, ofMappingAt address: UInt) throws -> [Substring] {
         let all = try lines(of: "/proc/self/smaps")
         let start = try #require(all.firstIndex { $0.hasPrefix(String(address, radix: 16) + "-") })
-        let line = try #require(all[start...].first { $0.hasPrefix("VmFlags:") })
-        return Set(line.split(separator: " ").dropFirst())
+        let line = try #require(all[start...].first { $0.hasPrefix(label) })
+        return Array(line.split(separator: " ").dropFirst())
     }
 
     /// Prevents this process from locking any more memory.
