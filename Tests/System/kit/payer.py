@@ -1,0 +1,248 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A signer with a journal, a node and a wallet of its own, and the company whose rules it obeys."""
+
+import contextlib
+import http.client
+import itertools
+import json
+import re
+import threading
+import urllib.parse
+
+from approvers import Inbox, KeyHolder
+from eth_utils import keccak, to_checksum_address
+from evm import DOLLAR, ETHER, compiled
+from evm_chain import CHAIN_ID, FINALITY, decoded, unhex
+from geth_node import SEND, GethNode
+from http_double import Hangup
+from instances import PATIENCE, wait_until
+from json_servers import HostileGateway
+from signer_process import running_signer
+
+ANN, BEN, TOKEN = (to_checksum_address(digits * 20) for digits in ("a1", "b2", "7c"))
+FUNDS, LARGE, FORBIDDEN = 10_000 * ETHER, 2 * ETHER, 200 * ETHER
+MAX_FEE = "--max-fee", "0.05 ETH"
+WALLETS = itertools.count()
+
+SUBJECTS = {"callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum", "chain_ids": [CHAIN_ID],
+            "max_fee": "0.05 ETH"}
+DOLLARS = {"contract": "USD", "method": "transfer(address,uint256)"}
+APPROVED = {"approvals": 1, "approvers": ["dora"]}
+RULES = [SUBJECTS | {"name": "ether", "max_value": "1 ETH"},
+         SUBJECTS | DOLLARS | {"name": "dollars", "max_amount": "1000 USD"},
+         SUBJECTS | APPROVED | {"name": "much ether", "max_value": "100 ETH"},
+         SUBJECTS | APPROVED | DOLLARS | {"name": "many dollars"}]
+NAMES = {"assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": CHAIN_ID},
+                    {"symbol": "USD", "chain": "ethereum", "chain_id": CHAIN_ID, "contract": TOKEN, "decimals": 6}],
+         "addresses": [{"name": name, "chain": "ethereum", "address": address}
+                       for name, address in (("Ann", ANN), ("Ben", BEN))]}
+
+
+def call_data(method, address, *numbers):
+    return keccak(text=method)[:4] + b"".join(each.to_bytes(32) for each in (int(address, 16), *numbers))
+
+
+def transfer(to, amount):
+    """The fields of a transaction that pays dollars."""
+    return {"to": TOKEN, "value": "0x0", "data": f"0x{call_data('transfer(address,uint256)', to, amount).hex()}"}
+
+
+def raising(error):
+    """A fault that raises this error."""
+    def fault(*_):
+        raise error
+
+    return fault
+
+
+class Firm:
+    """An instance with rules. Dora approves more than 1 ETH or 1000 USD, and no rule permits more than 100 ETH."""
+
+    def __init__(self, trial, instance, members):
+        self.trial, self.instance, self.members = trial, instance, members
+        self.folder, self.dora, self.inbox = trial.folder, KeyHolder("dora"), Inbox(instance)
+        self.load()
+
+    def load(self, *more):
+        self.rules = self.members.load(self.instance, *RULES, *more, approvers=[self.dora.entry], **NAMES)
+
+    def waiting(self):
+        return [request for request, entry in self.inbox.all().items() if entry["state"] == "waiting"]
+
+    def approve(self, request):
+        self.inbox.approve(request, self.dora)
+
+
+class WatchedGateway(HostileGateway):
+    """It notes each signed transaction. on_signature(transaction) may return a status and a reason to answer with."""
+
+    def __init__(self, instance):
+        super().__init__(instance)
+        self.signed, self.on_signature = [], None
+
+    def answer(self, method, path, headers, body):
+        status, answer = super().answer(method, path, headers, body)
+        if not status:
+            raise Hangup
+        if path == "/sign" and (raw := json.loads(answer).get("signed_transaction")):
+            self.signed.append(decoded(raw))
+            if (hook := self.on_signature) and (refusal := hook(decoded(raw))):
+                status, reason = refusal
+                return status, json.dumps({"error": "It is refused.", "code": status, "reason": reason}).encode()
+        return status, answer
+
+
+class Payer:
+    """Its node makes no block by itself. A payment goes to Ann, and has 1 wei, unless its fields say otherwise."""
+
+    def __init__(self, firm, folder, stack):
+        self.firm, self.state, self._stack = firm, folder / "state", stack
+        self.node = stack.enter_context(GethNode().running())
+        self.gateway = stack.enter_context(WatchedGateway(firm.instance).running())
+        self.wallet = {"seed_type": "hot", "seed_data": f"payer {next(WALLETS)}"}
+        self.journal, self._log = self.state / "payments.sqlite", firm.folder / "signer.log"
+        self._log.touch()
+        self._log_start, self.signer, self.address = self._log.stat().st_size, None, None
+
+    def another_signer(self, *options, **settings):
+        return self._stack.enter_context(running_signer(
+            self.firm.trial, self.gateway.url, "--caller", "payouts.pem", "--node", self.node.url, "--resend-after",
+            "0", "--type", self.wallet["seed_type"], "--data", self.wallet["seed_data"], *options,
+            **{"RENCLAVE_SIGNER_STATE": str(self.state)} | settings))
+
+    def start(self, *options, **settings):
+        """The first start also gives the wallet ether."""
+        self.options, self.signer = options, self.another_signer(*options, **settings)
+        if not self.address:
+            self.address = self.signer.result("eth_accounts")[0]
+            self.node.set_balance(self.address, FUNDS)
+        return self
+
+    def kill(self):
+        self.signer.process.kill()
+        self.signer.process.wait()
+
+    def stop(self):
+        self.signer.process.terminate()
+        assert self.signer.process.wait(PATIENCE) == 0
+
+    def restart(self):
+        self.kill()
+        self.start(*self.options)
+
+    def mint(self, amount=10**6 * DOLLAR):
+        chain = self.node.chain
+        with self.node.lock, chain.edited() as state:
+            state.set_code(unhex(TOKEN), chain.call(TOKEN, b"", code=unhex(compiled("token")["bytecode"])).output)
+            chain.call(TOKEN, call_data("mint(address,uint256)", self.address, amount), state=state).raise_if_error()
+
+    def dollars(self, address):
+        with self.node.lock:
+            return int.from_bytes(self.node.chain.call(TOKEN, call_data("balanceOf(address)", address)).output)
+
+    def call(self, name=None, value=1, **fields):
+        """The body of eth_sendTransaction, with this id."""
+        transaction = {"from": self.address, "to": ANN, "value": hex(value) if isinstance(value, int) else value}
+        named = {} if name is None else {"payment_id": name}
+        return {"jsonrpc": "2.0", "id": 1, "method": "eth_sendTransaction", "params": [transaction | named | fields]}
+
+    def ask(self, name=None, value=1, **fields):
+        """The answer, which is empty if the signer has ended."""
+        return self.signer.ask("", self.call(name, value, **fields))[1] or {}
+
+    def pay(self, name=None, value=1, **fields):
+        answer = self.ask(name, value, **fields)
+        assert "result" in answer, answer
+        return answer["result"]
+
+    def refusal(self, name=None, value=1, **fields):
+        answer = self.ask(name, value, **fields)
+        assert "data" in answer.get("error", {}), answer
+        return answer["error"]["data"]
+
+    def order(self, name, amount="0.5 ETH", to="Ann", **fields):
+        """POST payments."""
+        return self.signer.ask("payments", {"id": name, "to": to, "amount": amount} | fields)[1]
+
+    def begin(self, body, path="", **headers):
+        """Send a call, and return its connection."""
+        connection = http.client.HTTPConnection("127.0.0.1", self.signer.port, timeout=PATIENCE)
+        connection.request("POST", self.signer.path + path, json.dumps(body),
+                           {"Content-Type": "application/json"} | headers)
+        return connection
+
+    def time_out(self, name=None, value=1):
+        """A client leaves after the node has taken its transaction, and before the node answers. Return the hash."""
+        def slowly(parameters):
+            del self.node.faults[SEND]
+            taken.append(self.node.honest(SEND, parameters))
+            gone.wait(PATIENCE)
+            return taken[0]
+
+        taken, gone = [], threading.Event()
+        self.node.faults[SEND] = slowly
+        with contextlib.closing(self.begin(self.call(name, value))) as connection:
+            wait_until("the node has the transaction", lambda: taken)
+            connection.sock.shutdown(1)
+            assert connection.sock.recv(1) == b""
+        gone.set()
+        return taken[0]
+
+    def die_in_sending(self, name=None, value=1):
+        """The signer is killed after the node has taken its transaction, and before the node answers."""
+        def deadly(parameters):
+            del self.node.faults[SEND]
+            self.node.honest(SEND, parameters)
+            self.kill()
+
+        self.node.faults[SEND] = deadly
+        assert not self.ask(name, value)
+        return self.node.offered[-1]
+
+    def payment(self, name):
+        return self.signer.ask(f"payments/{urllib.parse.quote(name, safe='')}")[1]
+
+    def cancel(self, name):
+        return self.signer.ask(f"payments/{urllib.parse.quote(name, safe='')}/cancel", {})[1]
+
+    def until(self, what, condition):
+        """Wait for a condition, and return its value."""
+        found = []
+        wait_until(what, lambda: found.append(condition()) or found[-1], 0.05)
+        return found[-1]
+
+    def reaches(self, name, state):
+        """Wait until the payment has this state, and return it."""
+        seen = []
+        try:
+            wait_until(f"{name} is {state}", lambda: seen.append(self.payment(name)) or seen[-1].get("state") == state,
+                       0.05)
+        except Exception as error:
+            error.add_note(f"last seen: {seen[-1:]}")
+            raise
+        return seen[-1]
+
+    def is_sent_again(self, times=1):
+        """Wait until the node is offered this many more transactions, and return them."""
+        before = len(self.node.offered)
+        self.until("it is sent again", lambda: len(self.node.offered) >= before + times)
+        return self.node.offered[before:]
+
+    def settle(self):
+        """Mine the pool, and make its block final. Return all that was ever mined."""
+        self.node.mine()
+        self.node.pass_blocks(FINALITY)
+        return self.node.mined()
+
+    def paid(self):
+        """The same, as a list of values."""
+        return [each.value for each in self.settle()]
+
+    def metric(self, name):
+        """The sum of the series whose name and labels begin so, after `renclave_signer_`."""
+        return sum(map(float, re.findall(rf"(?m)^renclave_signer_{re.escape(name)}\S* (\S+)$",
+                                         self.signer.ask("metrics")[1])))
+
+    def log(self):
+        return self._log.read_bytes()[self._log_start:].decode()

@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Blocks whose transactions py-evm executes. A block keeps its state, so it can be read later, or undone."""
+
+import contextlib
+import dataclasses
+import functools
+import itertools
+from collections.abc import Iterable, Iterator
+
+from eth.abc import ComputationAPI, SignedTransactionAPI, StateAPI
+from eth.constants import BLANK_ROOT_HASH
+from eth.db.atomic import AtomicDB
+from eth.vm.execution_context import ExecutionContext
+from eth.vm.forks.prague import PragueVM
+from eth.vm.message import Message
+from eth_utils import keccak
+
+CHAIN_ID, GAS_LIMIT, GWEI = 1337, 30_000_000, 10**9
+FINALITY = 3  # blocks between the head and the finalized one
+SERIALS = itertools.count()  # no two blocks have one hash, not even the first ones of two chains
+
+
+def unhex(text: str) -> bytes:
+    return bytes.fromhex(text.removeprefix("0x"))
+
+
+@dataclasses.dataclass(frozen=True)
+class Transaction:
+    """Addresses and the hash are in lower case. `cap` and `tip` are the two prices of gas."""
+
+    raw: str
+    hash: str
+    sender: str
+    nonce: int
+    to: str | None
+    value: int
+    data: bytes
+    gas: int
+    cap: int
+    tip: int
+    signed: SignedTransactionAPI = dataclasses.field(compare=False, repr=False)
+
+    @property
+    def cost(self) -> int:
+        return self.value + self.gas * self.cap
+
+
+@functools.lru_cache(4096)
+def decoded(raw: str) -> Transaction:
+    signed = PragueVM.get_transaction_builder().decode(unhex(raw))
+    return Transaction(raw, f"0x{keccak(unhex(raw)).hex()}", f"0x{signed.sender.hex()}", signed.nonce,
+                       f"0x{signed.to.hex()}" if signed.to else None, signed.value, signed.data, signed.gas,
+                       signed.max_fee_per_gas, signed.max_priority_fee_per_gas, signed)
+
+
+@dataclasses.dataclass
+class Receipt:
+    transaction: Transaction
+    block: int
+    place: int
+    succeeded: bool
+    gas_used: int
+    price: int
+
+
+@dataclasses.dataclass
+class Block:
+    number: int
+    hash: str
+    base_fee: int
+    root: bytes
+    receipts: list[Receipt]
+
+
+class EVMChain:
+    """`base_fee` is that of the next block. Only one thread at a time may use it."""
+
+    def __init__(self) -> None:
+        self._database, self.base_fee, self.finalized = AtomicDB(), GWEI, 0
+        self.blocks = [Block(0, self._new_hash(), self.base_fee, BLANK_ROOT_HASH, [])]
+        self.receipts: dict[str, Receipt] = {}
+        self._reader = functools.lru_cache(16)(self._state)
+
+    @property
+    def head(self) -> Block:
+        return self.blocks[-1]
+
+    @staticmethod
+    def _new_hash() -> str:
+        return f"0x{keccak(next(SERIALS)).hex()}"
+
+    def _state(self, root: bytes) -> StateAPI:
+        context = ExecutionContext(b"\xc0" * 20, 0, len(self.blocks), 0, bytes(32), GAS_LIMIT, (), CHAIN_ID,
+                                   self.base_fee, 0)
+        return PragueVM.get_state_class()(self._database, context, root)
+
+    def nonce(self, address: str, block: Block | None = None) -> int:
+        return self._reader((block or self.head).root).get_nonce(unhex(address))
+
+    def balance(self, address: str, block: Block | None = None) -> int:
+        return self._reader((block or self.head).root).get_balance(unhex(address))
+
+    def code(self, address: str, block: Block | None = None) -> bytes:
+        return self._reader((block or self.head).root).get_code(unhex(address))
+
+    @contextlib.contextmanager
+    def edited(self) -> Iterator[StateAPI]:
+        """The state of the head, to change without a transaction."""
+        state = self._state(self.head.root)
+        yield state
+        state.persist()
+        self.head.root = state.state_root
+
+    def call(self, to: str, data: bytes, sender: str = "00" * 20, block: Block | None = None,
+             state: StateAPI | None = None, code: bytes | None = None) -> ComputationAPI:
+        """Run a contract, or other code in its place. Only a given state keeps the changes."""
+        state = state or self._state((block or self.head).root)
+        message = Message(GAS_LIMIT, unhex(to), unhex(sender), 0, data, code or state.get_code(unhex(to)))
+        context = state.get_transaction_context_class()(0, unhex(sender))
+        return state.computation_class.apply_message(state, message, context)
+
+    def mine(self, transactions: Iterable[Transaction] = ()) -> Block:
+        """Each must be valid after those before it. An empty block costs no time."""
+        block = Block(len(self.blocks), self._new_hash(), self.base_fee, self.head.root, [])
+        if transactions := [*transactions]:
+            state = self._state(block.root)
+            for place, each in enumerate(transactions):
+                state.lock_changes()
+                before = state.get_balance(each.signed.sender)
+                succeeded = state.apply_transaction(each.signed).is_success
+                moved = each.value if succeeded and each.to != each.sender else 0
+                price = min(each.cap, self.base_fee + each.tip)
+                gas_used = (before - moved - state.get_balance(each.signed.sender)) // price
+                block.receipts.append(Receipt(each, block.number, place, succeeded, gas_used, price))
+            state.persist()
+            block.root = state.state_root
+        self.blocks.append(block)
+        self.receipts |= {receipt.transaction.hash: receipt for receipt in block.receipts}
+        self.finalized = max(self.finalized, block.number - FINALITY)
+        return block
+
+    def undo(self) -> list[Transaction]:
+        """Remove the last block, and return its transactions."""
+        assert self.head.number > self.finalized
+        return [self.receipts.pop(receipt.transaction.hash).transaction for receipt in self.blocks.pop().receipts]

@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A node that answers as geth does, and has the faults that a test gives it.
+
+Methods and errors are those of go-ethereum v1.17.5: internal/ethapi/api.go, internal/ethapi/errors.go, rpc/errors.go
+and eth/gasestimator/gasestimator.go. It makes a block only when it is told to.
+"""
+
+import contextlib
+import json
+import threading
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from evm_chain import CHAIN_ID, GAS_LIMIT, GWEI, Block, EVMChain, Receipt, Transaction, decoded, unhex
+from geth_pool import GethPool, Refusal
+from http_double import JSONServer
+
+SEND = "eth_sendRawTransaction"
+
+
+class HTTPFailure(Exception):
+    """What a proxy before the node answers, such as 429 or 502."""
+
+    def __init__(self, status: int) -> None:
+        super().__init__(status)
+        self.status = status
+
+
+class GethNode(JSONServer):
+    """faults[method](parameters) answers in place of `honest`, and may raise Refusal, HTTPFailure or Hangup.
+
+    With `hides_pool`, no answer shows a transaction before its block, as behind a rollup's sequencer. Each reading call
+    is answered as by a node that lacks the last `lag()` blocks.
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.lock, self.tip, self.hides_pool = threading.RLock(), GWEI, False
+        self.lag: Callable[[], int] = lambda: 0
+        self.faults: dict[str, Callable[[list], Any]] = {}
+        self.calls: list[str] = []
+        self.offered: list[Transaction] = []  # also those that were refused, or lost to a fault
+        self.reset()
+
+    def reset(self) -> None:
+        """Begin an empty chain with the same id."""
+        with self.lock:
+            self.chain = EVMChain()
+            self.pool = GethPool(self.chain)
+
+    def set_balance(self, address: str, wei: int) -> None:
+        with self.lock, self.chain.edited() as state:
+            state.set_balance(unhex(address), wei)
+
+    def mine(self, *transactions: Transaction) -> None:
+        """One block with these transactions, or else with those of the pool."""
+        with self.lock:
+            self.chain.mine(transactions or self.pool.executable())
+            self.pool.follow_head()
+
+    def pass_blocks(self, count: int = 1) -> None:
+        """Blocks that leave the pool alone."""
+        with self.lock:
+            for _ in range(count):
+                self.chain.mine()
+
+    def undo(self, returns_to_pool: bool = True) -> None:
+        with self.lock:
+            for each in self.chain.undo():
+                if returns_to_pool:
+                    with contextlib.suppress(Refusal):
+                        self.pool.add(each)
+
+    def pooled(self) -> list[Transaction]:
+        with self.lock:
+            return self.pool.all()
+
+    def drop(self, *transactions: Transaction) -> None:
+        with self.lock:
+            self.pool.drop(*transactions or self.pool.all())
+
+    def mined(self) -> list[Transaction]:
+        with self.lock:
+            return [receipt.transaction for block in self.chain.blocks for receipt in block.receipts]
+
+    @contextlib.contextmanager
+    def mining(self, seconds: float) -> Iterator[None]:
+        """A thread makes blocks at this interval."""
+        def mine() -> None:
+            while not ended.wait(seconds):
+                self.mine()
+
+        ended, thread = threading.Event(), threading.Thread(target=mine)
+        thread.start()
+        try:
+            yield
+        finally:
+            ended.set()
+            thread.join()
+
+    def answer(self, _method: str, _path: str, _headers: Any, body: bytes) -> tuple[int, bytes]:
+        calls = json.loads(body)
+        try:
+            return 200, json.dumps([*map(self._reply, calls)] if isinstance(calls, list)
+                                   else self._reply(calls)).encode()
+        except HTTPFailure as failure:
+            return failure.status, b"<html>Try again later.</html>"
+
+    def _reply(self, call: dict) -> dict:
+        method, parameters = call["method"], call.get("params", [])
+        self.calls.append(method)
+        if method == SEND:
+            self.offered.append(decoded(parameters[0]))
+        try:
+            fault = self.faults.get(method)
+            outcome = {"result": fault(parameters) if fault else self.honest(method, parameters)}
+        except Refusal as refusal:
+            outcome = {"error": {"code": refusal.code, "message": str(refusal)}}
+        return {"jsonrpc": "2.0", "id": call["id"]} | outcome
+
+    def honest(self, method: str, parameters: list) -> Any:
+        if method not in METHODS:
+            raise Refusal(f"the method {method} does not exist/is not available", -32601)
+        with self.lock:
+            return METHODS[method](View(self, 0 if method == SEND else self.lag()), *parameters)
+
+
+class View:
+    """The chain as one call sees it. A node that lags has not seen the pool either."""
+
+    def __init__(self, node: GethNode, lag: int) -> None:
+        self.node, self.chain, self.shows_pool = node, node.chain, not (node.hides_pool or lag)
+        self.head = self.chain.blocks[max(0, self.chain.head.number - lag)]
+
+    def find(self, tag: str) -> Block | None:
+        final = max(0, self.chain.finalized - (self.chain.head.number - self.head.number))
+        named = {"latest": self.head.number, "pending": self.head.number, "earliest": 0, "safe": final,
+                 "finalized": final}
+        number = named[tag] if tag in named else int(tag, 16)
+        return self.chain.blocks[number] if number <= self.head.number else None
+
+    def state(self, tag: str) -> Block:
+        if not (block := self.find(tag)):
+            raise Refusal("header not found")
+        return block
+
+    def count(self, address: str, tag: str) -> str:
+        pending = self.node.pool.pending(address.lower()) if tag == "pending" and self.shows_pool else []
+        return hex(self.chain.nonce(address, self.state(tag)) + len(pending))
+
+    def block(self, tag: str, is_full: bool = False) -> dict | None:
+        block = self.find(tag)
+        return block and {
+            "number": hex(block.number), "hash": block.hash, "baseFeePerGas": hex(block.base_fee),
+            "parentHash": self.chain.blocks[block.number - 1].hash if block.number else "0x" + "00" * 32,
+            "timestamp": hex(1_700_000_000 + block.number), "gasLimit": hex(GAS_LIMIT),
+            "gasUsed": hex(sum(each.gas_used for each in block.receipts)),
+            "transactions": [self.transaction(each.transaction.hash) if is_full else each.transaction.hash
+                             for each in block.receipts]}
+
+    def _receipt(self, name: str) -> Receipt | None:
+        receipt = self.chain.receipts.get(name)
+        return receipt if receipt and receipt.block <= self.head.number else None
+
+    def _place(self, receipt: Receipt) -> dict:
+        return {"blockNumber": hex(receipt.block), "blockHash": self.chain.blocks[receipt.block].hash,
+                "transactionIndex": hex(receipt.place)}
+
+    def transaction(self, name: str) -> dict | None:
+        if receipt := self._receipt(name):
+            found, place = receipt.transaction, self._place(receipt)
+        else:
+            found = next((each for each in self.node.pool.all() if self.shows_pool and each.hash == name), None)
+            place = dict.fromkeys(("blockNumber", "blockHash", "transactionIndex"))
+        return found and place | {
+            "hash": name, "from": found.sender, "to": found.to, "nonce": hex(found.nonce), "value": hex(found.value),
+            "input": f"0x{found.data.hex()}", "gas": hex(found.gas), "maxFeePerGas": hex(found.cap),
+            "maxPriorityFeePerGas": hex(found.tip), "chainId": hex(CHAIN_ID)}
+
+    def receipt(self, name: str) -> dict | None:
+        receipt = self._receipt(name)
+        return receipt and self._place(receipt) | {
+            "transactionHash": name, "from": receipt.transaction.sender, "to": receipt.transaction.to,
+            "status": hex(receipt.succeeded), "gasUsed": hex(receipt.gas_used), "logs": [], "contractAddress": None,
+            "effectiveGasPrice": hex(receipt.price)}
+
+    def _run(self, call: dict, tag: str) -> tuple[bytes, int]:
+        """The output of a call, and all its gas."""
+        block, sender = self.state(tag), call.get("from", "00" * 20)
+        data, gas = unhex(call.get("data") or call.get("input") or ""), 21_000
+        funds = self.chain.balance(sender, block) - int(call.get("value", "0x0"), 16)
+        price = int(call.get("maxFeePerGas") or call.get("gasPrice") or "0x0", 16)
+        if funds < 0 or (price and not funds):
+            raise Refusal("insufficient funds for transfer")
+        output = b""
+        if self.chain.code(call["to"], block):
+            computation = self.chain.call(call["to"], data, sender, block)
+            if computation.is_error:
+                raise Refusal("execution reverted", 3)
+            output, gas = computation.output, gas + computation.get_gas_used()
+        gas += sum(40 if byte else 10 for byte in data)
+        if gas * price > funds:
+            raise Refusal(f"gas required exceeds allowance ({funds // price})")
+        return output, gas
+
+    def call(self, call: dict, tag: str = "latest") -> str:
+        return f"0x{self._run(call, tag)[0].hex()}"
+
+    def estimate(self, call: dict, tag: str = "latest") -> str:
+        return hex(self._run(call, tag)[1])
+
+    def send(self, raw: str) -> str:
+        self.node.pool.add(decoded(raw))
+        return decoded(raw).hash
+
+
+METHODS: dict[str, Callable[..., Any]] = {
+    "eth_chainId": lambda _: hex(CHAIN_ID),
+    "eth_blockNumber": lambda view: hex(view.head.number),
+    "eth_gasPrice": lambda view: hex(view.head.base_fee + view.node.tip),
+    "eth_maxPriorityFeePerGas": lambda view: hex(view.node.tip),
+    "eth_getBalance": lambda view, address, tag: hex(view.chain.balance(address, view.state(tag))),
+    "eth_getCode": lambda view, address, tag: f"0x{view.chain.code(address, view.state(tag)).hex()}",
+    "eth_getTransactionCount": View.count,
+    "eth_getBlockByNumber": View.block,
+    "eth_getTransactionByHash": View.transaction,
+    "eth_getTransactionReceipt": View.receipt,
+    "eth_call": View.call,
+    "eth_estimateGas": View.estimate,
+    SEND: View.send,
+}
