@@ -68,6 +68,8 @@ GOALS = (
     ("audit show --period-only of the last hundredth, over the whole", "≤ 0.1", "audit_period_ratio"),
     ("resident memory of both processes with a full cache, MB", "< 50", "memory_mb"),
     ("the same after batches on all connections, MB", "reported", "memory_after_batches_mb"),
+    ("payments a second behind a hidden pool, over the baseline's", "≥ 20", "baseline_payments_ratio"),
+    ("time of a payment with ten times the journal", "≤ 1.2", "tenfold_journal_ratio"),
     ("signatures a second with TLS, over without", "≥ 0.75", "tls_ratio"),
     ("latency of a signature through the signer, over a direct call", "≤ 1.5", "signer_ratio"),
     ("genesis 7 of 7, ms", "< 10", "genesis_7of7_ms"),
@@ -83,7 +85,7 @@ GOALS = (
     ("from a listening enclave to the gateway's first answer, ms", "≤ 1000", "machine_found_ms"),
 )
 # A busy host can double p99 in one load and spare the other. The baseline can be another one in each run.
-NOT_RECORDED = {"latency_ratio", "baseline_single_ratio", "baseline_batch_ratio"}
+NOT_RECORDED = {"latency_ratio", "baseline_single_ratio", "baseline_batch_ratio", "baseline_payments_ratio"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
 
 
@@ -101,7 +103,7 @@ def options():
     parser.add_argument("--bin-dir", type=pathlib.Path, default=ROOT / ".build/release",
                         help="the folder of the executables")
     parser.add_argument("--baseline", type=lambda name: pathlib.Path(name).resolve(), metavar="FOLDER",
-                        help="the executables of another release build, to compare the signatures a second with")
+                        help="the executables of another release build, to compare signatures and payments with")
     chosen = parser.parse_args()
     # Calls are signed before their turn, and a caller's signature is valid for a minute.
     if not 0 < chosen.seconds <= 10 or chosen.rounds < 1:

@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Payments with an id, through JSON-RPC and through `payments`."""
+
+import concurrent.futures
+import json
+
+import pytest
+from evm import DOLLAR, ETHER
+from evm_chain import FINALITY, GWEI
+from payer import ANN, BEN, FORBIDDEN, LARGE, MAX_FEE, SUBJECTS, TOKEN, transfer
+from rules_trial import entries
+
+
+def test_the_same_id_gets_the_first_hash_by_field_or_header_also_after_its_block_and_a_restart(payer):
+    first = payer.start().pay("invoice 1/ü")
+    payer.node.tip = 5 * GWEI
+    assert payer.pay("invoice 1/ü", gas="0x6000") == first
+    second = payer.signer.ask("", payer.call(value=2), **{"Idempotency-Key": "invoice-2"})[1]["result"]
+    assert payer.paid() == [1, 2]
+    payer.restart()
+    assert payer.pay("invoice 1/ü") == first and payer.pay("invoice-2", 2) == second
+    assert payer.signer.ask("", payer.call(value=2), **{"Idempotency-Key": "invoice-2"})[1]["result"] == second
+    assert payer.reaches("invoice 1/ü", "mined")["transaction_id"] == first
+    assert payer.paid() == [1, 2] and len(payer.gateway.signed) == 2
+
+
+def test_the_same_id_with_another_sender_receiver_value_or_data_is_a_conflict(payer, subtests):
+    first = payer.start("--count", "2").pay("invoice")
+    other = payer.signer.result("eth_accounts")[1]
+    payer.node.set_balance(other, ETHER)
+    for change in {"from": other}, {"to": BEN}, {"value": 2}, {"data": "0x00"}:
+        with subtests.test(change=change):
+            assert payer.refusal("invoice", **change)["reason"] == "id_conflict"
+    assert [each.hash for each in payer.settle()] == [first] and len(payer.gateway.signed) == 1
+
+
+def test_repeats_at_the_same_moment_pay_once_and_equal_payments_with_two_ids_pay_twice(payer):
+    payer.start()
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        hashes = [*pool.map(payer.pay, ["one", "two"] * 4)]
+    assert len({*hashes[::2]}) == len({*hashes[1::2]}) == 1
+    assert sorted(each.hash for each in payer.settle()) == sorted(hashes[:2])
+
+
+def test_an_id_that_is_invalid_pays_nothing(payer, subtests):
+    payer.start()
+    for name in "", "x" * 129, "a\nb", 7, ["a"]:
+        with subtests.test(id=name):
+            assert payer.ask(name)["error"]["code"] == -32602
+    with subtests.test("the header has another id"):
+        assert "error" in payer.signer.ask("", payer.call("one"), **{"Idempotency-Key": "two"})[1]
+    assert not payer.gateway.signed
+
+
+def test_one_header_does_not_make_two_payments_of_a_batch_into_one(payer):
+    """Both would be reported as paid."""
+    payer.start()
+    _, answers = payer.signer.ask("", [payer.call(), payer.call() | {"id": 2}], **{"Idempotency-Key": "batch"})
+    hashes = [each["result"] for each in answers if "result" in each] if isinstance(answers, list) else []
+    assert [each.hash for each in payer.settle()] == hashes
+
+
+def test_a_payment_that_was_refused_may_be_asked_again(firm, payer):
+    assert payer.start().refusal("invoice", FORBIDDEN)["reason"] == "not_permitted"
+    assert payer.payment("invoice")["state"] == "rejected"
+    firm.load(SUBJECTS | {"name": "all ether", "max_value": "1000 ETH"})
+    try:
+        assert payer.pay("invoice", FORBIDDEN) == payer.pay("invoice", FORBIDDEN)
+    finally:
+        firm.load()
+    assert payer.paid() == [FORBIDDEN]
+
+
+@pytest.mark.parametrize("name", [None, "rejected invoice"])
+def test_a_rejected_payment_is_asked_again_with_a_note(firm, payer, name):
+    rejected = payer.start(*MAX_FEE).refusal(name, LARGE)["request"]
+    firm.inbox.reject(rejected, firm.dora, "which order?")
+    assert payer.refusal(name, LARGE)["reason"] == "rejected"
+    again = payer.refusal(name, LARGE, note="order 17")
+    assert again["reason"] == "approval_required" and "order 17" in firm.inbox[again["request"]]["text"]
+    firm.approve(again["request"])
+    payer.pay(name, LARGE, note="order 17")
+    assert payer.paid() == [LARGE]
+
+
+@pytest.mark.parametrize("options", [MAX_FEE, ()], ids=["flexible", "exact"])
+def test_the_id_reaches_the_approver_and_the_audit_log(firm, payer, options):
+    small, large = f"small-{len(options)}", f"large-{len(options)}"
+    hashes = {small: payer.start(*options).pay(small)}
+    request = payer.refusal(large, LARGE)["request"]
+    assert large in firm.inbox[request]["text"]
+    firm.approve(request)
+    hashes[large] = payer.pay(large, LARGE)
+    lines = [*map(json.dumps, entries(firm.instance))]
+    assert all(any(name in line and transaction in line for line in lines) for name, transaction in hashes.items())
+
+
+def test_two_equal_invoices_need_an_approval_each_and_both_are_paid(firm, payer):
+    payer.start(*MAX_FEE)
+    first, second = (payer.refusal(name, LARGE)["request"] for name in ("january", "february"))
+    assert first != second
+    firm.approve(first)
+    assert payer.refusal("february", LARGE)["reason"] == "approval_required"
+    payer.pay("january", LARGE)
+    payer.settle()
+    firm.approve(second)
+    payer.until("February is sent", lambda: "result" in payer.ask("february", LARGE))
+    assert payer.paid() == [LARGE, LARGE]
+
+
+def test_an_order_in_names_and_symbols_is_paid_once_and_counts_its_confirmations(payer):
+    payer.start().mint()
+    sent = payer.order("dollars", "25.5 USD", "Ben", note="March")
+    assert (sent["state"], sent["confirmations"], sent["note"], sent["to"]) == ("sent", 0, "March", BEN)
+    assert payer.order("dollars", "25.5 USD", "Ben", note="March")["transaction_id"] == sent["transaction_id"]
+    assert payer.pay("dollars", **transfer(BEN, 25_500_000)) == sent["transaction_id"]
+    assert payer.order("dollars", "25.6 USD", "Ben")["reason"] == "id_conflict"
+    payer.order("ether", "0.5 ETH", ANN)
+    payer.node.mine()
+    assert payer.reaches("dollars", "mined")["confirmations"] == 1
+    payer.node.pass_blocks()
+    payer.until("it is confirmed twice", lambda: payer.payment("dollars")["confirmations"] == 2)
+    assert [each.to for each in payer.settle()] == [TOKEN.lower(), ANN.lower()]
+    assert (payer.dollars(BEN), payer.node.chain.balance(ANN)) == (25_500_000, ETHER // 2)
+    assert payer.payment("no such invoice")["reason"] == "unknown_payment"
+
+
+def test_an_order_takes_no_name_from_rules_that_the_gateway_has_changed(payer):
+    def swap(answer):
+        text = json.dumps(answer)
+        assert ANN in text
+        return json.loads(text.replace(ANN, BEN))
+
+    payer.gateway.changes["/rules"] = swap
+    assert "reason" in payer.start().order("invoice") and not payer.gateway.signed
+
+
+def test_an_order_waits_for_its_approval_by_itself_also_after_a_restart(firm, payer):
+    waiting = payer.start().order("large invoice", "2 ETH")
+    assert waiting["state"] == "waiting" and payer.metric('payments{state="waiting"}') == 1
+    payer.pay("small")
+    payer.settle()
+    payer.restart()
+    firm.approve(waiting["request"])
+    assert payer.reaches("large invoice", "sent")["nonce"] == 1
+    payer.until("the node has it", payer.node.pooled)
+    assert payer.paid() == [1, LARGE]
+
+
+def test_an_order_that_an_approver_rejects_is_rejected(firm, payer):
+    firm.inbox.reject(payer.start().order("wrong invoice", "3 ETH")["request"], firm.dora, "not ours")
+    assert "not ours" in payer.reaches("wrong invoice", "rejected")["explanation"] and not payer.gateway.signed
+
+
+def test_a_transaction_that_reverts_has_failed_once_it_is_final_and_is_not_sent_again(payer):
+    payer.start().mint(10 * DOLLAR)
+    hashes = [payer.pay(name, **transfer(ANN, 6 * DOLLAR)) for name in ("first", "second")]
+    payer.node.mine()
+    payer.reaches("first", "mined")
+    assert payer.payment("second")["state"] == "sent"
+    payer.node.pass_blocks(FINALITY)
+    assert payer.reaches("second", "failed")["transaction_id"] == hashes[1]
+    assert payer.pay("second", **transfer(ANN, 6 * DOLLAR)) == hashes[1] and len(payer.settle()) == 2

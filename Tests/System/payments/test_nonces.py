@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Whose nonce is whose, behind nodes that hide or fail, and a gateway that keeps a signature."""
+
+import concurrent.futures
+
+import pytest
+from evm_chain import FINALITY, GWEI
+from geth_node import SEND, HTTPFailure
+from geth_pool import Refusal
+from http_double import Hangup
+from instances import PATIENCE
+from payer import FORBIDDEN, LARGE, MAX_FEE, raising
+
+UNCLEAR = {"already known": Refusal("already known"), "-32002": Refusal("request timed out", -32002),
+           "429": HTTPFailure(429), "502": HTTPFailure(502), "lost": Hangup()}
+
+
+def keep_signature(payer, name, value=1):
+    """The gateway has the payment signed, and says that it was refused. Return what it keeps."""
+    payer.gateway.on_signature = lambda _: (403, "not_permitted")
+    assert payer.refusal(name, value)["reason"] == "not_permitted"
+    payer.gateway.on_signature = None
+    return payer.gateway.signed[-1]
+
+
+def has_no_second_nonce(payer, kept):
+    return {each.nonce for each in payer.gateway.signed if each.value == kept.value} == {kept.nonce}
+
+
+@pytest.mark.parametrize("fault", ["hides its pool", "lags and limits look-ups"])
+def test_no_payment_replaces_another_when_prices_rise(payer, fault):
+    payer.start()
+    if fault == "hides its pool":
+        payer.node.hides_pool = True
+    else:
+        payer.node.faults |= {"eth_getTransactionCount": lambda _: "0x0",
+                              "eth_getTransactionByHash": raising(HTTPFailure(429))}
+    first = payer.pay(value=1)
+    payer.node.tip = 2 * GWEI
+    second = payer.pay(value=2)
+    assert [each.hash for each in payer.settle()] == [first, second]
+
+
+def test_behind_a_node_that_hides_its_pool_a_payment_waits_for_no_block(payer):
+    payer.start().node.hides_pool = True
+    for value in range(1, 11):
+        payer.pay(value=value)
+    assert payer.paid() == [*range(1, 11)]
+
+
+def test_a_transaction_that_the_node_took_is_never_reported_as_refused(payer, subtests):
+    def take(parameters):
+        payer.node.honest(SEND, parameters)
+        raise error
+
+    payer.start().node.hides_pool = True
+    payer.node.faults[SEND] = take
+    for value, (kind, error) in enumerate(UNCLEAR.items(), 1):  # noqa: B007
+        with subtests.test(kind):
+            answer = payer.ask(value=value)
+            facts = answer.get("error", {}).get("data", {})
+            assert "result" in answer or facts.get("reason") == "outcome_unknown", answer
+            assert (answer.get("result") or facts["transaction_id"]) == payer.node.pooled()[-1].hash
+    assert payer.paid() == [1, 2, 3, 4, 5]
+
+
+def test_a_payment_with_an_id_gets_its_hash_and_keeps_its_nonce_whatever_the_node_says(payer):
+    payer.start()
+    hashes = []
+    for value, error in enumerate([*UNCLEAR.values(), Refusal("txpool is full"), Refusal("transaction underpriced")]):
+        payer.node.faults[SEND] = raising(error)
+        hashes.append(payer.pay(f"invoice {value}", value))
+    payer.node.faults.clear()
+    payer.until("the node has them all", lambda: len(payer.node.pooled()) == len(hashes))
+    assert [each.hash for each in payer.settle()] == hashes
+
+
+def test_a_429_of_the_node_does_not_end_a_wait(firm, payer):
+    def limit(_):
+        limited.append(True)
+        raise HTTPFailure(429)
+
+    limited, before = [], firm.inbox.all().keys()
+    payer.start("--wait", "600", *MAX_FEE)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        sent = pool.submit(payer.ask, value=LARGE)
+        request, = payer.until("it waits", lambda: firm.inbox.all().keys() - before)
+        payer.node.faults |= dict.fromkeys(("eth_maxPriorityFeePerGas", "eth_gasPrice", "eth_estimateGas"), limit)
+        payer.until("an asking has failed", lambda: limited)
+        payer.node.faults.clear()
+        firm.approve(request)
+        assert "result" in sent.result(PATIENCE)
+    assert payer.paid() == [LARGE]
+
+
+def test_a_429_at_the_sending_does_not_cost_the_approvals(firm, payer):
+    firm.approve(payer.start(*MAX_FEE).refusal(value=LARGE)["request"])
+    payer.node.faults[SEND] = raising(HTTPFailure(429))
+    payer.ask(value=LARGE)
+    payer.node.faults.clear()
+    small = payer.pay(value=1)
+    assert [each.nonce for each in payer.gateway.signed if each.hash == small] == [1]
+    payer.until("the node has both", lambda: len(payer.node.pooled()) == 2)
+    assert payer.paid() == [LARGE, 1]
+
+
+def test_a_payment_that_is_refused_or_waits_holds_no_nonce(payer):
+    payer.start(*MAX_FEE)
+    assert payer.refusal("refused", FORBIDDEN)["reason"] == "not_permitted"
+    assert payer.refusal("waits", LARGE)["reason"] == "approval_required"
+    payer.pay("small")
+    assert payer.paid() == [1]
+
+
+def test_a_client_that_names_a_nonce_replaces_its_payment(payer):
+    payer.start().pay("first", 1)
+    payer.pay("second", 2, nonce="0x0", maxFeePerGas=hex(9 * GWEI), maxPriorityFeePerGas=hex(3 * GWEI))
+    payer.pay("third", 3)
+    payer.node.mine()
+    payer.reaches("second", "mined")
+    assert payer.payment("first")["state"] == "sent"
+    payer.node.pass_blocks(FINALITY)
+    payer.reaches("first", "replaced")
+    assert payer.paid() == [2, 3]
+
+
+def test_a_gateway_that_refuses_and_sends_the_payment_itself_does_not_get_it_twice(payer):
+    kept = keep_signature(payer.start(), "invoice")
+    payer.node.mine(kept)
+    payer.node.pass_blocks(FINALITY)
+    payer.node.tip = 2 * GWEI
+    payer.pay("next", 2)
+    payer.settle()
+    payer.reaches("next", "mined")
+    for _ in range(2):
+        for _ in range(2):
+            answer = payer.ask("invoice")
+            assert answer.get("result") == kept.hash or answer["error"]["data"]["reason"] == "outcome_unknown"
+        payer.restart()
+    assert payer.payment("invoice")["state"] in ("mined", "outcome_unknown")
+    assert payer.paid() == [1, 2] and has_no_second_nonce(payer, kept)
+
+
+def test_a_refused_payment_takes_another_nonce_only_after_its_last_is_final_for_another(payer):
+    kept = keep_signature(payer.start(), "invoice")
+    payer.pay("other", 2)
+    assert payer.refusal("invoice")["reason"] == "nonce_pending"
+    payer.node.mine()
+    payer.reaches("other", "mined")
+    assert payer.refusal("invoice")["reason"] == "nonce_pending" and has_no_second_nonce(payer, kept)
+    payer.node.pass_blocks(FINALITY)
+    payer.until("it is sent", lambda: "result" in payer.ask("invoice"))
+    assert payer.paid() == [2, 1]
+
+
+def test_a_kept_signature_that_wins_after_an_undone_block_is_not_paid_again(payer):
+    kept = keep_signature(payer.start(), "invoice")
+    payer.pay("other", 2)
+    payer.node.mine()
+    payer.reaches("other", "mined")
+    payer.ask("invoice")
+    with payer.node.lock:
+        payer.node.undo(returns_to_pool=False)
+        payer.node.mine(kept)
+        payer.node.pass_blocks(FINALITY)
+    payer.reaches("other", "replaced")
+    answer = payer.ask("invoice")
+    assert answer.get("result") == kept.hash or answer["error"]["data"]["reason"] == "outcome_unknown"
+    assert payer.paid() == [1] and has_no_second_nonce(payer, kept)
+
+
+def test_an_equal_payment_with_another_id_is_no_proof_that_a_kept_signature_was_not_mined(payer):
+    """Both have the same bytes. Whichever id gets them, two ids never pay three times, or report one payment twice."""
+    kept = keep_signature(payer.start(), "january")
+    february = payer.pay("february")
+    payer.settle()
+    payer.reaches("february", "mined")
+    january = payer.ask("january")
+    assert february == kept.hash != january.get("result")
+    assert len(payer.paid()) == 1 + ("result" in january)
+
+
+def test_a_gateway_that_signs_each_asking_and_keeps_all_gets_only_one_nonce(payer):
+    kept = keep_signature(payer.start(), "invoice")
+    payer.node.pool.add(kept)  # so the node's pending count rises
+    payer.node.tip = 2 * GWEI
+    payer.gateway.on_signature = lambda _: (503, "busy")
+    payer.ask("invoice")
+    payer.restart()
+    payer.ask("invoice")
+    assert has_no_second_nonce(payer, kept)

@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""What happens to a payment between its hash and its block: resending, bumps, cancelling, and being stuck."""
+
+import itertools
+
+import pytest
+from evm import ETHER
+from evm_chain import FINALITY, GWEI
+from geth_node import SEND, HTTPFailure
+from payer import ANN, FUNDS, LARGE, MAX_FEE, SUBJECTS, Firm, Payer, raising
+
+BUMP = "--bump", "--bump-after", "0"
+HIGH = {"maxFeePerGas": hex(9 * GWEI), "maxPriorityFeePerGas": hex(3 * GWEI)}
+
+
+def replacement(payer, first):
+    """Wait until the node has another transaction in place of this one."""
+    return payer.until("it is replaced", lambda: [each for each in payer.node.pooled() if each.hash != first])[0]
+
+
+def test_the_first_of_three_payments_is_dropped_and_its_bytes_are_sent_again(payer):
+    payer.start()
+    hashes = [payer.pay(value=value) for value in (1, 2, 3)]
+    payer.node.tip = 5 * GWEI
+    payer.node.drop(payer.node.pooled()[0])
+    payer.until("the node has it again", lambda: len(payer.node.pooled()) == 3)
+    assert [each.hash for each in payer.settle()] == hashes and len(payer.gateway.signed) == 3
+
+
+def test_a_payment_whose_block_is_undone_is_sent_again(payer):
+    first = payer.start().pay("invoice")
+    payer.node.mine()
+    payer.reaches("invoice", "mined")
+    with payer.node.lock:
+        payer.node.undo(returns_to_pool=False)
+        payer.node.pass_blocks()
+    assert payer.reaches("invoice", "sent")["confirmations"] == 0
+    payer.until("the node has it again", payer.node.pooled)
+    assert [each.hash for each in payer.settle()] == [first]
+
+
+def test_without_bump_no_price_rises_and_the_payment_is_stuck_until_it_is_mined(payer):
+    first = payer.start("--stuck-after", "0", "--bump-after", "0", *MAX_FEE).pay("invoice")
+    payer.node.chain.base_fee = 10 * GWEI
+    payer.node.mine()
+    assert payer.reaches("invoice", "stuck")["explanation"]
+    payer.until("the log tells it", lambda: "a payment is stuck" in payer.log())
+    assert payer.metric('payments{state="stuck"}') == 1
+    payer.node.drop()
+    payer.until("the node has it again", payer.node.pooled)
+    payer.node.chain.base_fee = GWEI
+    assert [each.hash for each in payer.settle()] == [first] and len(payer.gateway.signed) == 1
+    payer.reaches("invoice", "mined")
+    assert payer.metric('payments{state="stuck"}') == 0 and payer.log().count("a payment is stuck") == 1
+
+
+@pytest.mark.parametrize("name", [None, "invoice"])
+def test_an_empty_wallet_has_a_log_line_and_a_metric_until_it_is_filled(payer, name):
+    payer.start().node.set_balance(payer.address, 0)
+    assert "error" in payer.ask(name) and not payer.node.pooled()
+    payer.until("the metric shows it", lambda: payer.metric("lacks_fees") == 1)
+    assert "a wallet cannot pay its fees" in payer.log()
+    payer.node.set_balance(payer.address, FUNDS)
+    payer.pay(name)
+    assert payer.paid() == [1]
+    payer.until("the metric is 0", lambda: payer.metric("lacks_fees") == 0)
+
+
+def test_a_payment_that_the_pool_cannot_afford_beside_the_others_is_sent_when_money_arrives(payer):
+    payer.start().node.set_balance(payer.address, ETHER)
+    payer.pay("first", ETHER * 6 // 10)
+    payer.ask("second", ETHER * 6 // 10)
+    payer.node.mine()
+    payer.until("the metric shows it", lambda: payer.metric("lacks_fees") == 1)
+    payer.node.set_balance(payer.address, ETHER)
+    payer.pay("second", ETHER * 6 // 10)
+    payer.until("the node has it", payer.node.pooled)
+    assert len(payer.paid()) == 2
+
+
+def test_a_bump_raises_both_prices_by_a_tenth_and_the_first_hash_finds_the_mined_one(payer):
+    first = payer.start(*BUMP, *MAX_FEE).pay("invoice")
+    replacement(payer, first)
+    mined, = payer.settle()
+    assert payer.reaches("invoice", "mined")["transaction_id"] == mined.hash != first
+    for before, after in itertools.pairwise(dict.fromkeys(payer.gateway.signed)):
+        assert after.cap * 10 >= before.cap * 11 and after.tip * 10 >= before.tip * 11
+        assert (after.nonce, after.to, after.value) == (0, ANN.lower(), 1)
+    assert payer.signer.result("eth_getTransactionReceipt", first)["transactionHash"] == mined.hash
+    assert payer.signer.result("eth_getTransactionByHash", first)["blockNumber"]
+    assert payer.payment(first)["id"] == "invoice" and payer.pay("invoice") in (first, mined.hash)
+
+
+def test_a_payment_is_mined_if_its_first_transaction_wins_against_the_bump(payer):
+    first = payer.start(*BUMP, *MAX_FEE).pay("invoice")
+    bumped = replacement(payer, first)
+    payer.node.mine(payer.gateway.signed[0])
+    assert payer.reaches("invoice", "mined")["transaction_id"] == first
+    assert payer.signer.result("eth_getTransactionReceipt", bumped.hash)["transactionHash"] == first
+    assert payer.paid() == [1]
+
+
+@pytest.mark.parametrize(("limit", "tip"), [("0.00007 ETH", GWEI), ("1 ETH", 2100 * GWEI)], ids=["option", "rules"])
+def test_bumps_end_at_the_fee_limit_and_the_payment_keeps_its_nonce(payer, limit, tip):
+    """Either limit has room for one bump."""
+    payer.node.tip = tip
+    first = payer.start(*BUMP, "--max-fee", limit, "--stuck-after", "0").pay("invoice")
+    last = replacement(payer, first)
+    for _ in range(2):
+        payer.node.drop()
+        assert payer.until("the node has it again", payer.node.pooled) == [last]
+    assert last.gas * last.cap <= min(int(float(limit.split()[0]) * ETHER), ETHER // 20)
+    payer.reaches("invoice", "stuck")
+    payer.node.tip = GWEI
+    payer.pay("next", 2)
+    assert payer.paid() == [1, 2]
+
+
+def test_an_approved_payment_is_bumped_without_a_new_approval_in_the_same_run(firm, payer):
+    firm.approve(payer.start(*BUMP, *MAX_FEE).refusal("invoice", LARGE)["request"])
+    before = firm.inbox.all().keys()
+    replacement(payer, payer.pay("invoice", LARGE))
+    assert payer.paid() == [LARGE] and firm.inbox.all().keys() == before
+
+
+def test_after_its_run_has_ended_the_bump_of_an_approved_payment_is_approved_as_exact_bytes(
+        trial, instance, members, folder, stack):
+    firm = Firm(trial, instance, members)
+    payer = Payer(firm, folder, stack).start(*MAX_FEE)
+    firm.approve(payer.refusal("invoice", LARGE)["request"])
+    first = payer.pay("invoice", LARGE)
+    payer.stop()
+    instance.restart("enclave")
+    trial.unlock(instance)
+    assert firm.inbox.call("/rules", firm.rules)[0] == 200
+    payer.start(*BUMP, *MAX_FEE)
+    request, = payer.until("the bump waits", firm.waiting)
+    assert "flexible" not in firm.inbox.text(request) and "invoice" in firm.inbox[request]["text"]
+    payer.node.tip = 2 * GWEI  # the bytes that wait must not follow it
+    payer.node.drop()
+    assert payer.until("the node has it again", payer.node.pooled)[0].hash == first
+    assert payer.payment("invoice")["state"] == "sent" and firm.waiting() == [request]
+    firm.approve(request)
+    assert replacement(payer, first).nonce == 0 and payer.paid() == [LARGE]
+
+
+@pytest.mark.parametrize("way", ["JSON-RPC", "payments"])
+def test_a_cancellation_pays_nothing_to_the_sender_and_counts_when_it_is_final(payer, way):
+    first = payer.start().pay("invoice")
+    if way == "JSON-RPC":
+        payer.pay(value=0, to=payer.address, nonce="0x0", **HIGH)
+    else:
+        assert payer.cancel("invoice")["cancelling"]
+    cancellation = replacement(payer, first)
+    assert (cancellation.to, cancellation.value, cancellation.data) == (payer.address.lower(), 0, b"")
+    payer.pay("next", 2)
+    payer.node.mine()
+    payer.reaches("next", "mined")
+    assert payer.payment("invoice")["state"] == "sent"
+    assert payer.signer.result("eth_getTransactionReceipt", first) is None
+    payer.node.pass_blocks(FINALITY)
+    payer.reaches("invoice", "cancelled")
+    assert payer.signer.result("eth_getTransactionReceipt", first) is None  # a client would take it for paid
+    payer.ask("invoice")
+    assert payer.paid() == [0, 2]
+
+
+def test_a_payment_that_wins_against_its_cancellation_is_mined_and_cannot_be_cancelled(payer):
+    first = payer.start().pay("invoice")
+    payer.cancel("invoice")
+    payer.node.mine(replacement(payer, first))
+    payer.node.undo()
+    payer.node.mine(payer.gateway.signed[0])
+    payer.node.pass_blocks(FINALITY)
+    assert payer.reaches("invoice", "mined")["transaction_id"] == first
+    assert payer.cancel("invoice")["reason"] == "payment_closed" and payer.paid() == [1]
+
+
+def test_a_cancellation_that_the_node_missed_is_sent_again_after_a_restart(payer):
+    first = payer.start().pay("invoice")
+    payer.node.faults[SEND] = raising(HTTPFailure(502))
+    payer.cancel("invoice")
+    payer.kill()
+    payer.node.faults.clear()
+    replacement(payer.start(), first)
+    assert payer.paid() == [0]
+
+
+def test_an_order_that_waits_is_cancelled_at_once_and_no_later_approval_pays(firm, payer):
+    request = payer.start().order("invoice", "2 ETH")["request"]
+    assert payer.cancel("invoice")["state"] == "cancelled"
+    firm.approve(request)
+    payer.restart()
+    assert payer.order("invoice", "2 ETH")["state"] == "cancelled"
+    assert payer.refusal("invoice", LARGE)["reason"] == "payment_closed" and not payer.gateway.signed
+
+
+def test_a_rule_with_receivers_permits_a_cancellation_only_with_also_cancel(firm, payer):
+    rule = SUBJECTS | {"name": "only Ann", "seed_types": ["listed"], "to": ["Ann"], "max_value": "1 ETH"}
+    payer.wallet["seed_type"] = "listed"
+    firm.load(rule)
+    first = payer.start().pay("invoice")
+    assert payer.cancel("invoice")["reason"] == "not_permitted"
+    payer.node.drop()
+    assert payer.until("the node has it again", payer.node.pooled)[0].hash == first
+    assert payer.payment("invoice")["state"] == "sent"
+    firm.load(rule | {"also": ["cancel"]})
+    dear = {"maxFeePerGas": hex(3000 * GWEI), "maxPriorityFeePerGas": hex(3 * GWEI)}
+    assert payer.refusal(value=0, to=payer.address, nonce="0x0", **dear)["reason"] == "not_permitted"
+    assert payer.cancel("invoice")["cancelling"]
+    replacement(payer, first)
+    assert payer.paid() == [0]

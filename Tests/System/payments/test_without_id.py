@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Clients that name no id, time out, and ask again."""
+
+import contextlib
+import sqlite3
+
+from geth_node import SEND, HTTPFailure
+from geth_pool import Refusal
+from payer import LARGE, MAX_FEE, raising
+
+
+def age(payer, minutes):
+    """Restart the signer with a journal whose payments are older."""
+    payer.kill()
+    with contextlib.closing(sqlite3.connect(payer.journal)) as journal, journal:
+        journal.execute("UPDATE payments SET created_ms = created_ms - ?1, since_ms = since_ms - ?1",
+                        [minutes * 60_000])
+    payer.start()
+
+
+def test_equal_requests_whose_hashes_arrived_are_separate_payments(payer):
+    payer.start()
+    assert len({payer.pay() for _ in range(3)}) == 3 and payer.paid() == [1, 1, 1]
+
+
+def test_a_hash_that_never_reached_its_client_answers_one_equal_request(payer):
+    lost = payer.start().time_out()
+    payer.pay(value=2)
+    assert payer.pay() == lost and payer.paid() == [1, 2]
+    assert payer.pay() != lost and payer.paid() == [1, 2, 1]
+
+
+def test_so_does_the_hash_that_a_killed_signer_has_sent(payer):
+    lost = payer.start().die_in_sending()
+    payer.settle()
+    assert payer.start().pay() == lost.hash and payer.paid() == [1]
+
+
+def test_a_client_that_repeats_after_a_502_until_it_has_a_hash_pays_once(payer):
+    def take(parameters):
+        payer.node.faults.clear()
+        payer.node.honest(SEND, parameters)
+        payer.node.mine()
+        payer.node.faults["eth_getTransactionByHash"] = lambda _: None
+        raise HTTPFailure(502)
+
+    payer.start().node.faults[SEND] = take
+    result = payer.until("it has a hash", lambda: payer.ask().get("result"))
+    assert [each.hash for each in payer.settle()] == [result]
+
+
+def test_a_lost_hash_answers_for_ten_minutes_and_then_the_outcome_is_unknown_once(payer):
+    early = payer.start().time_out(value=1)
+    late = payer.time_out(value=2)
+    payer.settle()
+    age(payer, 5)
+    assert payer.pay(value=1) == early
+    age(payer, 5)
+    refusal = payer.refusal(value=2)
+    assert (refusal["reason"], refusal["transaction_id"]) == ("outcome_unknown", late) and payer.paid() == [1, 2]
+    assert payer.pay(value=2) != late and payer.paid() == [1, 2, 2]
+
+
+def test_the_twin_of_a_payment_that_the_node_has_dropped_gets_outcome_unknown_once(payer):
+    """Its client cannot find the first, and may mean to repeat it. But the signer sends the first again."""
+    first = payer.start().pay()
+    payer.node.faults[SEND] = raising(HTTPFailure(502))
+    payer.node.drop()
+    payer.is_sent_again()
+    refusal = payer.refusal()
+    assert (refusal["reason"], refusal["transaction_id"]) == ("outcome_unknown", first)
+    payer.node.faults.clear()
+    payer.until("the node has it again", payer.node.pooled)
+    assert payer.paid() == [1]
+    assert payer.pay() != first and payer.paid() == [1, 1]
+
+
+def test_behind_a_node_that_hides_its_pool_equal_requests_are_separate_payments_too(payer):
+    payer.start().node.hides_pool = True
+    first = payer.pay()
+    payer.is_sent_again(2)
+    assert payer.pay() != first and payer.paid() == [1, 1]
+
+
+def test_a_refusal_that_is_certain_is_passed_on_and_frees_the_nonce(payer):
+    error = payer.start().ask(gas="0x5207")["error"]
+    assert error == {"code": -32000, "message": "intrinsic gas too low: gas 20999, minimum needed 21000"}
+    payer.pay(value=2)
+    assert payer.paid() == [2]
+
+
+def test_a_refusal_of_bytes_that_may_have_been_taken_before_frees_no_nonce(payer):
+    first = payer.start().pay()
+    payer.node.hides_pool = True
+    payer.node.faults[SEND] = raising(Refusal("transaction underpriced"))
+    payer.is_sent_again(2)
+    payer.node.faults.clear()
+    second = payer.pay(value=2)
+    assert [each.hash for each in payer.settle()] == [first, second]
+
+
+def test_a_wait_ends_with_its_connection_and_no_later_approval_pays(firm, payer):
+    before = firm.inbox.all().keys()
+    payer.start("--wait", "600", *MAX_FEE)
+    with contextlib.closing(payer.begin(payer.call(value=LARGE))):
+        request, = payer.until("it waits", lambda: firm.inbox.all().keys() - before)
+    payer.until("the call has ended", lambda: 'call="eth_sendTransaction"' in payer.signer.ask("metrics")[1])
+    firm.approve(request)
+    payer.restart()
+    payer.pay("later")
+    payer.settle()
+    payer.reaches("later", "mined")
+    assert payer.paid() == [1] and firm.inbox[request]["state"] == "approved"
