@@ -206,22 +206,30 @@ class Payer:
     def cancel(self, name):
         return self.signer.ask(f"payments/{urllib.parse.quote(name, safe='')}/cancel", {})[1]
 
+    def confirm(self):
+        """An operator ends the doubt about its address."""
+        confirmed, = self.signer.ask("payments/confirm", {})[1]["confirmed"]
+        assert confirmed["address"] == self.address and self.metric("needs_confirmation") == 0
+
     def until(self, what, condition):
         """Wait for a condition, and return its value."""
         found = []
         wait_until(what, lambda: found.append(condition()) or found[-1], 0.05)
         return found[-1]
 
-    def reaches(self, name, state):
-        """Wait until the payment has this state, and return it."""
+    def reaches(self, name, *states):
+        """Wait until the payment has one of these states, and return it."""
         seen = []
         try:
-            wait_until(f"{name} is {state}", lambda: seen.append(self.payment(name)) or seen[-1].get("state") == state,
-                       0.05)
+            self.until(f"{name} is {states}",
+                       lambda: seen.append(self.payment(name)) or seen[-1].get("state") in states)
         except Exception as error:
             error.add_note(f"last seen: {seen[-1:]}")
             raise
         return seen[-1]
+
+    def is_confirmed(self, name, times):
+        self.until(f"{name} has {times} confirmations", lambda: self.payment(name)["confirmations"] == times)
 
     def is_sent_again(self, times=1):
         """Wait until the node is offered this many more transactions, and return them."""

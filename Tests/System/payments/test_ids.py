@@ -120,7 +120,7 @@ def test_an_order_in_names_and_symbols_is_paid_once_and_counts_its_confirmations
     payer.node.mine()
     assert payer.reaches("dollars", "mined")["confirmations"] == 1
     payer.node.pass_blocks()
-    payer.until("it is confirmed twice", lambda: payer.payment("dollars")["confirmations"] == 2)
+    payer.is_confirmed("dollars", 2)
     assert [each.to for each in payer.settle()] == [TOKEN.lower(), ANN.lower()]
     assert (payer.dollars(BEN), payer.node.chain.balance(ANN)) == (25_500_000, ETHER // 2)
     assert payer.payment("no such invoice")["reason"] == "unknown_payment"

@@ -20,11 +20,6 @@ def still_signs(payer):
                                                        "gas": "0x5208", "gasPrice": "0x1", "chainId": hex(CHAIN_ID)})
 
 
-def confirm(payer):
-    confirmed, = payer.signer.ask("payments/confirm", {})[1]["confirmed"]
-    assert confirmed["address"] == payer.address and payer.metric("needs_confirmation") == 0
-
-
 def test_the_signed_bytes_are_durable_before_they_are_sent(payer):
     """The node forgets them, and the gateway signs nothing more. Only the journal can have them."""
     sent = payer.start().die_in_sending("invoice")
@@ -53,10 +48,7 @@ def test_a_transaction_is_durable_before_its_signature_is_asked_for(payer):
     payer.node.mine(kept)
     payer.node.pass_blocks(FINALITY)
     assert payer.start().payment("invoice").get("id") == "invoice"
-    payer.pay("next", 2)
-    answer = payer.ask("invoice")
-    assert answer.get("result") == kept.hash or answer["error"]["data"]["reason"] == "outcome_unknown"
-    assert payer.paid() == [1, 2]
+    assert payer.refusal("invoice")["reason"] == "outcome_unknown" and payer.paid() == [1]
 
 
 def test_a_signer_that_is_killed_when_an_honest_gateway_has_signed_pays_at_the_repeat(payer):
@@ -164,19 +156,23 @@ def test_a_full_journal_stops_sending_and_loses_nothing(payer):
     assert payer.paid() == [*range(len(hashes) + 1)]
 
 
-def test_a_chain_that_seems_reset_erases_nothing_and_new_ids_wait_for_an_operator(payer):
+@pytest.mark.parametrize("keeps_genesis", [False, True], ids=["another genesis", "the same genesis"])
+def test_a_chain_that_seems_reset_erases_nothing_and_new_ids_wait_for_an_operator(payer, keeps_genesis):
     first = payer.start().pay("invoice")
     payer.pay("last", 2)
     payer.settle()
-    payer.until("both are final", lambda: payer.payment("last")["confirmations"] > FINALITY)
+    payer.is_confirmed("last", FINALITY + 1)
     payer.kill()
+    genesis = payer.node.chain.blocks[0].hash
     payer.node.reset()
+    if keeps_genesis:
+        payer.node.chain.head.hash = genesis
     payer.node.set_balance(payer.address, FUNDS)
     assert payer.start().refusal("new", 3)["reason"] == "needs_confirmation"
     assert payer.metric("needs_confirmation") == 1 and payer.pay("invoice") == first
     payer.restart()
     assert payer.refusal("new", 3)["reason"] == "needs_confirmation"
-    confirm(payer)
+    payer.confirm()
     payer.pay("new", 3)
     assert payer.pay("invoice") == first and payer.paid() == [3]
 
@@ -185,7 +181,7 @@ def test_after_a_reset_payments_without_an_id_go_on(payer):
     """A developer restarts the chain on a laptop, as before there was a journal."""
     last = [payer.start().pay(value=1), payer.pay(value=2)][-1]
     payer.settle()
-    payer.until("both are final", lambda: payer.payment(last)["confirmations"] > FINALITY)
+    payer.is_confirmed(last, FINALITY + 1)
     with payer.node.lock:
         payer.node.reset()
         payer.node.set_balance(payer.address, FUNDS)
@@ -196,7 +192,7 @@ def test_after_a_reset_payments_without_an_id_go_on(payer):
 def test_a_node_that_lags_behind_final_blocks_gets_no_nonce_used_twice(payer):
     payer.start().pay("invoice")
     payer.settle()
-    payer.until("it is final", lambda: payer.payment("invoice")["confirmations"] > FINALITY)
+    payer.is_confirmed("invoice", FINALITY + 1)
     payer.node.lag = lambda: FINALITY + 1
     payer.ask("next", 2)
     payer.node.lag = lambda: 0
@@ -215,7 +211,7 @@ def test_a_chain_that_is_ahead_of_the_journal_stops_new_ids_until_an_operator_co
     payer.pay(value=3)
     payer.restart()
     assert payer.refusal("new", 4)["reason"] == "needs_confirmation"
-    confirm(payer)
+    payer.confirm()
     payer.pay("new", 4)
     assert payer.paid() == [1, 2, 3, 4]
 

@@ -3,10 +3,11 @@
 """Whose nonce is whose, behind nodes that hide or fail, and a gateway that keeps a signature."""
 
 import concurrent.futures
+import contextlib
 
 import pytest
 from evm_chain import FINALITY, GWEI
-from geth_node import SEND, HTTPFailure
+from geth_node import METHODS, SEND, HTTPFailure
 from geth_pool import Refusal
 from http_double import Hangup
 from instances import PATIENCE
@@ -22,6 +23,14 @@ def keep_signature(payer, name, value=1):
     assert payer.refusal(name, value)["reason"] == "not_permitted"
     payer.gateway.on_signature = None
     return payer.gateway.signed[-1]
+
+
+@contextlib.contextmanager
+def asking_again(payer, name):
+    """A call that waits, because another payment has taken its last nonce."""
+    with contextlib.closing(payer.begin(payer.call(name))):
+        payer.until("it waits for the nonce", lambda: payer.payment(name).get("reason") == "nonce_pending")
+        yield
 
 
 def has_no_second_nonce(payer, kept):
@@ -86,8 +95,9 @@ def test_a_429_of_the_node_does_not_end_a_wait(firm, payer):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         sent = pool.submit(payer.ask, value=LARGE)
         request, = payer.until("it waits", lambda: firm.inbox.all().keys() - before)
-        payer.node.faults |= dict.fromkeys(("eth_maxPriorityFeePerGas", "eth_gasPrice", "eth_estimateGas"), limit)
-        payer.until("an asking has failed", lambda: limited)
+        payer.node.faults |= dict.fromkeys(METHODS, limit)
+        askings = len(payer.gateway.bodies)
+        payer.until("it has asked again", lambda: limited or len(payer.gateway.bodies) > askings + 1)
         payer.node.faults.clear()
         firm.approve(request)
         assert "result" in sent.result(PATIENCE)
@@ -130,43 +140,41 @@ def test_a_gateway_that_refuses_and_sends_the_payment_itself_does_not_get_it_twi
     payer.node.mine(kept)
     payer.node.pass_blocks(FINALITY)
     payer.node.tip = 2 * GWEI
+    assert payer.refusal("next", 2)["reason"] == "needs_confirmation"
+    payer.confirm()
     payer.pay("next", 2)
     payer.settle()
     payer.reaches("next", "mined")
-    for _ in range(2):
-        for _ in range(2):
-            answer = payer.ask("invoice")
-            assert answer.get("result") == kept.hash or answer["error"]["data"]["reason"] == "outcome_unknown"
-        payer.restart()
-    assert payer.payment("invoice")["state"] in ("mined", "outcome_unknown")
+    assert [payer.refusal("invoice")["reason"] for _ in range(2)] == ["outcome_unknown"] * 2
+    payer.restart()
+    assert payer.refusal("invoice")["reason"] == payer.payment("invoice")["state"] == "outcome_unknown"
     assert payer.paid() == [1, 2] and has_no_second_nonce(payer, kept)
 
 
 def test_a_refused_payment_takes_another_nonce_only_after_its_last_is_final_for_another(payer):
     kept = keep_signature(payer.start(), "invoice")
     payer.pay("other", 2)
-    assert payer.refusal("invoice")["reason"] == "nonce_pending"
-    payer.node.mine()
-    payer.reaches("other", "mined")
-    assert payer.refusal("invoice")["reason"] == "nonce_pending" and has_no_second_nonce(payer, kept)
-    payer.node.pass_blocks(FINALITY)
+    with asking_again(payer, "invoice"):
+        payer.node.mine()
+        for confirmations in range(1, FINALITY + 1):
+            payer.is_confirmed("other", confirmations)
+            assert has_no_second_nonce(payer, kept)
+            payer.node.pass_blocks()
     payer.until("it is sent", lambda: "result" in payer.ask("invoice"))
     assert payer.paid() == [2, 1]
 
 
 def test_a_kept_signature_that_wins_after_an_undone_block_is_not_paid_again(payer):
-    kept = keep_signature(payer.start(), "invoice")
+    kept = keep_signature(payer.start("--stuck-after", "0"), "invoice")
     payer.pay("other", 2)
     payer.node.mine()
     payer.reaches("other", "mined")
-    payer.ask("invoice")
-    with payer.node.lock:
+    with asking_again(payer, "invoice"), payer.node.lock:
         payer.node.undo(returns_to_pool=False)
         payer.node.mine(kept)
-        payer.node.pass_blocks(FINALITY)
-    payer.reaches("other", "replaced")
-    answer = payer.ask("invoice")
-    assert answer.get("result") == kept.hash or answer["error"]["data"]["reason"] == "outcome_unknown"
+    with payer.node.mining(0.05):
+        payer.reaches("other", "replaced", "outcome_unknown")
+    assert payer.refusal("invoice")["reason"] == "outcome_unknown"
     assert payer.paid() == [1] and has_no_second_nonce(payer, kept)
 
 

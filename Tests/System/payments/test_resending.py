@@ -8,6 +8,7 @@ import pytest
 from evm import ETHER
 from evm_chain import FINALITY, GWEI
 from geth_node import SEND, HTTPFailure
+from geth_pool import Refusal
 from payer import ANN, FUNDS, LARGE, MAX_FEE, SUBJECTS, Firm, Payer, raising
 
 BUMP = "--bump", "--bump-after", "0"
@@ -53,6 +54,13 @@ def test_without_bump_no_price_rises_and_the_payment_is_stuck_until_it_is_mined(
     assert [each.hash for each in payer.settle()] == [first] and len(payer.gateway.signed) == 1
     payer.reaches("invoice", "mined")
     assert payer.metric('payments{state="stuck"}') == 0 and payer.log().count("a payment is stuck") == 1
+
+
+def test_a_payment_that_the_node_refuses_is_stuck_with_its_reason(payer):
+    payer.start().node.faults[SEND] = raising(Refusal("txpool is full"))
+    payer.pay("invoice")
+    assert "txpool is full" in payer.reaches("invoice", "stuck")["explanation"]
+    payer.until("the log tells it", lambda: "txpool is full" in payer.log())
 
 
 @pytest.mark.parametrize("name", [None, "invoice"])

@@ -5,6 +5,8 @@
 import contextlib
 import sqlite3
 
+import pytest
+from evm_chain import GWEI
 from geth_node import SEND, HTTPFailure
 from geth_pool import Refusal
 from payer import LARGE, MAX_FEE, raising
@@ -62,12 +64,14 @@ def test_a_lost_hash_answers_for_ten_minutes_and_then_the_outcome_is_unknown_onc
     assert payer.pay(value=2) != late and payer.paid() == [1, 2, 2]
 
 
-def test_the_twin_of_a_payment_that_the_node_has_dropped_gets_outcome_unknown_once(payer):
+@pytest.mark.parametrize("error", [None, Refusal("txpool is full"), Refusal("transaction underpriced"),
+                                   HTTPFailure(502)], ids=["taken again", "full", "underpriced", "502"])
+def test_the_twin_of_a_payment_that_the_node_has_dropped_gets_outcome_unknown_once(payer, error):
     """Its client cannot find the first, and may mean to repeat it. But the signer sends the first again."""
     first = payer.start().pay()
-    payer.node.faults[SEND] = raising(HTTPFailure(502))
+    payer.node.faults |= {SEND: raising(error)} if error else {}
     payer.node.drop()
-    payer.is_sent_again()
+    payer.node.tip = 2 * GWEI
     refusal = payer.refusal()
     assert (refusal["reason"], refusal["transaction_id"]) == ("outcome_unknown", first)
     payer.node.faults.clear()
