@@ -17,12 +17,13 @@ from statistics import median
 
 from bench_load import ratio
 from bench_production import TRANSACTION, Payouts, production
-from evm_chain import CHAIN_ID, FINALITY, GWEI, unhex
+from evm_chain import CHAIN_ID, GWEI, unhex
 from geth_node import GethNode
 from instances import ROOT, Failure, wait_until
 from signer_process import Signer, running_signer
 
 BLOCK_SECONDS = 1
+DEPTH = 12  # the default of --confirmations, after which the signer stops watching a payment
 JOURNAL = 10_000  # payments in the smaller journal
 
 
@@ -73,14 +74,14 @@ class Sender:
         return {"per_second": count / elapsed, "ms": 1000 * elapsed / count}
 
     def fill_journal(self, size: int) -> None:
-        """Make two payments, one of them with an id. When they are final, copy their rows under later nonces."""
+        """Make two payments, one of them with an id. When they are deep, copy their rows under later nonces."""
         with self.running():
             for has_id in False, True:
                 self.pay(has_id)
             self.node.mine()
-            self.node.pass_blocks(FINALITY)
-            wait_until("both payments are final", lambda: self.signer.ask(f"payments/{self.hashes[-1]}")[1][
-                "confirmations"] > FINALITY, 0.05)
+            self.node.pass_blocks(DEPTH)
+            wait_until("both payments are deep", lambda: self.signer.ask(f"payments/{self.hashes[-1]}")[1][
+                "confirmations"] > DEPTH, 0.05)
         with contextlib.closing(sqlite3.connect(self.state / "payments.sqlite")) as journal, journal:
             copy_payments(journal, size)
         with self.node.chain.edited() as state:
@@ -91,8 +92,8 @@ def copy_payments(journal: sqlite3.Connection, size: int) -> None:
     """The journal has the nonces 0 and 1. Each copy has its own nonce, hash and id, and all else is equal."""
     own = {"number": "copy + 1", "payment": "copy + 1", "nonce": "copy",
            "id": "CASE WHEN id IS NOT NULL THEN hex(randomblob(18)) END",
-           "hash": "name", "first_hash": "name", "mined_hash": "name"}
-    journal.execute("CREATE TEMP TABLE copies (copy INTEGER PRIMARY KEY, name BLOB)")
+           "hash": "own_hash", "first_hash": "own_hash", "mined_hash": "own_hash"}
+    journal.execute("CREATE TEMP TABLE copies (copy INTEGER PRIMARY KEY, own_hash BLOB)")
     journal.executemany("INSERT INTO copies VALUES (?, randomblob(32))", zip(range(2, size)))
     for table in "payments", "nonces", "transactions":
         columns = [own.get(name, f"{table}.{name}") for _, name, *_ in journal.execute(f"PRAGMA table_info({table})")]

@@ -14,6 +14,8 @@ from cryptography.hazmat.primitives import serialization
 from evm_chain import CHAIN_ID, FINALITY, GWEI
 from payer import ANN, FUNDS
 
+DEPTH = 12  # the default of --confirmations. A payment that is less deep is sent again if its block is gone
+
 
 def still_signs(payer):
     return payer.signer.result("eth_signTransaction", {"from": payer.address, "to": ANN, "nonce": "0x63",
@@ -160,8 +162,9 @@ def test_a_full_journal_stops_sending_and_loses_nothing(payer):
 def test_a_chain_that_seems_reset_erases_nothing_and_new_ids_wait_for_an_operator(payer, keeps_genesis):
     first = payer.start().pay("invoice")
     payer.pay("last", 2)
-    payer.settle()
-    payer.is_confirmed("last", FINALITY + 1)
+    payer.node.mine()
+    payer.node.pass_blocks(DEPTH)
+    payer.is_confirmed("last", DEPTH + 1)
     payer.kill()
     genesis = payer.node.chain.blocks[0].hash
     payer.node.reset()
