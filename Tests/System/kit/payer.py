@@ -172,16 +172,21 @@ class Payer:
                            {"Content-Type": "application/json"} | headers)
         return connection
 
+    def on_next_payment(self, action):
+        """Once, action(transaction) runs after the node has taken a new transaction, and before it answers."""
+        def send(parameters):
+            result = self.node.honest(SEND, parameters)
+            if decoded(parameters[0]) not in earlier:
+                del self.node.faults[SEND]
+                action(decoded(parameters[0]))
+            return result
+
+        earlier, self.node.faults[SEND] = {*self.node.offered}, send
+
     def time_out(self, name=None, value=1):
         """A client leaves after the node has taken its transaction, and before the node answers. Return the hash."""
-        def slowly(parameters):
-            del self.node.faults[SEND]
-            taken.append(self.node.honest(SEND, parameters))
-            gone.wait(PATIENCE)
-            return taken[0]
-
         taken, gone = [], threading.Event()
-        self.node.faults[SEND] = slowly
+        self.on_next_payment(lambda sent: (taken.append(sent.hash), gone.wait(PATIENCE)))
         with contextlib.closing(self.begin(self.call(name, value))) as connection:
             wait_until("the node has the transaction", lambda: taken)
             connection.sock.shutdown(1)
@@ -191,12 +196,7 @@ class Payer:
 
     def die_in_sending(self, name=None, value=1):
         """The signer is killed after the node has taken its transaction, and before the node answers."""
-        def deadly(parameters):
-            del self.node.faults[SEND]
-            self.node.honest(SEND, parameters)
-            self.kill()
-
-        self.node.faults[SEND] = deadly
+        self.on_next_payment(lambda _: self.kill())
         assert not self.ask(name, value)
         return self.node.offered[-1]
 

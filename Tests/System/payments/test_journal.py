@@ -6,7 +6,6 @@ import contextlib
 import os
 import resource
 import shutil
-import signal
 import sqlite3
 
 import pytest
@@ -140,12 +139,7 @@ def test_a_journal_that_is_damaged_or_newer_stops_sending_and_stays_as_it_is(pay
 def test_a_full_journal_stops_sending_and_loses_nothing(payer):
     """A limit on the size of files stands for a full disk. The log is a file too, and shorter than the journal."""
     (payer.firm.folder / "signer.log").write_text("")
-    before = signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
-    try:
-        payer.start()
-    finally:
-        signal.signal(signal.SIGXFSZ, before)
-    hashes = [payer.pay("invoice 0", 0)]
+    hashes = [payer.start().pay("invoice 0", 0)]
     resource.prlimit(payer.signer.process.pid, resource.RLIMIT_FSIZE, (payer.journal.stat().st_size, -1))
     while "result" in (answer := payer.ask(f"invoice {len(hashes)}", len(hashes), note="x" * 256)):
         hashes.append(answer["result"])

@@ -13,6 +13,7 @@ import http.client
 import json
 import random
 import select
+import signal
 import threading
 
 import pytest
@@ -82,7 +83,8 @@ class Storm:
         # Every 25 nonces, one process dies at each of these moments.
         moments = "signer, the node has taken it", "signer, the gateway has signed", "gateway, it has signed"
         self.kills = {first + offset: moment for first in range(0, PAYMENTS, 25)
-                      for offset, moment in zip(dice.sample(range(25), len(moments)), moments)}
+                      for offset, moment in zip(dice.sample(range(25), len(moments)), moments)
+                      if first + offset < PAYMENTS}
         self.node.faults |= {method: self.unreliable(method) for method in METHODS if method != "eth_chainId"}
         self.node.lag = lambda: self.happens("lag", 0.15) * dice.randint(1, 2)
         payer.gateway.on_signature = self.on_signature
@@ -93,14 +95,12 @@ class Storm:
         return does
 
     def kills_now(self, moment, nonce):
-        is_due = self.kills.get(nonce) == moment and self.kills.pop(nonce, None)
-        self.seen[moment] += bool(is_due)
-        return is_due
+        return self.kills.get(nonce) == moment and self.kills.pop(nonce, None)
 
     def unreliable(self, method):
         def answer(parameters):
             chance = 0.1 if method == SEND else 0.02
-            if self.happens(f"failure before {method == SEND and 'taking' or 'reading'}", chance):
+            if self.happens("failure before taking" if method == SEND else "failure of a reading", chance):
                 raise self.dice.choice([HTTPFailure(429), HTTPFailure(502), Hangup()])
             with self.node.lock:
                 result = self.node.honest(method, parameters)
@@ -121,20 +121,19 @@ class Storm:
             with self.restarts:
                 self.payer.kill()
         if self.kills_now("gateway, it has signed", signed.nonce):
-            self.instance.processes["gateway"].kill()
+            with self.restarts:
+                self.instance.kill("gateway")
             raise Hangup
 
     def step(self):
         node, payer = self.node, self.payer
-        if self.instance.processes["gateway"].poll() is not None:
-            self.instance.start("gateway")
-            self.instance.wait(interval=0.02)
         with self.restarts:
-            has_ended = payer.signer.process.poll() is not None
-        if has_ended:
-            assert payer.signer.process.returncode == -9
-            payer.start(*OPTIONS)
-        with contextlib.suppress(json.JSONDecodeError):  # the gateway is being killed
+            if "gateway" not in self.instance.processes:
+                self.instance.start("gateway")
+                self.instance.wait(interval=0.02)
+            if payer.signer.process.poll() is not None:
+                assert payer.signer.process.returncode == -signal.SIGKILL
+                payer.start(*OPTIONS)
             for request in payer.firm.waiting():
                 payer.firm.inbox.try_to_approve(request, payer.firm.dora)
         with node.lock:
@@ -244,4 +243,4 @@ def test_whatever_fails_each_payment_is_mined_exactly_once_and_every_balance_is_
         assert payer.payment(invoice.name)["transaction_id"] == hashes[invoice.content]
         for given in invoice.hashes:
             assert payer.signer.result("eth_getTransactionReceipt", given)["transactionHash"] == hashes[invoice.content]
-    print(dict(storm.seen))
+    assert not storm.kills and all(storm.seen.values()), storm.seen
