@@ -306,8 +306,8 @@ let package = Package(
             name: "Signer",
             dependencies: [
                 "CRecovery", "CSQLite", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent",
-                "Networks", "Primitives", "LocalServer", "Prometheus", "Protocol", "SecretMemory", "TextFormats",
-                "Wallets", "CMalloc",
+                "Networks", "Primitives", "LocalServer", "Prometheus", "Protocol", "Quorum", "Rules", "SecretMemory",
+                "TextFormats", "Wallets", "CMalloc",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -368,7 +368,7 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
             ]
         ),
-        .testTarget(name: "SignerTests", dependencies: ["Signer"]),
+        .testTarget(name: "SignerTests", dependencies: ["Client", "Signer"]),
         .testTarget(name: "SettingsTests", dependencies: ["Settings", "TextFormats"]),
         .testTarget(
             name: "StructuredLogTests",
@@ -502,6 +502,7 @@ var fuzzTargets: [Target] = [
         dependencies: ["FuzzKit", "MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
     .executableTarget(name: "FuzzProfile", dependencies: ["Client", "FuzzKit"]),
     .executableTarget(name: "FuzzRPC", dependencies: ["Chains", "Contract", "FuzzKit", "Signer"]),
+    .executableTarget(name: "FuzzPaymentList", dependencies: ["FuzzKit", "Signer"]),
     .executableTarget(name: "FuzzShares", dependencies: ["FuzzKit", "Quorum", "SecretMemory"]),
     .executableTarget(
         name: "FuzzQuorumRequests",

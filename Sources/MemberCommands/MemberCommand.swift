@@ -55,7 +55,7 @@ extension ParsableCommand {
 
     /// Refuses a phrase in the arguments before the parser sees it, because the parser's errors repeat unknown words.
     private static func refusePhrase(in arguments: [String]) throws(CommandFailure) {
-        let words = withoutReason(withoutShareNames(withoutInvited(arguments))).flatMap {
+        let words = withoutSentence(withoutShareNames(withoutInvited(arguments))).flatMap {
             $0.split(whereSeparator: { $0.isWhitespace || $0 == "=" || $0 == "," })
         }
         // The shortest phrase has 12 words; no correct command line has nearly as many.
@@ -73,10 +73,12 @@ extension ParsableCommand {
         return Array(arguments.prefix { $0 != "--member" && $0 != "--caller" })
     }
 
-    /// The arguments without the reason of a rejection, which is a sentence.
-    private static func withoutReason(_ arguments: [String]) -> [String] {
-        guard arguments.starts(with: ["inbox", "reject"]) else { return arguments }
-        return zip([""] + arguments, arguments).filter { $0 != "--reason" && !$1.hasPrefix("--reason=") }.map(\.1)
+    /// The arguments without the reason of a rejection and the note of a payment, which are sentences.
+    private static func withoutSentence(_ arguments: [String]) -> [String] {
+        let isPayment = arguments.first == "send"
+        guard isPayment || arguments.starts(with: ["inbox", "reject"]) else { return arguments }
+        let option = isPayment ? "--note" : "--reason"
+        return zip([""] + arguments, arguments).filter { $0 != option && !$1.hasPrefix("\(option)=") }.map(\.1)
     }
 
     /// The arguments without the names of share files: there may be many of them, and errors never repeat them.

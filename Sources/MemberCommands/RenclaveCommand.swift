@@ -24,7 +24,8 @@ package struct RenclaveCommand: ParsableCommand {
         version: Version.product,
         subcommands: [
             JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
-            DoctorCommand.self, DrillCommand.self, RecoverCommand.self, WalletCommand.self, SignerCommand.self,
+            DoctorCommand.self, DrillCommand.self, RecoverCommand.self, WalletCommand.self, SendCommand.self,
+            PaymentsCommand.self, SignerCommand.self,
             BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
             FreezeCommand.self, InboxCommand.self, ConsoleCommand.self, CallerCommand.self,
             AuditCommand.self, TokenCommand.self, ProfileCommand.self, KeyCommand.self, BootCommand.self,
@@ -48,6 +49,16 @@ struct WalletCommand: ParsableCommand {
             WalletSignCommand.self, WalletSignBatchCommand.self, WalletExportCommand.self, WalletOpenCommand.self,
         ]
     )
+}
+
+/// `renclave payments …`
+struct PaymentsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "payments", abstract: "List, show and cancel the payments of a signer.",
+        subcommands: [
+            PaymentsListCommand.self, PaymentsShowCommand.self, PaymentsCancelCommand.self, PaymentsConfirmCommand.self,
+        ],
+        defaultSubcommand: PaymentsListCommand.self)
 }
 
 /// `renclave rules …`

@@ -39,8 +39,7 @@ package struct Signer: Sendable {
                 journal: await Journal(in: options.sending.state, logger: logger), waiter: waiter,
                 monitor: PaymentMonitor(monitor), options: options.sending, maxFee: options.maxFee,
                 patience: options.nodeTimeLimit)
-            paymentCalls = PaymentCalls(
-                payments: payments, terms: PaymentTerms(accounts: accounts, chain: chain, node: node))
+            paymentCalls = PaymentCalls(payments: payments, terms: PaymentTerms(for: payments, caller: options.caller))
         } else {
             paymentCalls = nil
         }

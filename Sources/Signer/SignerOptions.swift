@@ -33,6 +33,8 @@ package struct SignerOptions: Sendable {
     package var wait = Duration.zero
     /// The highest fee of a payment. With it, approvals leave the nonce and the prices open.
     package var maxFee: FeeCap?
+    /// The caller's name in the rules, with which a list is checked.
+    package var caller: String?
     package var sending = SendingOptions()
 
     package init(wallets: [WalletSource], address: ListenAddress, token: String?) {

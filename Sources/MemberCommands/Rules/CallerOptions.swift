@@ -17,11 +17,18 @@ struct CallerOptions: ParsableArguments {
         completion: .file())
     var caller: String?
 
+    private func file(in session: CommandSession) -> String? { caller ?? session.environment("RENCLAVE_CALLER") }
+
+    /// The caller's name in the rules, which is that of its file.
+    func name(in session: CommandSession) -> String? {
+        file(in: session)?.split(separator: "/").last.map { String($0.dropLast(".pem".count)) }
+    }
+
     /// nil if no caller is named.
     func signer(
         under manifest: @autoclosure () throws -> CheckedManifest?, in session: CommandSession
     ) throws -> CallerKey.Signer? {
-        guard let file = caller ?? session.environment("RENCLAVE_CALLER") else { return nil }
+        guard let file = file(in: session) else { return nil }
         guard let quorumKey = try manifest()?.quorumKey.fingerprint else {
             throw CommandFailure.misuse("A caller signs for one quorum key. Name your quorum file with --manifest.")
         }

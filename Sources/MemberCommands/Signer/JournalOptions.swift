@@ -46,7 +46,7 @@ struct JournalOptions: ParsableArguments {
     }
 
     /// nil if there is no place for a journal.
-    func directory(in session: CommandSession) -> String? {
+    static func directory(named state: String?, in session: CommandSession) -> String? {
         let variable = session.environment(Self.stateVariable).flatMap { $0.isEmpty ? nil : $0 }
         guard let named = state ?? variable else {
             return session.stateDirectory.map { Directory.path(of: "signer", in: $0) }
@@ -58,7 +58,7 @@ struct JournalOptions: ParsableArguments {
     func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
         guard maxFee == nil || options.node != nil else { throw .misuse("--max-fee needs --node.") }
         options.maxFee = maxFee.flatMap(FeeCap.init)
-        options.sending.state = directory(in: session)
+        options.sending.state = Self.directory(named: state, in: session)
         options.sending.bumps = bump
         options.sending.resendAfter = .seconds(resendAfter)
         options.sending.bumpAfter = .seconds(bumpAfter)

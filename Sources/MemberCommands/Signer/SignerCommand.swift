@@ -80,6 +80,7 @@ struct SignerCommand: MemberCommand {
             wallets: try wallets.read(in: session), address: address, token: noToken ? nil : try token(in: session))
         options.path = firstPath
         options.count = count
+        options.caller = access.caller.name(in: session)
         try node.apply(to: &options, in: session)
         try journal.apply(to: &options, in: session)
         if wait > 0, options.node != nil, options.maxFee == nil {
@@ -91,8 +92,12 @@ struct SignerCommand: MemberCommand {
         return options
     }
 
+    static func newToken() throws(CommandFailure) -> String {
+        Hex.encode(Array(try AttestationNonce.fresh().prefix(16)))
+    }
+
     private func token(in session: CommandSession) throws(CommandFailure) -> String {
-        let new = Hex.encode(Array(try AttestationNonce.fresh().prefix(16)))
+        let new = try Self.newToken()
         guard let tokenFile else { return new }
         if !MemberFiles.exists(tokenFile) {
             let line = Array("\(new)\n".utf8)
@@ -109,7 +114,7 @@ struct SignerCommand: MemberCommand {
         return word
     }
 
-    private static func logger(in session: CommandSession) throws(CommandFailure) -> Logger {
+    static func logger(in session: CommandSession) throws(CommandFailure) -> Logger {
         let names = [LogLevelSetting.logLevel.name, LogFormat.setting.name]
         let values = names.compactMap { name in session.environment(name).map { (name, $0) } }
         do {

@@ -6,7 +6,7 @@ import Intent
 import TextFormats
 
 /// How far a payment has come. `docs/payments.md` explains each state.
-enum PaymentState: String, CaseIterable, ColumnValue {
+package enum PaymentState: String, CaseIterable, Sendable, ColumnValue {
     case waiting
     case rejected
     case sent

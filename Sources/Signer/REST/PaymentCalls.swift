@@ -60,7 +60,7 @@ struct PaymentCalls: Sendable {
         case .list(let selection): try await payments.journal.read { try $0.list(selection) }
         case .show(let name): try await payments.report(on: name).json
         case .cancel(let name): try await payments.cancel(name).json
-        case .check: try await terms.check(body, in: payments)
+        case .check: try await terms.check(body)
         case .confirm: try await confirm(body)
         }
     }

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Signer
+import TextFormats
+
+/// `renclave payments`
+struct PaymentsListCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list", abstract: "List the payments in a signer's journal, the newest first.")
+
+    @Option(help: ArgumentHelp("List only the payments in this state.", valueName: "state"))
+    var only: PaymentState?
+
+    @Option(help: ArgumentHelp("List only the payments below this number.", valueName: "number"))
+    var before: Int64?
+
+    @Option(help: ArgumentHelp("List at most this many, up to \(SignerClient.longestPage).", valueName: "count"))
+    var limit = 100
+
+    @Flag(help: "Print one JSON object: payments.")
+    var json = false
+
+    @OptionGroup var source: JournalSourceOptions
+
+    func validate() throws {
+        guard (1...SignerClient.longestPage).contains(limit), before ?? 1 > 0 else {
+            throw ValidationError("--limit must be from 1 to \(SignerClient.longestPage), and --before at least 1.")
+        }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let payments = try await source.read(in: session) { client in
+            try await client.list(state: only?.rawValue, before: before, limit: limit)
+        } orJournal: { journal in
+            try ReportedPayment.list(in: await journal.list(state: only?.rawValue, before: before, limit: limit))
+        }
+        guard !json else {
+            try session.output.json(JSONValue.fields(["payments": .array(payments.map(\.json))]).line)
+            return .done
+        }
+        let table = [ReportedPayment.headings] + payments.map(\.cells)
+        try session.output.lines(payments.isEmpty ? ["There are no such payments."] : table.inColumns)
+        if payments.count == limit, let last = payments.last {
+            session.output.remark("For older payments, add --before \(last.number).")
+        }
+        return .done
+    }
+}
+
+extension PaymentState: ExpressibleByArgument {}
+
+/// `renclave payments show`
+struct PaymentsShowCommand: MemberCommand {
+    static let configuration = CommandConfiguration(commandName: "show", abstract: "Show one payment.")
+
+    @Argument(help: ArgumentHelp("The payment's id, or the hash of its transaction.", valueName: "id"))
+    var id: String
+
+    @Flag(help: "Print the payment as one line of JSON.")
+    var json = false
+
+    @OptionGroup var source: JournalSourceOptions
+
+    func validate() throws {
+        guard !id.isEmpty else { throw ValidationError("The id is empty.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let payment = try await source.read(in: session) { client in
+            try await client.show(id)
+        } orJournal: { journal in
+            try ReportedPayment(body: await journal.show(id))
+        }
+        try json ? session.output.json(payment.json.line) : session.output.lines(payment.page)
+        return .done
+    }
+}
+
+/// `renclave payments cancel`
+struct PaymentsCancelCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "cancel", abstract: "Cancel a payment that is not yet mined.",
+        discussion: """
+            A payment that is signed can only be outbid, by a transaction that pays nothing. That costs a fee, needs \
+            "also":["cancel"] in the rules, and can come too late.
+            """)
+
+    @Argument(help: ArgumentHelp("The payment's id, or the hash of its transaction.", valueName: "id"))
+    var id: String
+
+    @Flag(help: "Cancel without asking.")
+    var yes = false
+
+    @Flag(help: "Print the payment as one line of JSON.")
+    var json = false
+
+    @OptionGroup var signer: SignerAccessOptions
+
+    func validate() throws {
+        guard !id.isEmpty else { throw ValidationError("The id is empty.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try Confirmation.demandPossible(isGiven: yes, in: session)
+        let payment = try await signer.withClient(in: session) { client in
+            if !yes { for line in try await client.show(id).page { session.output.remark(line) } }
+            try Confirmation.ask("Cancel this payment?", isGiven: yes, in: session)
+            return try await client.cancel(id)
+        }
+        try json ? session.output.json(payment.json.line) : session.output.lines(["\(id.quoted) \(payment.words)"])
+        if payment.isOpen {
+            session.output.remark("The payment can still be mined. Do not pay again until its state is cancelled.")
+        }
+        return .done
+    }
+}
+
+/// `renclave payments confirm`
+struct PaymentsConfirmCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "confirm", abstract: "Let a signer take new ids, although its journal differs from the chain.",
+        discussion: SignerAccessOptions.doubt)
+
+    @Flag(help: "Confirm without asking.")
+    var yes = false
+
+    @Flag(help: "Print one JSON object: confirmed.")
+    var json = false
+
+    @OptionGroup var signer: SignerAccessOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try Confirmation.demandPossible(isGiven: yes, in: session)
+        if !yes { session.output.remark(SignerAccessOptions.doubt) }
+        try Confirmation.ask("Have you checked that?", isGiven: yes, in: session)
+        let answer = try await signer.withClient(in: session) { try await $0.confirm() }
+        let lines = answer.list("confirmed").map {
+            "Confirmed for \($0.text("address") ?? "an address"): \($0.text("doubt") ?? "")"
+        }
+        try json
+            ? session.output.json(answer.line)
+            : session.output.lines(lines.isEmpty ? ["Nothing needs a confirmation."] : lines)
+        return .done
+    }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Contract
+import Signer
+import TextFormats
+
+/// A list as the signer has checked it: what is wrong with it, and what a person must see before it is paid.
+struct PayoutPlan {
+    /// A row without a fault.
+    struct Item {
+        let row: PaymentList.Row
+        let entry: CheckedList.Entry
+
+        /// Whether the signer must be asked for it: it is not signed, and does not go on by itself.
+        var isDue: Bool { entry.forecast != nil && entry.payment?.goesOn != true }
+
+        /// With the address that was shown, so that a change of the rules cannot move the name meanwhile.
+        var request: PaymentList.Row {
+            PaymentList.Row(number: row.number, id: row.id, to: entry.to, amount: entry.amount, note: row.note)
+        }
+
+        var receiver: String { entry.name.map { "\($0.quoted), \(entry.to)" } ?? entry.to }
+    }
+
+    private static let mostRowsNamed = 10
+
+    let checked: CheckedList
+    let isList: Bool
+    private(set) var items: [Item] = []
+    /// In the order of their rows.
+    private(set) var faults: [PaymentList.Fault]
+    private let otherColumns: [String]
+
+    init(_ list: PaymentList, _ checked: CheckedList, isList: Bool) {
+        self.checked = checked
+        self.isList = isList
+        faults = list.faults
+        otherColumns = list.otherColumns
+        for (row, result) in zip(list.rows, checked.entries) {
+            switch result {
+            case .failure(let refusal):
+                faults.append(PaymentList.Fault(row: row.number, Self.sentence(refusal, about: row)))
+            case .success(let entry):
+                let item = Item(row: row, entry: entry)
+                if item.isDue, entry.forecast == Reason.notPermitted.rawValue {
+                    faults.append(PaymentList.Fault(row: row.number, entry.explanation ?? "No rule permits this."))
+                } else {
+                    items.append(item)
+                }
+            }
+        }
+        faults.sort { $0.row < $1.row }
+    }
+
+    /// The signer's errors repeat no value, so the value takes the place of the field's name here.
+    private static func sentence(_ refusal: SignerRefusal, about row: PaymentList.Row) -> String {
+        var sentence = refusal.sentence
+        for (field, noun, value) in [
+            ("id", "id", row.id), ("to", "receiver", row.to), ("amount", "amount", row.amount),
+        ] {
+            let subject = "The field \"\(field)\""
+            if sentence.hasPrefix(subject) {
+                sentence = "The \(noun) \(value.shown)\(sentence.dropFirst(subject.count))"
+            }
+        }
+        guard let hint = refusal.json.text("hint") else { return sentence }
+        return "\(sentence) Hint: \(hint)\(hint.hasSuffix("?") ? "" : ".")"
+    }
+
+    var hasWork: Bool { items.contains(where: \.isDue) }
+
+    var question: String {
+        let count = items.count(where: \.isDue)
+        return count == 1 ? "Send this payment?" : "Send these \(count) payments?"
+    }
+
+    /// Refuses to begin what the wallet cannot finish. The fees are only an upper bound, so they give a warning.
+    func requireBalance() throws(CommandFailure) {
+        guard let short = checked.json.list("totals").first(where: Self.isShort) else { return }
+        throw .failed(
+            "This needs \(short.text("amount") ?? "more"), but the wallet has \(short.text("balance") ?? "less"). "
+                + "Nothing was paid.",
+            hint: "Fund \(checked.from), then run the command again.")
+    }
+
+    private static func isShort(_ comparison: JSONValue) -> Bool { comparison.member("enough") != .bool(true) }
+
+    // MARK: The page
+
+    /// Each row of a list as it was understood.
+    var table: [String] {
+        guard isList else { return [] }
+        let rows = items.map { item in
+            let state = item.isDue ? item.entry.forecast : item.entry.payment?.state.rawValue
+            return [item.row.id.quoted, item.entry.amount, item.receiver, state ?? "", item.row.note?.quoted ?? ""]
+        }
+        return ([["ID", "AMOUNT", "TO", "STATE", "NOTE"]] + rows).inColumns + [""]
+    }
+
+    var lines: [String] {
+        var page = LabelledLines()
+        if isList { addList(to: &page) } else if let item = items.first { add(item, to: &page) }
+        page.add("From", "\(checked.from) on chain \(checked.json.text("chain_id") ?? "?")")
+        for total in checked.json.list("totals") {
+            let (amount, balance) = (total.text("amount") ?? "?", total.text("balance") ?? "?")
+            let text = isList ? "\(amount), of a balance of \(balance)" : balance
+            page.add(isList ? "Total" : "Balance", text + (Self.isShort(total) ? ": NOT ENOUGH" : ""))
+        }
+        if hasWork { page.add("Fees", fees) }
+        for budget in checked.json.list("budgets") {
+            let left = budget.text("left").map { "\($0) left of" } ?? "NO GRANT for"
+            page.add(
+                "Budget",
+                "\((budget.text("name") ?? "").quoted): \(left) \(budget.text("limit") ?? "?"); "
+                    + "this needs \(budget.text("needed") ?? "?")")
+        }
+        addForecasts(to: &page)
+        return page.lines
+    }
+
+    private func add(_ item: Item, to page: inout LabelledLines) {
+        page.add("Pay", item.entry.amount)
+        page.add("To", item.receiver)
+        page.add("Id", item.row.id.quoted)
+        if let note = item.row.note { page.add("Note", note.quoted) }
+        if let earlier = item.entry.payment { page.add("Before", "it \(earlier.words)") }
+    }
+
+    private func addList(to page: inout LabelledLines) {
+        let due = items.count(where: \.isDue)
+        let earlier = Dictionary(grouping: items.filter { !$0.isDue }) { $0.entry.payment?.state.rawValue ?? "" }
+        let counts = earlier.map { "; \($0.value.count) already \($0.key)" }.sorted().joined()
+        page.add("Payments", "\(due) of \(items.count) to pay\(counts)")
+        if !otherColumns.isEmpty { page.add("Not read", otherColumns.map(\.shown).joined(separator: ", ")) }
+    }
+
+    private var fees: String {
+        guard let fees = checked.json.member("fees"), let amount = fees.text("amount") else {
+            return "unknown: the node expects a payment to fail"
+        }
+        let warning = Self.isShort(fees) ? ", but ONLY \(fees.text("balance") ?? "less") is left for them" : ""
+        return "up to about \(amount)\(warning)"
+    }
+
+    /// The rows that will not be signed at once, by their cause.
+    private func addForecasts(to page: inout LabelledLines) {
+        let held = items.filter { $0.isDue && $0.entry.explanation != nil }
+        let groups = Dictionary(grouping: held) { $0.entry.explanation ?? "" }
+        for (explanation, group) in groups.sorted(by: { $0.key < $1.key }) {
+            let numbers = group.prefix(Self.mostRowsNamed).map { "\($0.row.number)" }.joined(separator: ", ")
+            let more = group.count > Self.mostRowsNamed ? " and \(group.count - Self.mostRowsNamed) more" : ""
+            let rows = isList ? "\(group.count == 1 ? "row" : "rows") \(numbers)\(more): " : ""
+            let waits = group[0].entry.forecast == Reason.approvalRequired.rawValue
+            page.add(waits ? "Will wait" : "WILL BE REFUSED", rows + explanation)
+        }
+    }
+}
+
+extension [[String]] {
+    /// The rows of a table, whose cells are aligned.
+    var inColumns: [String] {
+        let widths = (first?.indices ?? 0..<0).map { column in map { $0[column].displayWidth }.max() ?? 0 }
+        return map { cells in
+            var line = zip(cells, widths).map { $0.padded(to: $1) }.joined(separator: "  ")
+            while line.last == " " { line.removeLast() }
+            return line
+        }
+    }
+}

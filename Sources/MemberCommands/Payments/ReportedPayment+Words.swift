@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Signer
+import TextFormats
+
+extension ReportedPayment {
+    var transaction: String? { json.text("transaction_id") }
+    var inboxRequest: String? { json.text("request") }
+    private var isCancelling: Bool { json.member("cancelling") == .bool(true) }
+
+    /// Its id, or the hash of one that has none.
+    var handle: String? { json.text("id") ?? transaction }
+
+    /// Its state, as sentences that lack their subject.
+    var words: String {
+        let hash = transaction.map { ", as transaction \($0)" } ?? ""
+        let start =
+            switch state {
+            case .waiting: "waits."
+            case .rejected: "is refused\(json.text("reason").map { " (\($0))" } ?? "")."
+            case .sent: isCancelling ? "is being cancelled." : "is sent\(hash)."
+            case .stuck: "is STUCK\(hash)."
+            case .mined: "is mined\(hash)."
+            case .failed: "FAILED on the chain\(hash). Only its fee was paid."
+            case .replaced: "is replaced: another transaction took its nonce."
+            case .cancelled: "is cancelled."
+            case .outcomeUnknown: "has an UNKNOWN outcome: it may have been paid."
+            }
+        return json.text("explanation").map { "\(start) \($0)" } ?? start
+    }
+
+    /// What a person can do about it.
+    func advice(_ access: SignerAccessOptions?) -> String? {
+        switch state {
+        case .waiting: return inboxRequest.map { "Approvers run: renclave inbox approve \($0.shellWord)" }
+        case .stuck:
+            let word = (handle ?? "ID").shellWord
+            let cancel = "renclave payments cancel\(access?.repeated ?? "") \(word.hasPrefix("-") ? "-- " : "")\(word)"
+            return "It can still be mined, so do not pay it under another id. To raise its price, restart the signer "
+                + "or this command with --bump and --max-fee. To give it up: \(cancel)"
+        case .failed, .cancelled: return "This id is used up. To pay after all, use a new one."
+        case .replaced, .outcomeUnknown:
+            return "Look at the transactions of \(json.text("from") ?? "the wallet") before you pay under another id."
+        case .rejected, .sent, .mined: return nil
+        }
+    }
+
+    /// All that is known of it.
+    var page: [String] {
+        var page = LabelledLines()
+        func add(_ label: String, _ value: String?) {
+            if let value { page.add(label, value) }
+        }
+        add("Id", json.text("id")?.quoted)
+        add("State", state.rawValue)
+        add("", [.sent, .mined, .cancelled].contains(state) && !isCancelling ? nil : "It \(words)")
+        add("Amount", json.text("amount"))
+        add("To", receiver)
+        add("From", "\(json.text("from") ?? "?") on chain \(json.text("chain_id") ?? "?")")
+        add("Note", json.text("note")?.quoted)
+        add("Created", json.text("created"))
+        add("Nonce", json.integer("nonce").map { "\($0)" })
+        add("Transaction", transaction)
+        add("Confirmations", state == .mined ? json.integer("confirmations").map { "\($0)" } : nil)
+        add("Next", advice(nil))
+        return page.lines
+    }
+
+    static let headings = ["NUMBER", "CREATED", "STATE", "AMOUNT", "TO", "ID"]
+
+    /// Its row in a list.
+    var cells: [String] {
+        [
+            "\(number)", json.text("created") ?? "", state.rawValue, json.text("amount") ?? "-",
+            json.text("name")?.quoted ?? json.text("to") ?? "-", json.text("id")?.quoted ?? transaction ?? "-",
+        ]
+    }
+
+    private var receiver: String? {
+        json.text("to").map { address in json.text("name").map { "\($0.quoted), \(address)" } ?? address }
+    }
+}

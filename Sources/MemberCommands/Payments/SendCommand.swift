@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Contract
+import Glibc
+import Signer
+import TextFormats
+
+/// `renclave send`
+struct SendCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "send", abstract: "Pay a coin or a token once, or pay a list.",
+        usage: """
+            renclave send 2500 USDC --to Northwind --id invoice-4711 [<options>]
+            renclave send --file payouts.csv [<options>]
+            """,
+        discussion: """
+            It shows the payments, asks, waits for approvals, and ends when they are mined. An id is paid at most \
+            once, so after any failure, run the same command again. The exit status is 0 only if all are mined.
+            """)
+
+    @Argument(help: ArgumentHelp("The amount and its symbol from the rules, such as 2500 USDC.", valueName: "amount"))
+    var amount: [String] = []
+
+    @Option(help: ArgumentHelp("The receiver: a name from the rules, or an address.", valueName: "name"))
+    var to: String?
+
+    @Option(help: ArgumentHelp("Your name for this payment, such as an invoice's number.", valueName: "text"))
+    var id: String?
+
+    @Option(help: ArgumentHelp("Words for approvers and the audit log.", valueName: "text"))
+    var note: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Pay a list of up to \(PaymentList.mostRows) rows, with the columns id, to, amount and perhaps note.",
+            valueName: "file"),
+        completion: .file())
+    var file: String?
+
+    @Option(help: ArgumentHelp("Which of the signer's addresses pays. (default: its first)", valueName: "address"))
+    var from: String?
+
+    @Flag(help: "Check and show the payments, and pay nothing.")
+    var dryRun = false
+
+    @Flag(help: "Pay without asking.")
+    var yes = false
+
+    @Option(help: ArgumentHelp("How long to wait for approvals and blocks.", valueName: "seconds"))
+    var timeout: UInt32 = 3600
+
+    @Flag(help: "Print one JSON object: the payment, or for a list, payments.")
+    var json = false
+
+    @OptionGroup var signer: SignerAccessOptions
+
+    func validate() throws {
+        guard file == nil else {
+            guard amount.isEmpty, to == nil, id == nil, note == nil else {
+                throw ValidationError("With --file, the list has the amounts, receivers, ids and notes.")
+            }
+            return
+        }
+        guard !amount.isEmpty, to != nil else {
+            throw ValidationError("Give an amount with its symbol, --to and --id. Or give a list with --file.")
+        }
+        guard id != nil else {
+            throw ValidationError("Name the payment with --id, such as an invoice's number. An id is paid only once.")
+        }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let list = try list(in: session)
+        do {
+            return try await signer.withClient(in: session) { try await send(list, through: $0, in: session) }
+        } catch  where !list.faults.isEmpty && !(error is BadRows) {
+            // Without a signer, names and symbols stay unchecked. The faults of the file are known all the same.
+            if let failure = error as? CommandFailure { session.output.failure(failure) }
+            throw try failure(of: list.faults, in: session)
+        } catch let bad as BadRows {
+            throw try failure(of: bad.faults, in: session)
+        }
+    }
+
+    private struct BadRows: Error {
+        let faults: [PaymentList.Fault]
+    }
+
+    private func send(
+        _ list: PaymentList, through client: SignerClient, in session: CommandSession
+    ) async throws -> CommandStatus {
+        let plan = PayoutPlan(list, try await client.check(list.rows, from: from), isList: file != nil)
+        guard plan.faults.isEmpty else { throw BadRows(faults: plan.faults) }
+        guard !dryRun else {
+            try json ? session.output.json(plan.checked.json.line) : session.output.lines(plan.table + plan.lines)
+            try plan.requireBalance()
+            if let obstacle = plan.checked.obstacle { throw signer.failure(obstacle) }
+            return .done
+        }
+        if plan.hasWork {
+            for line in plan.lines { session.output.remark(line) }
+            try plan.requireBalance()
+            if let obstacle = plan.checked.obstacle { try await clear(obstacle, through: client, in: session) }
+            try Confirmation.demandPossible(isGiven: yes, in: session)
+            try Confirmation.ask(plan.question, isGiven: yes, in: session)
+        }
+        var payout = Payout(plan, client: client, access: signer, output: session.output)
+        var interruption: (any Error)?
+        do {
+            try await payout.pay()
+            try await payout.follow(for: .seconds(timeout))
+        } catch {
+            interruption = error
+        }
+        try json ? session.output.json(payout.json.line) : session.output.lines(payout.lines)
+        guard let interruption else { return payout.isComplete ? .done : .failed }
+        session.output.remark("The command stops here. Run it again: it pays only what is not yet paid.")
+        throw interruption
+    }
+
+    /// Only a person may vouch for the journal: `--yes` would turn a lost journal into a second payment of the list.
+    private func clear(_ obstacle: SignerRefusal, through client: SignerClient, in session: CommandSession) async throws
+    {
+        guard obstacle.needsConfirmation, session.input.isTerminal, !yes else { throw obstacle }
+        for line in [obstacle.sentence, SignerAccessOptions.doubt] { session.output.remark(line) }
+        try Confirmation.ask("Have you checked that?", isGiven: false, in: session)
+        _ = try await client.confirm()
+    }
+
+    /// Names every bad row.
+    private func failure(of faults: [PaymentList.Fault], in session: CommandSession) throws -> CommandFailure {
+        if json {
+            let errors = faults.map { JSONValue.fields(["row": .number($0.row), "error": .string($0.sentence)]) }
+            try session.output.json(JSONValue.fields(["errors": .array(errors)]).line)
+        }
+        guard file != nil else { return .failed("\(faults.map(\.sentence).joined(separator: " ")) Nothing was paid.") }
+        for fault in faults { session.output.remark("Row \(fault.row): \(fault.sentence)") }
+        return .failed("The list has \(faults.count) bad \(faults.count == 1 ? "row" : "rows"). Nothing was paid.")
+    }
+
+    private func list(in session: CommandSession) throws(CommandFailure) -> PaymentList {
+        if let file { return try PaymentList(file: Self.contents(of: file, in: session)) }
+        let written = amount.joined(separator: " ")
+        do {
+            let amount = try TypedAmount(written).text
+            return PaymentList(PaymentList.Row(number: 1, id: id ?? "", to: to ?? "", amount: amount, note: note))
+        } catch {
+            throw .misuse("The amount \(written.shown) \(error.words).")
+        }
+    }
+
+    /// Unlike the tool's other files, a list may be in UTF-16, which spreadsheets call "Unicode text".
+    private static func contents(of file: String, in session: CommandSession) throws(CommandFailure) -> [UInt8] {
+        do throws(SecretInputError) {
+            if MemberFiles.isStandardInput(file) { return try session.input.read(limit: MemberFiles.limit) }
+            // The path is copied for the call.
+            let number = unsafe open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY)
+            guard number >= 0 else { throw .unreadable(errno) }
+            defer { _ = close(number) }
+            return try FileDescriptor(number: number).read(limit: MemberFiles.limit)
+        } catch {
+            throw error.failure(of: "The list \(file.quoted)", limit: MemberFiles.limit)
+        }
+    }
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Logging
+import Protocol
+import Signer
+import Wallets
+
+/// Which signer a command pays through: a running one, or one that runs inside the command.
+struct SignerAccessOptions: ParsableArguments {
+    /// What a person vouches for with `payments confirm`.
+    static let doubt =
+        "If the journal is lost, restored or another one, ids that were paid could be paid again. Compare the "
+        + "wallet's last transactions with renclave payments, and do not send again what is already paid."
+
+    @OptionGroup var running: SignerURLOptions
+
+    @Option(help: ArgumentHelp("With --node: the sealed wallet that pays.", valueName: "file"), completion: .file())
+    var wallet: String?
+
+    @OptionGroup var derived: DerivedWalletsOptions
+
+    @Option(help: ArgumentHelp("The path of the address that pays. (default: m/44h/60h/0h/0/0)", valueName: "path"))
+    var path: String?
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var journal: JournalOptions
+    @OptionGroup var access: WalletClientOptions
+
+    private var namesWallet: Bool { wallet != nil || !derived.seedData.isEmpty }
+
+    /// Whether an option is given that only a signer inside the command could obey.
+    private var isForOwnSigner: Bool {
+        let texts = [node.node, path, journal.state, journal.maxFee, access.caller.caller]
+        return namesWallet || node.chainId != nil || texts.contains { $0 != nil }
+    }
+
+    func validate() throws {
+        guard running.signer == nil || !isForOwnSigner else {
+            throw ValidationError("A signer from --signer has its own node, wallet, caller, journal and fees.")
+        }
+        guard (wallet == nil ? 0 : 1) + derived.seedData.count <= 1 else {
+            throw ValidationError("Name one wallet: with --wallet, or with --type and --data.")
+        }
+    }
+
+    /// Provides a client, and puts the signer's refusals into words.
+    func withClient<Value>(
+        in session: CommandSession, _ body: (SignerClient) async throws -> Value
+    ) async throws -> Value {
+        do {
+            if !isForOwnSigner, let client = try running.client(in: session) { return try await body(client) }
+            let options = try options(in: session)
+            // The command tells what matters in its own words.
+            let isQuiet = session.environment("LOG_LEVEL") == nil
+            let logger =
+                isQuiet ? Logger(label: "") { _ in SwiftLogNoOpLogHandler() } : try SignerCommand.logger(in: session)
+            return try await access.withClient(in: session) { client in
+                try await Signer.withRunning(options, client: client, logger: logger) { url in
+                    try await body(SignerClient(url: url, from: "The signer's URL"))
+                }
+            }
+        } catch let refusal as SignerRefusal {
+            throw failure(refusal)
+        }
+    }
+
+    func failure(_ refusal: SignerRefusal) -> CommandFailure {
+        guard refusal.needsConfirmation else { return refusal.failure }
+        return .failed("\(refusal.sentence) \(Self.doubt)", hint: "Then run: renclave payments confirm\(repeated)")
+    }
+
+    /// The options with which another command reaches the same signer. URLs hold secrets, so `URL` stands for them.
+    var repeated: String {
+        let given: [(name: String, value: String?)] = [
+            ("signer", running.signer.map { _ in "URL" }), ("node", node.node.map { _ in "URL" }),
+            ("wallet", wallet), ("type", derived.seedTypes.first), ("data", derived.seedData.first),
+            ("strength", derived.strength.map { "\($0.rawValue)" }), ("passphrase-file", derived.passphraseFile),
+            ("node-header-file", node.nodeHeaderFile), ("path", path), ("state", journal.state),
+            ("max-fee", journal.maxFee),
+            ("caller", access.caller.caller), ("quorum", access.own.quorum), ("url", access.gateway.url),
+        ]
+        return given.compactMap { name, value in value.map { " --\(name) \($0.shellWord)" } }.joined()
+    }
+
+    private func options(in session: CommandSession) throws -> SignerOptions {
+        let missing = CommandFailure.misuse(
+            "Name a running signer, or a node and a wallet.",
+            hint: "Set \(SignerURLOptions.variable), and give no option for a node, a wallet, a caller or a journal. "
+                + "Or add --node URL and --wallet FILE.")
+        guard namesWallet, let address = ListenAddress("127.0.0.1:0") else { throw missing }
+        var options = SignerOptions(
+            wallets: try derived.read(after: wallet.map { [$0] } ?? [], in: session), address: address,
+            token: try SignerCommand.newToken())
+        options.path = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
+        options.caller = access.caller.name(in: session)
+        try node.apply(to: &options, in: session)
+        guard options.node != nil else { throw missing }
+        try journal.apply(to: &options, in: session)
+        return options
+    }
+}
+
+/// The URL of a running signer.
+struct SignerURLOptions: ParsableArguments {
+    static let variable = "RENCLAVE_SIGNER"
+
+    @Option(help: ArgumentHelp("The URL of a running signer, with its token. (default: \(variable))", valueName: "url"))
+    var signer: String?
+
+    /// nil if no signer is named.
+    func client(in session: CommandSession) throws(CommandFailure) -> SignerClient? {
+        guard let url = signer ?? session.environment(Self.variable).flatMap({ $0.isEmpty ? nil : $0 }) else {
+            return nil
+        }
+        let client = try SignerClient(url: url, from: signer == nil ? Self.variable : "--signer")
+        if client.isExposed { session.output.remark("Warning: Others on the network can read the signer's token.") }
+        return client
+    }
+}
+
+/// Where a command reads payments: at a running signer, or in a journal.
+struct JournalSourceOptions: ParsableArguments {
+    @OptionGroup var running: SignerURLOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "Read the journal in this folder. (default: a signer's, unless \(SignerURLOptions.variable) is set)",
+            valueName: "directory"),
+        completion: .directory)
+    var state: String?
+
+    func validate() throws {
+        guard running.signer == nil || state == nil else { throw ValidationError("Use either --signer or --state.") }
+    }
+
+    func read<Value>(
+        in session: CommandSession, fromSigner: (SignerClient) async throws -> Value,
+        orJournal: (JournalReader) async throws -> Value
+    ) async throws -> Value {
+        if state == nil, let client = try running.client(in: session) {
+            do {
+                return try await fromSigner(client)
+            } catch let refusal as SignerRefusal {
+                throw refusal.failure
+            }
+        }
+        guard let directory = JournalOptions.directory(named: state, in: session) else {
+            throw CommandFailure.misuse("Name a signer with --signer, or its journal with --state.")
+        }
+        return try await orJournal(JournalReader(directory: directory))
+    }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Client
+import Contract
+package import TextFormats
+
+/// A payment as a signer or its journal reports it.
+package struct ReportedPayment: Sendable {
+    /// All its fields.
+    package let json: JSONValue
+    package let number: Int64
+    package let state: PaymentState
+
+    /// - Throws: if it is not a payment.
+    package init(_ json: JSONValue) throws(CommandFailure) {
+        guard let number = json.integer("number"), let state = json.text("state").flatMap(PaymentState.init(rawValue:))
+        else { throw .unexpectedAnswer }
+        self.json = json
+        self.number = number
+        self.state = state
+    }
+
+    /// Reads one payment.
+    package init(body: [UInt8]) throws(CommandFailure) { try self.init(JSONValue(answer: body)) }
+
+    /// Reads the answer of `GET payments`.
+    package static func list(in body: [UInt8]) throws(CommandFailure) -> [ReportedPayment] {
+        guard case .array(let list) = try JSONValue(answer: body).member("payments") else { throw .unexpectedAnswer }
+        return try list.map { json throws(CommandFailure) in try ReportedPayment(json) }
+    }
+
+    /// Whether it is not yet signed, and a signer asks again by itself.
+    package var goesOn: Bool { json.member("goes_on") == .bool(true) }
+
+    /// Whether its end is still to come.
+    package var isOpen: Bool { goesOn || [.waiting, .sent, .stuck].contains(state) }
+}
+
+/// A signer's error.
+package struct SignerRefusal: Error, Sendable {
+    package let json: JSONValue
+    package let reason: String
+    package let sentence: String
+
+    /// nil if it is not an error.
+    init?(_ json: JSONValue?) {
+        guard let json, let reason = json.text("reason"), let sentence = json.text("error") else { return nil }
+        self.json = json
+        self.reason = reason
+        self.sentence = sentence
+    }
+
+    /// Whether an operator must confirm that the journal is right.
+    package var needsConfirmation: Bool { reason == SignerError.Cause.needsConfirmation.rawValue }
+
+    /// Whether the other payments of a list can still pass.
+    package var isOfOnePayment: Bool {
+        let ofRules: [Reason?] = [.notPermitted, .overBudget, .noGrant, .rejected, .approvalRequired, .outOfRange]
+        let ofSigner: [SignerError.Cause?] = [
+            .idConflict, .insufficientFunds, .nodeRefused, .noncePending, .outcomeUnknown, .paymentClosed,
+        ]
+        return ofRules.contains(Reason(rawValue: reason)) || ofSigner.contains(SignerError.Cause(rawValue: reason))
+    }
+
+    /// Whether the same call may pass a moment later.
+    package var isTemporary: Bool {
+        let outages: [SignerError.Cause?] = [.gatewayUnavailable, .nodeUnavailable]
+        return outages.contains(SignerError.Cause(rawValue: reason)) || [429, 503].contains(json.integer("code"))
+    }
+
+    /// For the terminal.
+    package var failure: CommandFailure { .failed(sentence, hint: json.text("hint")) }
+}
+
+/// The answer of `POST payments/check`.
+package struct CheckedList: Sendable {
+    /// A payment with its name and symbol resolved.
+    package struct Entry: Sendable {
+        package let to: String
+        package let name: String?
+        package let amount: String
+        /// What the rules would say; nil if the payment is signed or cancelled.
+        package let forecast: String?
+        package let explanation: String?
+        /// What the journal has for its id.
+        package let payment: ReportedPayment?
+    }
+
+    package let json: JSONValue
+    package let from: String
+    /// In the order of the request.
+    package let entries: [Result<Entry, SignerRefusal>]
+    /// Why the signer takes no new ids.
+    package let obstacle: SignerRefusal?
+
+    init(_ json: JSONValue, count: Int) throws(CommandFailure) {
+        let rows = json.list("payments")
+        guard let from = json.text("from"), rows.count == count else { throw .unexpectedAnswer }
+        self.json = json
+        self.from = from
+        obstacle = SignerRefusal(json.member("obstacle"))
+        entries = try rows.map { row throws(CommandFailure) in
+            if let refusal = SignerRefusal(row.member("error")) { return .failure(refusal) }
+            guard let to = row.text("to"), let amount = row.text("amount") else { throw .unexpectedAnswer }
+            let payment = try row.member("payment").map { json throws(CommandFailure) in try ReportedPayment(json) }
+            return .success(
+                Entry(
+                    to: to, name: row.text("name"), amount: amount, forecast: row.text("forecast"),
+                    explanation: row.text("explanation"), payment: payment))
+        }
+    }
+}
+
+extension JSONValue {
+    init(answer: [UInt8]) throws(CommandFailure) {
+        guard let json = try? JSONValue(parsing: answer) else { throw .unexpectedAnswer }
+        self = json
+    }
+
+    /// A member that is a string.
+    package func text(_ name: String) -> String? {
+        if case .string(let text) = member(name) { text } else { nil }
+    }
+
+    /// A member that is a whole number, and not negative.
+    package func integer(_ name: String) -> Int64? {
+        if case .integer(let number) = member(name) { number.uint64.flatMap { Int64(exactly: $0) } } else { nil }
+    }
+
+    /// A member that is a list; empty if it is missing.
+    package func list(_ name: String) -> [JSONValue] {
+        if case .array(let list) = member(name) { list } else { [] }
+    }
+}
+
+extension CommandFailure {
+    static var unexpectedAnswer: Self {
+        .failed(
+            "The signer sent an unexpected answer, which is not shown.",
+            hint: "Is this the whole URL that renclave signer printed, and is the signer of this release?")
+    }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Client
+import HTTPClient
+package import TextFormats
+
+/// Calls the routes `payments` of a signer. Its URL has the token, so no message names more than the host.
+///
+/// Each call throws a ``SignerRefusal``, or a ``CommandFailure`` if there is no answer.
+package struct SignerClient: Sendable {
+    /// The most payments that one call lists.
+    package static let longestPage = 1000
+    /// A check of the longest list is one call, and a payment is several to the node and the gateway.
+    private static let timeLimit = Duration.seconds(280)
+
+    private let address: GatewayAddress
+    private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 64 << 20)
+
+    /// - Parameter source: where the URL is from, for the error.
+    package init(url: String, from source: String) throws(CommandFailure) {
+        guard let address = GatewayAddress(url) else { throw .misuse("\(source) \(GatewayAddress.rule).") }
+        self.address = address
+    }
+
+    /// Whether the token would cross a network unencrypted.
+    package var isExposed: Bool { !address.isEncrypted && !address.isLoopback }
+
+    /// Checks a list, and pays nothing.
+    package func check(_ rows: [PaymentList.Row], from sender: String?) async throws -> CheckedList {
+        let list = JSONValue.array(rows.map { Self.body($0, from: nil) })
+        let answer = try await call("/check", .fields(["from": sender.map(JSONValue.string), "payments": list]))
+        return try CheckedList(JSONValue(answer: answer), count: rows.count)
+    }
+
+    /// Asks for a payment. A repeat gets what became of the first.
+    package func pay(_ row: PaymentList.Row, from sender: String) async throws -> ReportedPayment {
+        try ReportedPayment(body: await call("", Self.body(row, from: sender)))
+    }
+
+    /// The newest payments below a number.
+    package func list(state: String? = nil, before: Int64?, limit: Int) async throws -> [ReportedPayment] {
+        let query = ["limit=\(limit)", state.map { "state=\($0)" }, before.map { "before=\($0)" }].compactMap(\.self)
+        return try ReportedPayment.list(in: await call("?" + query.joined(separator: "&")))
+    }
+
+    /// The payment with an id or a transaction's hash.
+    package func show(_ identifier: String) async throws -> ReportedPayment {
+        try ReportedPayment(body: await call("/\(Self.escaped(identifier))"))
+    }
+
+    /// Cancels a payment, or begins to.
+    package func cancel(_ identifier: String) async throws -> ReportedPayment {
+        try ReportedPayment(body: await call("/\(Self.escaped(identifier))/cancel", .object([])))
+    }
+
+    /// Lets the signer take new ids again.
+    package func confirm() async throws -> JSONValue { try JSONValue(answer: await call("/confirm", .object([]))) }
+
+    private static func body(_ row: PaymentList.Row, from sender: String?) -> JSONValue {
+        .fields([
+            "id": .string(row.id), "to": .string(row.to), "amount": .string(row.amount),
+            "note": row.note.map(JSONValue.string), "from": sender.map(JSONValue.string),
+        ])
+    }
+
+    /// Every byte is escaped, so that no id, such as `check` or `..`, reads as another path.
+    private static func escaped(_ identifier: String) -> String {
+        identifier.utf8.map { "%" + Hex.encode([$0]) }.joined()
+    }
+
+    private func call(_ path: String, _ body: JSONValue? = nil) async throws -> [UInt8] {
+        let reply: HTTPReply
+        do {
+            let request = JSONRequest("\(address.path)/payments\(path)", posting: body?.compact())
+            reply = try await http.send(request, to: address.origin, within: Self.timeLimit)
+        } catch {
+            let cause = error is TimeLimitExceeded ? "it does not answer" : address.cause(of: error)
+            throw CommandFailure.failed(
+                "The signer at \(address.text.dropLast(address.path.count)) cannot be reached: \(cause).",
+                hint: "Is renclave signer running there?")
+        }
+        guard reply.status != 200 else { return reply.body }
+        guard let refusal = SignerRefusal(try JSONValue(answer: reply.body)) else {
+            throw CommandFailure.unexpectedAnswer
+        }
+        throw refusal
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Rules
+import TextFormats
+
+/// Tells what the rules would say of payments that are made one after the other. It only informs: the enclave decides.
+struct RulesForecast {
+    /// What would happen to one payment.
+    struct Outcome {
+        /// nil if it would be signed at once.
+        let reason: Reason?
+        let explanation: String?
+    }
+
+    private let rules: SigningRules
+    private let caller: String
+    /// By the names of the budgets; empty if no run holds their grant.
+    private let atStart: [String: WholeUnits]
+    /// What the payments so far would take of each budget.
+    private var taken: [String: WholeUnits] = [:]
+    /// The same with the payments that it has too little for.
+    private var wanted: [String: WholeUnits] = [:]
+
+    /// - Parameter holder: the run with the grant.
+    init(_ rules: SigningRules, caller: String, holder: RunStatus?) {
+        self.rules = rules
+        self.caller = caller
+        var left: [String: WholeUnits] = [:]
+        for budget in holder?.budgets ?? [] {
+            left[budget.name] = budget.left.flatMap { WholeUnits(String($0.prefix { $0 != " " })) }
+        }
+        atStart = left
+    }
+
+    /// The first rule that matches decides. If its budgets are short, its fallbacks do.
+    mutating func add(_ use: WalletUse) -> Outcome {
+        guard let first = rules.match(use, by: caller) else { return refusal(of: use) }
+        for (budget, cost) in Self.costs(of: first) { wanted[budget.name] = wanted[budget.name, default: .zero] + cost }
+        var shortage: Outcome?
+        for match in rules.fallbacks(from: first, use, by: caller) {
+            if match.rule.approvals > 0 { return Self.approvals(under: match.rule, after: shortage) }
+            let costs = Self.costs(of: match)
+            if let found = costs.compactMap({ self.shortage(of: $0.budget, for: $0.cost) }).first {
+                shortage = shortage ?? found
+                continue
+            }
+            for (budget, cost) in costs { taken[budget.name] = taken[budget.name, default: .zero] + cost }
+            return Outcome(reason: nil, explanation: nil)
+        }
+        return shortage ?? refusal(of: use)
+    }
+
+    /// The budgets that the payments count against.
+    var budgets: WrittenJSON {
+        .list(
+            rules.budgets.compactMap { budget in
+                guard let needed = [wanted[budget.name], taken[budget.name]].compactMap(\.self).max() else {
+                    return nil
+                }
+                return .object([
+                    ("name", .text(budget.name)), ("limit", .text(budget.words)),
+                    ("left", atStart[budget.name].map { .text(budget.identity.text($0)) }),
+                    ("needed", .text(budget.identity.text(needed))),
+                ])
+            })
+    }
+
+    private static func costs(of match: SigningRules.Match) -> [(budget: Budget, cost: WholeUnits)] {
+        guard let intent = match.use.intent else { return [] }
+        return match.rule.budgets.map { (budget: $0, cost: $0.cost(of: intent)) }.filter { !$0.cost.isZero }
+    }
+
+    private func shortage(of budget: Budget, for cost: WholeUnits) -> Outcome? {
+        let name = ForeignText.quoted(budget.name)
+        guard let left = atStart[budget.name] else {
+            return Outcome(reason: .noGrant, explanation: "No enclave holds the grant for the budget \(name).")
+        }
+        guard taken[budget.name, default: .zero] + cost > left else { return nil }
+        return Outcome(reason: .overBudget, explanation: "The budget \(name) has too little left.")
+    }
+
+    private static func approvals(under rule: Rule, after shortage: Outcome?) -> Outcome {
+        let count = rule.approvals == 1 ? "1 approval" : "\(rule.approvals) approvals"
+        let sentences = [shortage?.explanation, "The rule \(ForeignText.quoted(rule.name)) demands \(count)."]
+        return Outcome(reason: .approvalRequired, explanation: sentences.compactMap(\.self).joined(separator: " "))
+    }
+
+    private func refusal(of use: WalletUse) -> Outcome {
+        guard let (rule, failure) = rules.nearest(to: use, by: caller) else {
+            return Outcome(reason: .notPermitted, explanation: "The signer's caller has no rule for this chain.")
+        }
+        return Outcome(
+            reason: .notPermitted,
+            explanation: "No rule permits this. The nearest is \(ForeignText.quoted(rule.name)): "
+                + "\(rules.text(failure.objection, to: use)).")
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Contract
+import Quorum
+import Rules
+import Synchronization
+import TextFormats
+
+/// The rules in force, verified against the signer's quorum file. They say what a name and a symbol mean, so a gateway
+/// that could choose them could choose the receiver.
+final class VerifiedRules: Sendable {
+    private struct Sight {
+        let rules: SigningRules
+        /// The gateway's answer. The same bytes need no second verification.
+        let answer: [UInt8]
+        let time: ContinuousClock.Instant
+    }
+
+    /// Payments that follow each other within this time share one call to the gateway.
+    private static let longestReuse = Duration.seconds(1)
+
+    private let client: WalletClient
+    /// Keeps the highest version across restarts; nil if the signer has no place for its journal.
+    private let directory: String?
+    private let last = Mutex<Sight?>(nil)
+
+    init(client: WalletClient, directory: String?) {
+        self.client = client
+        self.directory = directory
+    }
+
+    /// The rules that the gateway had at most a second ago.
+    func recent() async throws -> SigningRules {
+        guard let sight = last.withLock({ $0 }), .now < sight.time + Self.longestReuse else { return try await fresh() }
+        try sight.rules.requireValid(at: Moment.now.milliseconds)
+        return sight.rules
+    }
+
+    /// The rules that the gateway has now.
+    func fresh() async throws -> SigningRules {
+        let (manifest, time) = (try manifest(), ContinuousClock.now)
+        let answer = try await client.gateway.call(RulesCalls.held)
+        guard answer.status == 200 else { throw SignerError(refused: answer, by: client.gateway.address) }
+        let rules: SigningRules
+        if let known = last.withLock({ $0 }), known.answer == answer.body {
+            rules = known.rules
+        } else {
+            rules = try Self.verified(answer.body, under: manifest)
+            // The enclave's own word, so that even a signer without a record gets no replaced version.
+            for run in try await runs() { try Self.require(rules, notOlderThan: UInt64(clamping: run.rulesVersion)) }
+        }
+        try rules.requireValid(at: Moment.now.milliseconds)
+        try last.withLock { last in
+            try Self.require(rules, notOlderThan: last?.rules.version ?? 0)
+            try record(rules)
+            last = Sight(rules: rules, answer: answer.body, time: time)
+        }
+        return rules
+    }
+
+    /// The fresh statuses of the instance and its peers, signed by the quorum key.
+    func runs() async throws -> [RunStatus] {
+        try await client.gateway.runs(of: manifest().quorumKey).map(\.status)
+    }
+
+    private func manifest() throws(SignerError) -> CheckedManifest {
+        guard let trust = client.trust else {
+            throw SignerError(
+                .failed, .rulesRequired, "Names and symbols need verified rules, but the signer verifies nothing.",
+                hint: "start it with --quorum FILE, and without --insecure-development")
+        }
+        return trust.manifest
+    }
+
+    private static func verified(_ answer: [UInt8], under manifest: CheckedManifest) throws -> SigningRules {
+        let body = try? JSONBody(answer: answer, RulesCalls.held)
+        guard body?.has(RulesCalls.document) != false else {
+            throw SignerError(
+                .failed, .rulesRequired, "The enclave holds no rules, so no name or symbol is known.",
+                hint: "members run renclave unlock if it is locked, and otherwise renclave rules load")
+        }
+        guard let body, let approved = try? ApprovedRules(body), approved.isComplete(under: manifest) else {
+            throw SignerError(
+                .forgedAnswer, "The gateway's rules lack the approvals of the members in the signer's quorum file.",
+                hint: "after a change of members, use the new quorum file; otherwise do not trust this gateway")
+        }
+        do {
+            try approved.rules.require(
+                quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+        } catch {
+            throw SignerError(.forgedAnswer, "The gateway's rules are those of another quorum.")
+        }
+        return approved.rules
+    }
+
+    private static func require(_ rules: SigningRules, notOlderThan seen: UInt64) throws(SignerError) {
+        guard rules.version < seen else { return }
+        throw SignerError(
+            .failed, .olderRules,
+            "The gateway has version \(rules.version) of the rules, but the signer has seen version \(seen).",
+            hint: "members run renclave rules load; if that version is in force, do not trust this gateway")
+    }
+
+    /// Each version is an empty file, `rules-FINGERPRINT/VERSION`, so signers that share the folder lose nothing.
+    private func record(_ rules: SigningRules) throws {
+        guard let directory else { return }
+        let folder = Directory.path(of: "rules-\(Hex.encode(rules.quorumKey))", in: directory)
+        let highest = Directory.files(in: folder).compactMap { UInt64($0) }.max() ?? 0
+        try Self.require(rules, notOlderThan: highest)
+        guard rules.version > highest else { return }
+        do {
+            try Directory.make(folder)
+            let path = Directory.path(of: "\(rules.version)", in: folder)
+            try StagedFile(Span(), for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+        } catch {
+            throw SignerError(.journalUnavailable, error.sentence)
+        }
+    }
+}
