@@ -124,6 +124,9 @@ struct PaymentsConfirmCommand: MemberCommand {
         commandName: "confirm", abstract: "Let a signer take new ids, although its journal differs from the chain.",
         discussion: SignerAccessOptions.doubt)
 
+    @Flag(help: "What becomes of transactions that the node lacks.")
+    var lacking: LackingTransactions?
+
     @Flag(help: "Confirm without asking.")
     var yes = false
 
@@ -136,7 +139,7 @@ struct PaymentsConfirmCommand: MemberCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         if !yes { session.output.remark(SignerAccessOptions.doubt) }
         try Confirmation.ask("Have you checked that?", isGiven: yes, in: session)
-        let answer = try await signer.withClient(in: session) { try await $0.confirm() }
+        let answer = try await signer.withClient(in: session) { try await $0.confirm(lacking: lacking) }
         let lines = answer.list("confirmed").map {
             "Confirmed for \($0.text("address") ?? "an address"): \($0.text("doubt") ?? "")"
         }
@@ -144,5 +147,15 @@ struct PaymentsConfirmCommand: MemberCommand {
             ? session.output.json(answer.line)
             : session.output.lines(lines.isEmpty ? ["Nothing needs a confirmation."] : lines)
         return .done
+    }
+}
+
+extension LackingTransactions: EnumerableFlag {
+    static func help(for value: Self) -> ArgumentHelp? {
+        switch value {
+        case .resend: "Send this node the transactions that went to another one. Never after a rehearsal on a fork."
+        case .reset:
+            "Give up the transactions that the node lacks, after a reset or a rehearsal. Never if it only lags."
+        }
     }
 }

@@ -29,6 +29,7 @@ struct Accounts: Sendable {
         var flexible: FlexibleTerms?
 
         fileprivate func write(to object: inout JSONObject) {
+            object.write(WalletCalls.request.paymentID, identifier)
             object.write(WalletCalls.request.note, note)
             flexible?.write(to: &object)
         }

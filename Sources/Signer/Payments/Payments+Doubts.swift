@@ -6,7 +6,15 @@ import Intent
 import Logging
 import TextFormats
 
-// Whether the journal still fits the chain. All but ``Payments/confirm(_:asReset:)`` is called in the account's turn.
+// Whether the journal still fits the chain. All but ``Payments/confirm(_:lacking:)`` is called in the account's turn.
+
+/// What an operator wants done about transactions that the node lacks.
+package enum LackingTransactions: String, CaseIterable, Sendable {
+    /// Sends them to this node, although they went to another one.
+    case resend
+    /// Gives them up, and their nonces out again. That is wrong for a node that only lags.
+    case reset
+}
 
 extension Payments {
     /// The account's row, after the node's count was compared with it.
@@ -61,7 +69,7 @@ extension Payments {
             switch lack {
             case .behind:
                 "if the node lags, ask again later; if the chain was reset, run renclave payments confirm --reset"
-            case .otherNode: "to send them here, run renclave payments confirm; after a rehearsal, add --reset"
+            case .otherNode: "to send them here, run renclave payments confirm --resend; after a rehearsal, use --reset"
             }
         throw SignerError(.needsConfirmation, sender.words(for: lack), hint: hint, mayPass: lack == .behind)
     }
@@ -75,19 +83,18 @@ extension Payments {
                 "when you are sure that the ids which you will ask for are not paid yet, run renclave payments confirm")
     }
 
-    /// An operator says that no id will be asked for that was paid without this journal, and that the node is right.
+    /// An operator says that no id will be asked for that was paid without this journal.
     ///
-    /// - Parameter asReset: says that what the node lacks is gone for good. A node that only lags must never be taken
-    ///   for a reset, because the nonces would be given out again.
     /// - Returns: what has ended, in words.
-    func confirm(_ account: Accounts.Account, asReset: Bool) async throws -> String? {
+    func confirm(_ account: Accounts.Account, lacking: LackingTransactions?) async throws -> String? {
         try journal.claim(account.address, on: await chainID())
         return try await account.turns.take {
             let count = try await node.count(of: account.address, at: "pending")
             let sender = try await checkedSender(account, count: count)
             guard let ended = sender.objection else { return nil }
-            if sender.lack == .behind, !asReset { try requireNoLack(sender) }
-            let restarts = sender.lack != nil && asReset
+            let restarts = sender.lack != nil && lacking == .reset
+            let resends = sender.lack == .otherNode && lacking == .resend
+            if !restarts, !resends { try requireNoLack(sender) }
             let (genesis, origin) = (restarts ? try await node.genesis() : nil, node.origin)
             try await journal.write { records in
                 if sender.doubt != nil { try records.stopWaitingPayments(of: sender) }

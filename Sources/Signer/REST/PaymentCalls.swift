@@ -67,12 +67,18 @@ struct PaymentCalls: Sendable {
 
     /// Other signers may send for some of the addresses.
     private func confirm(_ body: [UInt8]) async throws -> WrittenJSON {
-        let isReset = try !body.isEmpty && JSONNode(body: body).object(["reset"])["reset"]?.truth() == true
+        let given = body.isEmpty ? nil : try JSONNode(body: body).object(["lacking"])["lacking"]
+        let lacking = try given.map { node in
+            guard let known = LackingTransactions(rawValue: try node.string()) else {
+                throw node.refusal(.outOfRange, "must be resend or reset")
+            }
+            return known
+        }
         var confirmed: [WrittenJSON] = []
         var inUse: SignerError?
         for account in payments.accounts.all {
             do {
-                guard let doubt = try await payments.confirm(account, asReset: isReset) else { continue }
+                guard let doubt = try await payments.confirm(account, lacking: lacking) else { continue }
                 confirmed.append(.object([("address", .text(account.address.description)), ("doubt", .text(doubt))]))
             } catch let error as SignerError where error.isOf(.addressInUse) {
                 inUse = error
