@@ -145,7 +145,7 @@ private struct Header {
 
     func read(_ row: SavedTable.Row, pointIsDecimal: Bool) throws(PaymentList.Fault) -> PaymentList.Row {
         func fault(_ sentence: String) -> PaymentList.Fault { PaymentList.Fault(row: row.number, sentence) }
-        if let flaw = row.flaw ?? flaw(inLayoutOf: row.cells) { throw fault(flaw) }
+        if let flaw = row.flaw ?? flaw(inLayoutOf: row) { throw fault(flaw) }
         for column in Column.required where cell(column, in: row.cells).isEmpty {
             throw fault("The column \(column.rawValue) is empty.")
         }
@@ -168,13 +168,12 @@ private struct Header {
             note: note.isEmpty ? nil : note)
     }
 
-    private func flaw(inLayoutOf cells: [String]) -> String? {
+    private func flaw(inLayoutOf row: SavedTable.Row) -> String? {
         let width = headings.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? 0
-        guard cells.dropFirst(width).allSatisfy(\.isEmpty) else {
+        guard row.cells.dropFirst(width).allSatisfy(\.isEmpty) else {
             return "It has more cells than the header. Put a cell with \(String(separator).quoted) in quotation marks."
         }
-        let laterLines = cells.flatMap { $0.split(whereSeparator: \.isNewline).dropFirst() }
-        let hidesRow = laterLines.contains { line in
+        let hidesRow = row.innerLines.contains { line in
             holdsPayment(line.split(separator: separator, omittingEmptySubsequences: false).map(String.init))
         }
         return hidesRow ? "A quotation mark joins it with the next rows. Remove the mark." : nil

@@ -11,6 +11,8 @@ struct SavedTable {
         let number: Int
         /// Without their quotes and the white space around them.
         var cells: [String] = []
+        /// What follows a line break inside quotes. After a stray quote, these are the next rows.
+        var innerLines: [Substring] = []
         /// Why the cells cannot be trusted, as a sentence.
         var flaw: String?
     }
@@ -72,6 +74,7 @@ struct SavedTable {
         if text.unicodeScalars.contains("\u{FFFD}") {
             row.flaw = "It has a character that is not UTF-8. Save the list as \"CSV UTF-8\"."
         }
+        row.innerLines += text.drop { !$0.isNewline }.split(whereSeparator: \.isNewline)
         if row.cells.count < Self.mostCells {
             row.cells.append(text.trimmed)
         } else if !text.isEmpty {
