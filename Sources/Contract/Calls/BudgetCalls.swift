@@ -39,7 +39,7 @@ package enum BudgetCalls {
         option: ("nonce", "16 to 64 random bytes in hexadecimal digits, which each status repeats."),
         answer: .object(
             Fields([RunStatus.Keys.keys.budgets, RunStatus.Keys.keys.grant, RunStatus.Keys.keys.isFrozen, runs])),
-        reasons: [.outOfRange, .wrongState], roles: [.monitor, .approver, .member, .peer], needsEntry: false)
+        reasons: [.outOfRange, .wrongState], roles: [.monitor, .seed, .approver, .member, .peer], needsEntry: false)
 
     /// `POST /budgets/grant`.
     package static let grant = Call(

@@ -41,7 +41,7 @@ package enum RulesCalls {
     package static let held = Call(
         .get, "/rules", "Gives the rules that the enclave holds, in the form in which they are loaded.",
         answer: .object(Fields([document.optional, approvals.optional])),
-        roles: [.monitor, .member, .peer], needsEntry: false)
+        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
 
     /// Rules with the approvals that are known so far.
     package struct Offer: FieldSet {
