@@ -144,11 +144,11 @@ extension Records {
     /// The longest overdue first.
     ///
     /// - Parameter count: of the sender's mined transactions.
-    func noncesToResend(of sender: Sender, count: Int64) throws -> [Int64] {
+    func noncesToResend(of sender: Sender, count: Int64, dueBy time: Moment) throws -> [Int64] {
         let overdue: [HeldNonce] = try all(
             by: Self.byStage,
             "stage = 'pending' AND sender = ? AND nonce >= ? AND resend_ms <= ? ORDER BY resend_ms, nonce LIMIT ?",
-            sender.number, count, Moment.now, Self.mostInOneRound)
+            sender.number, count, time, Self.mostInOneRound)
         return overdue.map(\.nonce)
     }
 

@@ -11,7 +11,7 @@ import Synchronization
 final class Journal: Sendable {
     private struct State {
         var database: Database?
-        /// Of the last use that failed, until a write succeeds.
+        /// Of the last use that failed, until ``Journal/recheck()`` finds room for a payment.
         var fault: JournalFault?
     }
 
@@ -50,6 +50,18 @@ final class Journal: Sendable {
     @discardableResult
     func write<Value: Sendable>(_ work: @escaping @Sendable (Records) throws -> Value) async throws -> Value {
         try await use(writes: true, work)
+    }
+
+    /// Ends a fault that has passed. A full journal can still change a row, so this writes new pages.
+    func recheck() async {
+        guard state.withLock({ $0.fault?.lasts == false }) else { return }
+        do {
+            for sql in JournalSchema.testOfRoom { try await write { _ = try $0.database.run(sql) } }
+        } catch {
+            return
+        }
+        state.withLock { if $0.fault?.lasts == false { $0.fault = nil } }
+        logger.info("the journal can be written again")
     }
 
     /// Makes this process the only one that sends for an address on a chain from this journal.
@@ -94,9 +106,7 @@ final class Journal: Sendable {
                 if let fault = state.fault, fault.lasts { throw fault }
                 let database = try state.database ?? open()
                 state.database = database
-                let value = try database.transaction(writes: writes) { try work(Records(database: database)) }
-                if writes, state.fault.take() != nil { logger.info("the journal can be written again") }
-                return value
+                return try database.transaction(writes: writes) { try work(Records(database: database)) }
             } catch let fault as JournalFault {
                 let error = refusal(for: fault)
                 if state.fault != fault {

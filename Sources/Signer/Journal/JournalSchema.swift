@@ -37,6 +37,9 @@ enum JournalSchema {
         CREATE INDEX transactions_by_nonce ON transactions (sender, nonce);
         """
 
+    /// Each is a transaction of its own, so that the pages reach the disk.
+    static let testOfRoom = ["CREATE TABLE IF NOT EXISTS room AS SELECT zeroblob(65536)", "DROP TABLE IF EXISTS room"]
+
     static func create(in database: Database) throws(JournalFault) {
         try database.execute(
             script: """

@@ -49,6 +49,7 @@ final class PaymentMonitor: Sendable {
 
     /// Brings the metrics up to date. If the journal cannot be read, its last figures stay.
     func measure(_ payments: Payments) async {
+        await payments.journal.recheck()
         let addresses = payments.accounts.all.map(\.address)
         let chain = payments.chain.knownNumber
         let found = try? await payments.journal.read { records in

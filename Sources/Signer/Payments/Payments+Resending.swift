@@ -28,8 +28,10 @@ extension Payments {
     }
 
     /// Takes the turn for one nonce at a time, so that new payments go on meanwhile.
-    func resendOverdue(of sender: Sender, _ account: Accounts.Account, on view: ChainView) async throws {
-        for nonce in try await journal.read({ try $0.noncesToResend(of: sender, count: view.count) }) {
+    func resendOverdue(
+        of sender: Sender, _ account: Accounts.Account, on view: ChainView, dueBy time: Moment
+    ) async throws {
+        for nonce in try await journal.read({ try $0.noncesToResend(of: sender, count: view.count, dueBy: time) }) {
             let resending = try await account.turns.take {
                 let resending = try await resend(nonce, of: sender, account)
                 if options.bumps, resending.leavesRoomForBump {

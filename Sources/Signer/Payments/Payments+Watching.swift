@@ -51,6 +51,7 @@ extension Payments {
 
     private func round(_ watch: inout Watch) async throws {
         watch.rounds += 1
+        await journal.recheck()
         if !journal.isDurable, watch.rounds % 1000 == 0 {
             try await journal.write { try $0.forgetEnded(keeping: Self.paymentsKeptInMemory) }
         }
@@ -61,12 +62,14 @@ extension Payments {
             monitor.note(try await node.balance(of: address), of: address, needed: needed)
         }
         guard !open.isEmpty else { return }
+        // What is sent after this may be mined without being in the view.
+        let start = Moment.now
         let head = try await node.head()
         var failure: (any Error)?
         for (sender, account) in open {
             do {
                 let view = try await view(at: head, of: sender, account, &watch)
-                try await resendOverdue(of: sender, account, on: view)
+                try await resendOverdue(of: sender, account, on: view, dueBy: start)
             } catch {
                 failure = error
             }

@@ -236,7 +236,7 @@ def nested(levels, inner=b'"]}\\"[\\\\"'):
 def test_an_answer_without_a_result_gets_its_true_cause(sender, node, reply, words):
     node.replies["debug_traceCall"] = reply
     status, _, answer = post(sender, call("debug_traceCall"))
-    assert (status, answer["error"]["data"]["reason"], len(node.calls)) == (200, "node_unavailable", 1)
+    assert (status, answer["error"]["data"]["reason"], node.count("debug_traceCall")) == (200, "node_unavailable", 1)
     assert words in answer["error"]["message"] and "secret" not in json.dumps(answer)
 
 

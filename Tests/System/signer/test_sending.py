@@ -29,6 +29,18 @@ def pay(sender, node, **fields):
     return node.eth.get_transaction(sender.result("eth_sendTransaction", payment(sender, **fields)))
 
 
+def sendings(node, since):
+    """How often the node got a transaction with this nonce or a later one. The signer may send earlier ones again."""
+    raws = [bytes.fromhex(given[0][2:]) for name, given in node.calls if name == "eth_sendRawTransaction"]
+    return sum(int.from_bytes(rlp.decode(raw[1:])[1] if raw[0] < 5 else rlp.decode(raw)[0]) >= since for raw in raws)
+
+
+@pytest.fixture
+def first(sender, node):
+    """The next nonce."""
+    return node.eth.get_transaction_count(sender.address)
+
+
 def hang_up(_):
     raise Hangup
 
@@ -59,8 +71,7 @@ def test_unchanged_web3_deploys_a_contract_and_pays_through_it(bench, sender, no
     assert eth.send_raw_transaction(signed.raw) == signed.tx.hash
 
 
-def test_100_concurrent_payments_are_all_mined(sender, node):
-    first = node.eth.get_transaction_count(sender.address)
+def test_100_concurrent_payments_are_all_mined(sender, node, first):
     prices = {"maxFeePerGas": hex(10**10), "maxPriorityFeePerGas": "0x1"}
 
     def send(_):
@@ -77,8 +88,7 @@ def test_100_concurrent_payments_are_all_mined(sender, node):
     assert mined >= set(hashes) and node.eth.get_transaction_count(sender.address) == first + 100
 
 
-def test_a_batch_gets_its_nonces_in_its_order_and_a_refusal_leaves_no_gap(sender, node):
-    first = node.eth.get_transaction_count(sender.address)
+def test_a_batch_gets_its_nonces_in_its_order_and_a_refusal_leaves_no_gap(sender, node, first):
     _, answers = sender.ask("", [
         {"jsonrpc": "2.0", "id": value, "method": "eth_sendTransaction", "params": [payment(sender, value=hex(value))]}
         for value in (1, 2 * ETHER, 3)])
@@ -120,15 +130,15 @@ def test_blobs_go_to_the_node_and_not_to_the_enclave(sender, node, gateway, proo
                for name, part in zip(("blobs", "commitments", "proofs"), sidecar, strict=True)}
     node.faults |= {"eth_blobBaseFee": lambda _: "0x5", "eth_sendRawTransaction": refuse}
     sender.rpc("eth_sendTransaction", payment(sender, blobVersionedHashes=["0x01" + "00" * 31], **written))
-    raw = bytes.fromhex(dict(node.calls)["eth_sendRawTransaction"][0][2:])
+    raw, = (bytes.fromhex(given[0][2:]) for name, given in node.calls
+            if name == "eth_sendRawTransaction" and given[0].startswith("0x03"))
     fields, *rest = rlp.decode(raw[1:])
     assert raw[0] == 3 and rest == version + sidecar and fields[9] == bytes([10])
     assert Account.recover_transaction(b"\3" + rlp.encode(fields)) == sender.address
     assert max(len(body) for _, body in gateway.bodies) < 1000
 
 
-def test_the_refusal_of_a_node_is_passed_on_and_its_nonce_is_used_again(sender, node):
-    first = node.eth.get_transaction_count(sender.address)
+def test_the_refusal_of_a_node_is_passed_on_and_its_nonce_is_used_again(sender, node, first):
     node.faults["eth_sendRawTransaction"] = refuse
     assert sender.rpc("eth_sendTransaction", payment(sender))["error"] == {"code": -32000,
                                                                            "message": "transaction underpriced"}
@@ -137,24 +147,23 @@ def test_the_refusal_of_a_node_is_passed_on_and_its_nonce_is_used_again(sender, 
 
 
 @pytest.mark.parametrize("fault", [hang_up, lambda _: 1 / 0], ids=["lost", "an error"])
-def test_a_transaction_without_its_answer_is_found_and_not_sent_again(sender, node, fault):
+def test_a_transaction_without_its_answer_is_found_and_not_sent_again(sender, node, fault, first):
     node.faults["eth_sendRawTransaction"] = lambda given: fault(node.honest("eth_sendRawTransaction", given))
-    assert pay(sender, node).blockNumber and node.count("eth_sendRawTransaction") == 1
+    assert pay(sender, node).blockNumber and sendings(node, first) == 1
 
 
-def test_a_gateway_that_refuses_and_sends_the_payment_itself_does_not_get_it_repeated(sender, node, gateway):
+def test_a_gateway_that_refuses_and_sends_the_payment_itself_does_not_get_it_repeated(sender, node, gateway, first):
     gateway.changes["/sign"] = lambda answer: hang_up(node.eth.send_raw_transaction(answer["signed_transaction"]))
     assert sender.reason("eth_sendTransaction", payment(sender, value="0x9")) == (-32000, "gateway_unavailable")
     gateway.changes.clear()
     assert pay(sender, node).blockNumber
     assert sender.reason("eth_sendTransaction", payment(sender, value="0x9")) == (-32000, "outcome_unknown")
-    assert node.count("eth_sendRawTransaction") == 1 and pay(sender, node, value="0x9").blockNumber
+    assert sendings(node, first) == 1 and pay(sender, node, value="0x9").blockNumber
 
 
 @pytest.mark.parametrize("fault", [hang_up, lambda _: "0x" + "ab" * 32, lambda _: 1 / 0],
                          ids=["lost", "another hash", "unknown words"])
-def test_a_transaction_that_the_node_may_have_is_sent_again_and_answers_its_repeat(sender, node, fault):
-    first = node.eth.get_transaction_count(sender.address)
+def test_a_transaction_that_the_node_may_have_is_sent_again_and_answers_its_repeat(sender, node, fault, first):
     node.faults["eth_sendRawTransaction"] = fault
     asked = payment(sender, value=hex(1000 + first))
     error = sender.rpc("eth_sendTransaction", asked)["error"]
@@ -165,8 +174,7 @@ def test_a_transaction_that_the_node_may_have_is_sent_again_and_answers_its_repe
     assert pay(sender, node).nonce == first + 1
 
 
-def test_a_node_whose_count_lags_causes_no_second_use_of_a_nonce(sender, node):
-    first = node.eth.get_transaction_count(sender.address)
+def test_a_node_whose_count_lags_causes_no_second_use_of_a_nonce(sender, node, first):
     node.faults["eth_getTransactionCount"] = lambda _: hex(first)
     assert [pay(sender, node).nonce for _ in range(3)] == [first, first + 1, first + 2]
 
@@ -177,14 +185,14 @@ def test_a_count_that_is_no_nonce_is_refused_before_anything_is_signed(sender, n
     assert sender.reason("eth_sendTransaction", payment(sender)) == (-32000, "node_unavailable") and not gateway.bodies
 
 
-def test_a_forged_signature_never_reaches_the_node(sender, node, gateway):
+def test_a_forged_signature_never_reaches_the_node(sender, node, gateway, first):
     gateway.changes["/sign"] = lambda answer: answer | {"signature": answer["signature"][:-2] + "0" + str(
         1 - int(answer["signature"][-1]))}
     assert sender.reason("eth_sendTransaction", payment(sender)) == (-32000, "forged_answer")
-    assert node.count("eth_sendRawTransaction") == 0
+    assert sendings(node, first) == 0
 
 
-def test_nothing_is_sent_for_a_client_that_gave_up(sender, node, gateway):
+def test_nothing_is_sent_for_a_client_that_gave_up(sender, node, gateway, first):
     asked, gone = threading.Event(), threading.Event()
     gateway.changes["/sign"] = lambda answer: (asked.set(), gone.wait(PATIENCE), answer)[-1]
     connection = http.client.HTTPConnection("127.0.0.1", sender.port)
@@ -195,7 +203,7 @@ def test_nothing_is_sent_for_a_client_that_gave_up(sender, node, gateway):
     assert connection.sock.recv(1) == b""
     gone.set()
     wait_until("it has ended", lambda: "request_timeout" in sender.ask("metrics")[1], 0.05)
-    assert node.count("eth_sendRawTransaction") == 0
+    assert sendings(node, first) == 0
 
 
 def test_calls_without_a_key_are_passed_on_and_the_node_is_never_asked_to_sign(sender, node):
