@@ -206,9 +206,9 @@ class Payer:
     def cancel(self, name):
         return self.signer.ask(f"payments/{urllib.parse.quote(name, safe='')}/cancel", {})[1]
 
-    def confirm(self):
+    def confirm(self, **fields):
         """An operator ends the doubt about its address."""
-        confirmed, = self.signer.ask("payments/confirm", {})[1]["confirmed"]
+        confirmed, = self.signer.ask("payments/confirm", fields)[1]["confirmed"]
         assert confirmed["address"] == self.address and self.metric("needs_confirmation") == 0
 
     def until(self, what, condition):

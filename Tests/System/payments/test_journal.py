@@ -169,7 +169,9 @@ def test_a_chain_that_seems_reset_erases_nothing_and_new_ids_wait_for_an_operato
     assert payer.metric("needs_confirmation") == 1 and payer.pay("invoice") == first
     payer.restart()
     assert payer.refusal("new", 3)["reason"] == "needs_confirmation"
-    payer.confirm()
+    if keeps_genesis:  # a node that lags looks the same
+        assert payer.signer.ask("payments/confirm", {})[1]["reason"] == "needs_confirmation"
+    payer.confirm(lacking="reset")
     payer.pay("new", 3)
     assert payer.pay("invoice") == first and payer.paid() == [3]
 

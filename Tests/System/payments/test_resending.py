@@ -78,11 +78,10 @@ def test_an_empty_wallet_has_a_log_line_and_a_metric_until_it_is_filled(payer, n
 def test_a_payment_that_the_pool_cannot_afford_beside_the_others_is_sent_when_money_arrives(payer):
     payer.start().node.set_balance(payer.address, ETHER)
     payer.pay("first", ETHER * 6 // 10)
-    payer.ask("second", ETHER * 6 // 10)
-    payer.node.mine()
-    payer.until("the metric shows it", lambda: payer.metric("lacks_fees") == 1)
-    payer.node.set_balance(payer.address, ETHER)
     payer.pay("second", ETHER * 6 // 10)
+    payer.node.mine()
+    assert "insufficient funds" in payer.reaches("second", "stuck")["explanation"]
+    payer.node.set_balance(payer.address, ETHER)
     payer.until("the node has it", payer.node.pooled)
     assert len(payer.paid()) == 2
 
