@@ -87,6 +87,21 @@ def test_behind_a_node_that_hides_its_pool_equal_requests_are_separate_payments_
     assert payer.pay() != first and payer.paid() == [1, 1]
 
 
+def test_a_payment_that_is_mined_while_it_is_sent_again_was_not_dropped(payer):
+    def mine_meanwhile(parameters):
+        payer.node.faults.clear()
+        try:
+            return payer.node.honest(SEND, parameters)
+        finally:
+            payer.node.mine()
+
+    payer.start().node.hides_pool = True
+    first = payer.pay()
+    payer.node.faults[SEND] = mine_meanwhile
+    payer.reaches(first, "mined")
+    assert payer.pay() != first and payer.paid() == [1, 1]
+
+
 def test_a_refusal_that_is_certain_is_passed_on_and_frees_the_nonce(payer):
     error = payer.start().ask(gas="0x5207")["error"]
     assert error == {"code": -32000, "message": "intrinsic gas too low: gas 20999, minimum needed 21000"}
