@@ -141,15 +141,15 @@ extension Records {
             limit)
     }
 
-    /// The longest overdue first.
+    /// The lowest that are due, because they hold up all others, and some of the longest overdue. In their order.
     ///
     /// - Parameter count: of the sender's mined transactions.
     func noncesToResend(of sender: Sender, count: Int64, dueBy time: Moment) throws -> [Int64] {
-        let overdue: [HeldNonce] = try all(
-            by: Self.byStage,
-            "stage = 'pending' AND sender = ? AND nonce >= ? AND resend_ms <= ? ORDER BY resend_ms, nonce LIMIT ?",
-            sender.number, count, time, Self.mostInOneRound)
-        return overdue.map(\.nonce)
+        let due = "stage = 'pending' AND sender = ? AND nonce >= ? AND resend_ms <= ?"
+        let chosen: [HeldNonce] = try ["nonce LIMIT 64", "resend_ms, nonce LIMIT 16"].flatMap {
+            try all(by: Self.byStage, "\(due) ORDER BY \($0)", sender.number, count, time) as [HeldNonce]
+        }
+        return Set(chosen.map(\.nonce)).sorted()
     }
 
     /// Nothing is sent for a settled nonce, and blobs are large.

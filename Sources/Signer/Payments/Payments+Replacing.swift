@@ -146,8 +146,8 @@ extension Payments {
         }
         let unpriced = try TransactionFields(newest.unsigned.withoutPrices)
         let market = Prices(try await node.fillingCosts(of: unpriced, from: account.address).transaction())
-        guard isFirstInLine || !Prices(newest.unsigned).covers(market) else { return }
         try await journal.write { try $0.change(held) { $0.pricedAt = .now } }
+        guard isFirstInLine || !Prices(newest.unsigned).covers(market) else { return }
 
         let wanted = least.raised(to: market).capped(at: maxFee.wei, for: newest.unsigned.gas)
         guard wanted.covers(least) else {

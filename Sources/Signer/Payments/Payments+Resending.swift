@@ -10,8 +10,10 @@ import TextFormats
 extension Payments {
     /// What the node has made of a transaction that it got again.
     enum Resending {
-        /// It had the transaction, or takes the same bytes any number of times.
+        /// It had the transaction, or has used its nonce.
         case nothingLost
+        /// It takes the same bytes any number of times, so its answer tells nothing.
+        case takenTwice
         /// It had dropped it, and has it now.
         case restored
         case refused(lacksFunds: Bool)
@@ -20,7 +22,7 @@ extension Payments {
 
         fileprivate var leavesRoomForBump: Bool {
             switch self {
-            case .nothingLost, .restored: true
+            case .nothingLost, .takenTwice, .restored: true
             case .refused(let lacksFunds): !lacksFunds
             case .unanswered: false
             }
@@ -72,8 +74,9 @@ extension Payments {
         let wasMissing = payment.mayWarnOfDrop ? await !node.has(newest.hash) : false
         let resending = try await offerAgain(newest, orElse: pending, of: account)
         guard wasMissing else { return resending }
-        // A node that hides its pool shows it neither before nor after, but still knows it.
-        if case .nothingLost = resending, await !node.has(newest.hash) { return resending }
+        // A node that hides its pool never shows it, but knows it when it gets it again.
+        if case .nothingLost = resending { return resending }
+        if case .takenTwice = resending, await !node.has(newest.hash) { return resending }
         try await journal.write { try $0.change(payment) { $0.noteDrop() } }
         return resending
     }
@@ -110,7 +113,7 @@ extension Payments {
 
     /// A node that knows the bytes at the second time did not have them at the first.
     private func restoring(of transaction: StoredTransaction, _ raw: [UInt8]) async -> Resending {
-        if case .taken = await node.offer(raw, hash: transaction.hash) { return .nothingLost }
+        if case .taken = await node.offer(raw, hash: transaction.hash) { return .takenTwice }
         activity.note()
         logger.info(
             "sent a transaction again that the node lacked",
