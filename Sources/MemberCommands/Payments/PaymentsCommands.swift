@@ -141,7 +141,8 @@ struct PaymentsConfirmCommand: MemberCommand {
         try Confirmation.ask("Have you checked that?", isGiven: yes, in: session)
         let answer = try await signer.withClient(in: session) { try await $0.confirm(lacking: lacking) }
         let lines = answer.list("confirmed").map {
-            "Confirmed for \($0.text("address") ?? "an address"): \($0.text("doubt") ?? "")"
+            "Confirmed for \($0.text("address") ?? "an address"), which takes new ids again. "
+                + "The cause was: \($0.text("doubt") ?? "")"
         }
         try json
             ? session.output.json(answer.line)

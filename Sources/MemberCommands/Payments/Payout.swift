@@ -115,7 +115,10 @@ struct Payout {
         let before = progress[place].payment
         progress[place] = .recorded(payment)
         let isNews = before?.state != payment.state || before?.inboxRequest != payment.inboxRequest
-        if isNews || before?.transaction != payment.transaction { tell(payment, of: plan.items[place]) }
+        // The explanation counts the approvals.
+        let hasProgress =
+            payment.state == .waiting && before?.json.text("explanation") != payment.json.text("explanation")
+        if isNews || hasProgress || before?.transaction != payment.transaction { tell(payment, of: plan.items[place]) }
     }
 
     /// Of a list, only the rows that need a person are told.
@@ -159,7 +162,7 @@ struct Payout {
             case .notAsked: continue
             case .refused(let refusal):
                 lines.append("\(subject(item)) is refused (\(refusal.reason)). \(refusal.sentence)")
-                if let hint = refusal.json.text("hint") { lines.append("  hint: \(hint)") }
+                if let hint = refusal.hint { lines.append("  hint: \(hint)") }
             case .recorded(let payment):
                 guard !plan.isList || ![.mined, .sent].contains(payment.state) else { continue }
                 lines.append("\(subject(item)) \(payment.words)")

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Client
+import Contract
 import Signer
 import TextFormats
 
@@ -21,7 +22,7 @@ extension ReportedPayment {
             case .waiting: "waits."
             case .rejected: "is refused\(json.text("reason").map { " (\($0))" } ?? "")."
             case .sent: isCancelling ? "is being cancelled." : "is sent\(hash)."
-            case .stuck: "is STUCK\(hash)."
+            case .stuck: "is STUCK\(hash).\(isCancelling ? " A cancellation is sent." : "")"
             case .mined: "is mined\(hash)."
             case .failed: "FAILED on the chain\(hash). Only its fee was paid."
             case .replaced: "is replaced: another transaction took its nonce."
@@ -35,6 +36,7 @@ extension ReportedPayment {
     func advice(_ access: SignerAccessOptions?) -> String? {
         switch state {
         case .waiting: return inboxRequest.map { "Approvers run: renclave inbox approve \($0.shellWord)" }
+        case .stuck where isCancelling: return "It can still be mined. Do not pay again until its state is cancelled."
         case .stuck:
             let word = (handle ?? "ID").shellWord
             let cancel = "renclave payments cancel\(access?.repeated ?? "") \(word.hasPrefix("-") ? "-- " : "")\(word)"
@@ -43,7 +45,9 @@ extension ReportedPayment {
         case .failed, .cancelled: return "This id is used up. To pay after all, use a new one."
         case .replaced, .outcomeUnknown:
             return "Look at the transactions of \(json.text("from") ?? "the wallet") before you pay under another id."
-        case .rejected, .sent, .mined: return nil
+        case .rejected:
+            return json.text("reason") == Reason.rejected.rawValue ? "To ask once more, change the note." : nil
+        case .sent, .mined: return nil
         }
     }
 
@@ -73,7 +77,8 @@ extension ReportedPayment {
     /// Its row in a list.
     var cells: [String] {
         [
-            "\(number)", json.text("created") ?? "", state.rawValue, json.text("amount") ?? "-",
+            "\(number)", json.text("created") ?? "", state.rawValue + (isCancelling ? ", cancelling" : ""),
+            json.text("amount") ?? "-",
             json.text("name")?.quoted ?? json.text("to") ?? "-", json.text("id")?.quoted ?? transaction ?? "-",
         ]
     }

@@ -12,8 +12,8 @@ import Wallets
 struct SignerAccessOptions: ParsableArguments {
     /// What a person vouches for with `payments confirm`.
     static let doubt =
-        "If the journal is lost, restored or another one, ids that were paid could be paid again. Compare the "
-        + "wallet's last transactions with renclave payments, and do not send again what is already paid."
+        "If the journal is lost, restored or another one, ids that were paid could be paid again. Compare "
+        + "renclave payments with the ids in renclave audit show --payments, and do not send again what is paid."
 
     @OptionGroup var running: SignerURLOptions
 

@@ -87,6 +87,15 @@ extension Node {
         (try? await call("eth_getTransactionByHash", .list([.data(hash)]))) != nil
     }
 
+    /// False also if the node cannot tell.
+    func lacks(_ hash: [UInt8]) async -> Bool {
+        do {
+            return try await call("eth_getTransactionByHash", .list([.data(hash)])) == nil
+        } catch {
+            return false
+        }
+    }
+
     private func header(of block: String) async throws -> JSONBody? {
         try await call("eth_getBlockByNumber", .list([.text(block), WrittenJSON(.bool(false))]))?
             .members(["number", "hash"])

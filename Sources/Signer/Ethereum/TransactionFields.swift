@@ -49,7 +49,7 @@ struct TransactionFields: Sendable {
 
     var hasPrices: Bool { has("gasPrice", "maxFeePerGas", "maxPriorityFeePerGas") }
 
-    func without(_ names: String...) -> TransactionFields {
+    func without(_ names: [String]) -> TransactionFields {
         var fields = self
         fields.removed += names
         return fields

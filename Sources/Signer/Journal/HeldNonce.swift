@@ -99,6 +99,10 @@ extension Records {
         try save(present)
     }
 
+    func holdsNonces(of sender: Sender, from lowest: Int64) throws -> Bool {
+        try first("sender = ? AND nonce >= ?", sender.number, lowest) as HeldNonce? != nil
+    }
+
     func firstFreeNonce(of sender: Sender, from start: Int64) throws -> Int64 {
         var nonce = start
         while try held(nonce, of: sender.number) != nil { nonce += 1 }

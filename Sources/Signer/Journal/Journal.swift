@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Intent
 import Logging
 import NIOPosix
 import Synchronization
@@ -65,7 +64,7 @@ final class Journal: Sendable {
     }
 
     /// Makes this process the only one that sends for an address on a chain from this journal.
-    func claim(_ address: EthereumAddress, on chain: Amount) throws(SignerError) {
+    func claim(_ address: EthereumAddress, on chain: String) throws(SignerError) {
         guard let folder else { return }
         let name = Self.nameOfLock(address, chain)
         let isOwn: Bool
@@ -83,11 +82,11 @@ final class Journal: Sendable {
             hint: "send through that signer, or stop it first")
     }
 
-    func hasClaimed(_ address: EthereumAddress, on chain: Amount) -> Bool {
+    func hasClaimed(_ address: EthereumAddress, on chain: String) -> Bool {
         folder == nil || locks.withLock { $0.contains(Self.nameOfLock(address, chain)) }
     }
 
-    private static func nameOfLock(_ address: EthereumAddress, _ chain: Amount) -> String { "\(chain)-\(address)" }
+    private static func nameOfLock(_ address: EthereumAddress, _ chain: String) -> String { "\(chain)-\(address)" }
 
     /// The disk may be slow, so the work runs on a thread that serves no connections. It is never cancelled.
     private func use<Value: Sendable>(

@@ -93,7 +93,11 @@ extension Records {
         get throws { try nextNumber(of: Sender.self) > 1 }
     }
 
-    func senders(on chain: Amount) throws -> [Sender] { try all("chain_id = ? AND is_current", chain.description) }
+    /// - Parameter chain: nil while the node has not told it.
+    func senders(on chain: Amount?, orOfNode origin: String) throws -> [Sender] {
+        guard let chain else { return try all("node = ? AND is_current", origin) }
+        return try all("chain_id = ? AND is_current", chain.description)
+    }
 
     func addSender(_ address: EthereumAddress, on chainID: String, genesis: [UInt8]?, node: String) throws -> Sender {
         let number = try nextNumber(of: Sender.self)

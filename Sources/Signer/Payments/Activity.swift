@@ -8,7 +8,13 @@ final class Activity: Sendable {
     private static let pauses = Duration.milliseconds(250)...Duration.seconds(4)
 
     private let last = Mutex(ContinuousClock.now)
+    private let firstLook = Mutex<ContinuousClock.Instant?>(nil)
     private let mayHaveWaiting = Atomic(true)
+
+    /// Zero before the journal and the node's chain were both known.
+    var timeSinceFirstLook: Duration { firstLook.withLock { $0.map { .now - $0 } ?? .zero } }
+
+    func noteLook() { firstLook.withLock { $0 = $0 ?? .now } }
 
     func note() { last.withLock { $0 = .now } }
 

@@ -71,7 +71,6 @@ extension Records {
             sender.minedCount = max(sender.minedCount, held.nonce + 1)
             if held.isFinal { sender.finalCount = max(sender.finalCount, held.nonce + 1) }
         }
-        sender.head = chain.head
         try save(sender)
         return changed
     }

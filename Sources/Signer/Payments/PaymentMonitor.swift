@@ -34,7 +34,9 @@ final class PaymentMonitor: Sendable {
     }
 
     /// For a payment whose state has changed.
-    func log(_ payment: Payment) {
+    ///
+    /// - Parameter hash: of the mined transaction, which may be a bump.
+    func log(_ payment: Payment, as hash: [UInt8]? = nil) {
         let level: Logger.Level =
             switch payment.state {
             case .waiting, .sent, .mined, .cancelled: .info
@@ -42,18 +44,26 @@ final class PaymentMonitor: Sendable {
             }
         var metadata: Logger.Metadata = ["nonce": "\(payment.nonce)"]
         metadata["id"] = payment.identifier.map { "\($0)" }
-        metadata["transaction_id"] = payment.firstHash.map { "0x\(Hex.encode($0))" }
+        metadata["transaction_id"] = (hash ?? payment.firstHash).map { "0x\(Hex.encode($0))" }
         metadata["cause"] = payment.explanation.map { "\($0.cut(toScalars: 300))" }
         logger.log(level: level, "a payment is \(payment.state.rawValue)", metadata: metadata)
+    }
+
+    func log(_ replacement: StoredTransaction, of payment: Payment) {
+        var metadata: Logger.Metadata = [
+            "nonce": "\(payment.nonce)", "transaction_id": "0x\(Hex.encode(replacement.hash))",
+        ]
+        metadata["id"] = payment.identifier.map { "\($0)" }
+        logger.info(replacement.cancels ? "sends a cancellation" : "sends a bump", metadata: metadata)
     }
 
     /// Brings the metrics up to date. If the journal cannot be read, its last figures stay.
     func measure(_ payments: Payments) async {
         await payments.journal.recheck()
         let addresses = payments.accounts.all.map(\.address)
-        let chain = payments.chain.knownNumber
+        let (chain, origin) = (payments.chain.knownNumber, payments.node.origin)
         let found = try? await payments.journal.read { records in
-            let own = try chain.map(records.senders)?.filter { addresses.contains($0.address) } ?? []
+            let own = try records.senders(on: chain, orOfNode: origin).filter { addresses.contains($0.address) }
             return (senders: own, counts: try Self.countedStates.map { try records.countOfPayments(in: $0, of: own) })
         }
         monitor.set(

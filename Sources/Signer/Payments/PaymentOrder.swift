@@ -4,6 +4,7 @@
 import Chains
 import Contract
 import Intent
+import Networks
 import Primitives
 import TextFormats
 
@@ -16,6 +17,8 @@ struct PaymentOrder: Sendable {
         let amount: String
     }
 
+    /// The fields of a transaction that are for the signer.
+    static let ownFields = ["payment_id", "note"]
     private static let identifierBytes = 1...128
     private static let mostNoteBytes = 256
 
@@ -73,7 +76,7 @@ struct PaymentOrder: Sendable {
         }
         try self.init(
             identifier: named ?? keyed, note: given["note"].map(Self.note),
-            account: accounts.account(given.required("from")), fields: given.without("payment_id", "note"), shown: nil)
+            account: accounts.account(given.required("from")), fields: given.without(Self.ownFields), shown: nil)
         guard try (draft.type == 3) == (fields.sidecar() != nil) else {
             throw RequestError(.missingField, "transaction.blobs", "and blobVersionedHashes must be sent together")
         }
@@ -123,6 +126,17 @@ extension EthereumTransaction {
     /// Whether it does nothing but use up a nonce of this address.
     func cancels(for sender: EthereumAddress) -> Bool {
         to == sender && value == .zero && data.isEmpty && extra == .none
+    }
+
+    /// Who gets what, for lists. The signer reads the rules' symbols only for `POST payments`.
+    var withoutNames: (receiver: String?, amount: String?) {
+        let isTransfer =
+            data.count == 68 && data.starts(with: Transfer.transferSelector + [UInt8](repeating: 0, count: 12))
+        if isTransfer, value == .zero, let to, let receiver = try? EthereumAddress(Array(data[16..<36])) {
+            return (receiver.description, "\(Amount(bytes: Array(data[36...]))) units of \(to)")
+        }
+        let coins = "\(value.text(decimals: Accounts.network.coin.decimals)) coins"
+        return (to?.description, value == .zero ? nil : coins)
     }
 
     /// The most that its gas can cost, without blobs.

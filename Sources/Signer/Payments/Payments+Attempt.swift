@@ -37,8 +37,12 @@ extension Payments {
     /// - Returns: the hash of its first transaction.
     func attempt(_ order: PaymentOrder, _ asking: inout Asking) async throws -> [UInt8] {
         let fields = try await chain.completing(order.fields)
-        if let hash = try await payment(withIDOf: order)?.firstHash { return hash }
-        try journal.claim(order.account.address, on: await chainID())
+        if let hash = try await payment(withIDOf: order)?.firstHash {
+            // If its signer has gone, this one looks after it.
+            try? await claim(order.account)
+            return hash
+        }
+        try await claim(order.account)
 
         // Prices take time, so they are found before the turn. A repeat needs none, and may fail to get them.
         let quote = await quote(for: fields, of: order, &asking)
@@ -211,6 +215,7 @@ extension Records {
                 effect: order.effect, created: .now, asked: transaction, since: .now)
         payment.wait(for: order)
         payment.asked = transaction
+        payment.namesNonce = order.namedNonce != nil
         payment.maxFee = maxFee
         try save(payment)
         return payment
@@ -227,12 +232,11 @@ extension Payment {
         // Another note would put a second request beside the one that waits.
         if request == nil { note = order.note }
         fields = order.fields.bytes
-        namesNonce = order.namedNonce != nil
         goesOn = goesOn || order.goesOn
         if let shown = order.shown {
             (receiver, name, amount) = (shown.receiver, shown.name, shown.amount)
         } else if receiver == nil {
-            receiver = order.draft.to?.description
+            (receiver, amount) = order.draft.withoutNames
         }
     }
 

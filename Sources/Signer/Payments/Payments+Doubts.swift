@@ -14,6 +14,9 @@ package enum LackingTransactions: String, CaseIterable, Sendable {
     case resend
     /// Gives them up, and their nonces out again. That is wrong for a node that only lags.
     case reset
+
+    /// In the body of `POST payments/confirm`, and in the refusals that it ends.
+    static let field = "lacking"
 }
 
 extension Payments {
@@ -32,6 +35,7 @@ extension Payments {
             var sender = before
             sender.nextNonce = try records.firstFreeNonce(of: sender, from: sender.nextNonce)
             sender.knownCount = try records.firstFreeNonce(of: sender, from: sender.knownCount)
+            if sender.node != origin, try !records.holdsNonces(of: sender, from: count) { sender.node = origin }
             sender.compare(withCount: count, of: origin)
             return sender
         }
@@ -71,7 +75,9 @@ extension Payments {
                 "if the node lags, ask again later; if the chain was reset, run renclave payments confirm --reset"
             case .otherNode: "to send them here, run renclave payments confirm --resend; after a rehearsal, use --reset"
             }
-        throw SignerError(.needsConfirmation, sender.words(for: lack), hint: hint, mayPass: lack == .behind)
+        throw SignerError(
+            .needsConfirmation, sender.words(for: lack), hint: hint, field: LackingTransactions.field,
+            mayPass: lack == .behind)
     }
 
     /// For a payment with an id.
@@ -87,7 +93,7 @@ extension Payments {
     ///
     /// - Returns: what has ended, in words.
     func confirm(_ account: Accounts.Account, lacking: LackingTransactions?) async throws -> String? {
-        try journal.claim(account.address, on: await chainID())
+        try await claim(account)
         return try await account.turns.take {
             let count = try await node.count(of: account.address, at: "pending")
             let sender = try await checkedSender(account, count: count)
@@ -140,7 +146,6 @@ extension Sender {
             knownCount = count
             if doubt == nil { doubt = .ahead }
         }
-        if count >= nextNonce { node = origin }
         if count < finalCount {
             lack = .behind
         } else {

@@ -73,12 +73,15 @@ extension Payments {
                 hint: "ask the signer of that chain")
         }
         let account = try accounts.account(found.sender.address)
-        try journal.claim(account.address, on: chain)
+        try await claim(account)
         try await account.turns.take {
+            let count = try await node.count(of: account.address, at: "pending")
+            let sender = try await checkedSender(account, count: count)
+            try requireNoLack(sender)
             let payment: Payment = try await journal.read { try $0.numbered(found.payment.number) }
             switch payment.state {
             case .cancelled: break
-            case .waiting, .rejected: try await cancel(unsigned: payment, of: account)
+            case .waiting, .rejected: try await cancel(unsigned: payment, of: sender, count: count)
             case .sent, .stuck: try await sendCancellation(of: payment, as: account)
             case .mined, .failed, .replaced, .outcomeUnknown:
                 throw Self.tooLate("That payment is \(payment.state.rawValue)")
@@ -88,17 +91,29 @@ extension Payments {
     }
 
     /// `cancelled` leads people to pay again, so it is not said of what may have been paid.
-    private func cancel(unsigned payment: Payment, of account: Accounts.Account) async throws {
-        let count = try await node.count(of: account.address, at: "pending")
-        let sender = try await checkedSender(account, count: count)
-        if try await lastNonce(of: payment, from: sender, count: count) == .usedByUnknown {
+    private func cancel(unsigned payment: Payment, of sender: Sender, count: Int64) async throws {
+        switch try await lastNonce(of: payment, from: sender, count: count) {
+        case .unused, .spent: break
+        case .contested:
+            let held = try await journal.read { try $0.held(payment.nonce, of: payment.sender) }
+            guard held?.stage == .pending, try await node.count(of: sender.address, at: "latest") > payment.nonce else {
+                break
+            }
+            throw SignerError(
+                .noncePending,
+                "This payment was last asked for with the nonce \(payment.nonce). A transaction with it is mined, and the "
+                    + "signer does not know yet which.", hint: "ask again in a moment")
+        case .usedByUnknown:
             let unknown = Self.mayBeMade(payment)
             monitor.log(
                 try await journal.write { try $0.change(payment) { $0.enter(.outcomeUnknown, unknown.sentence) } })
             throw unknown
         }
         try requireNoDoubt(sender)
-        try await journal.write { try $0.change(payment) { $0.enter(.cancelled, "The signer has not sent it.") } }
+        let inbox = payment.request.map { " Take it out of the inbox: renclave inbox reject \($0)" } ?? ""
+        try await journal.write {
+            try $0.change(payment) { $0.enter(.cancelled, "The signer has not sent it.\(inbox)") }
+        }
     }
 
     private static func tooLate(_ why: String) -> SignerError {
@@ -138,12 +153,11 @@ extension Payments {
         let occupants = try await journal.read { try $0.transactions(at: held) }
         guard let newest = occupants.last, let maxFee else { return }
         let payment: Payment = try await journal.read { try $0.numbered(newest.payment) }
-        guard payment.mayBeBumped(from: newest) else { return }
-
         let least = Prices(outbidding: occupants)
         guard !payment.awaitsApprovals(covering: least) else {
             return try await sendReplacement(payment.asked, of: payment, as: account)
         }
+        guard payment.mayBeBumped(from: newest) else { return }
         let unpriced = try TransactionFields(newest.unsigned.withoutPrices)
         let market = Prices(try await node.fillingCosts(of: unpriced, from: account.address).transaction())
         try await journal.write { try $0.change(held) { $0.pricedAt = .now } }
@@ -168,13 +182,19 @@ extension Payments {
         let signed = try await signReplacement(transaction, of: payment, as: account)
         let stored = try await store(
             signed, raw: signed.bytes, of: payment, cancels: transaction.effect != payment.effect)
+        monitor.log(stored, of: payment)
         await note(await offer(stored), on: stored, of: account)
     }
 
     private func signReplacement(
         _ transaction: EthereumTransaction, of payment: Payment, as account: Accounts.Account
     ) async throws -> SignedTransaction {
-        try await journal.write { try $0.change(payment) { $0.asked = transaction } }
+        try await journal.write { records in
+            try records.change(payment) { payment in
+                if payment.asked.encoded() != transaction.encoded() { payment.request = nil }
+                payment.asked = transaction
+            }
+        }
         do {
             // New flexible approvals could pay once more, with another nonce. So it is flexible only while the first
             // ones still sign it.
@@ -202,8 +222,8 @@ extension Payment {
         // A client that numbers its transactions also replaces them, and blobs need other prices.
         let isClientsOwn = identifier == nil && namesNonce
         guard !isClientsOwn, newest.unsigned.type != 3 else { return false }
-        let hasAskedToCancel = asked.effect != newest.unsigned.effect
-        return hasAskedToCancel ? request == nil : reason != Reason.rejected.rawValue
+        let isBumpRejected = asked.effect == newest.unsigned.effect && reason == Reason.rejected.rawValue
+        return !isBumpRejected
     }
 
     fileprivate mutating func noteReplacement(refusedBy error: SignerError) {

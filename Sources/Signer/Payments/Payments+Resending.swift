@@ -33,6 +33,8 @@ extension Payments {
     func resendOverdue(
         of sender: Sender, _ account: Accounts.Account, on view: ChainView, dueBy time: Moment
     ) async throws {
+        // On a chain that was reset, they would wait in the pool until the nonces are given out again.
+        guard view.count >= sender.finalCount else { return }
         for nonce in try await journal.read({ try $0.noncesToResend(of: sender, count: view.count, dueBy: time) }) {
             let resending = try await account.turns.take {
                 let resending = try await resend(nonce, of: sender, account)
@@ -71,7 +73,7 @@ extension Payments {
         guard let pending else { return .unanswered }
         guard let newest = pending.last else { return .nothingLost }
         let payment: Payment = try await journal.read { try $0.numbered(newest.payment) }
-        let wasMissing = payment.mayWarnOfDrop ? await !node.has(newest.hash) : false
+        let wasMissing = payment.mayWarnOfDrop ? await node.lacks(newest.hash) : false
         let resending = try await offerAgain(newest, orElse: pending, of: account)
         guard wasMissing else { return resending }
         // A node that hides its pool never shows it, but knows it when it gets it again.

@@ -56,7 +56,7 @@ extension Payments {
     private func lookForDrops(equalTo order: PaymentOrder, from sender: Sender, count: Int64) async throws {
         let open = try await journal.read { try $0.paymentsThatMayBeDropped(order.effect, from: sender, count: count) }
         for payment in open {
-            guard let hash = payment.firstHash, await !node.has(hash) else { continue }
+            guard let hash = payment.firstHash, await node.lacks(hash) else { continue }
             _ = try await resend(payment.nonce, of: sender, order.account)
         }
     }

@@ -64,9 +64,9 @@ extension Payments {
         guard !open.isEmpty else { return }
         // What is sent after this may be mined without being in the view.
         let start = Moment.now
-        let head = try await node.head()
+        let (chain, head) = (try await chainID().description, try await node.head())
         var failure: (any Error)?
-        for (sender, account) in open {
+        for (sender, account) in open where sender.chainID == chain {
             do {
                 let view = try await view(at: head, of: sender, account, &watch)
                 try await resendOverdue(of: sender, account, on: view, dueBy: start)
@@ -81,13 +81,20 @@ extension Payments {
     func ownSenders(
         with work: @escaping @Sendable (Records, Sender) throws -> Bool
     ) async throws -> [(Sender, Accounts.Account)] {
-        guard try await journal.read({ try $0.hasSenders }) else { return [] }
-        let chain = try await chainID()
-        let busy = try await journal.read { records in try records.senders(on: chain).filter { try work(records, $0) } }
+        guard try await journal.read({ try $0.hasSenders }) else {
+            activity.noteLook()
+            return []
+        }
+        let chain = try? await chainID()
+        let busy = try await journal.read { [origin = node.origin] records in
+            try records.senders(on: chain, orOfNode: origin).filter { try work(records, $0) }
+        }
+        if chain != nil { activity.noteLook() }
+        let takesOver = activity.timeSinceFirstLook < Self.timeToTakeOver
         return busy.compactMap { sender in
             guard let account = try? accounts.account(sender.address) else { return nil }
-            if .now < start + Self.timeToTakeOver { try? journal.claim(sender.address, on: chain) }
-            return journal.hasClaimed(sender.address, on: chain) ? (sender, account) : nil
+            if takesOver { try? journal.claim(sender.address, on: sender.chainID) }
+            return journal.hasClaimed(sender.address, on: sender.chainID) ? (sender, account) : nil
         }
     }
 
@@ -126,7 +133,7 @@ extension Payments {
             failure = error
         }
         markLost(&findings, on: view, &watch.absences[sender.number, default: [:]])
-        try await account.turns.take { try await enter(findings, of: sender, on: view) }
+        try await account.turns.take { try await enter(findings, of: sender, on: view, isWhole: failure == nil) }
         if let failure { throw failure }
         watch.views[sender.number] = (view, .now + Self.timeForView)
         return view
@@ -180,11 +187,18 @@ extension Payments {
         }
     }
 
-    private func enter(_ findings: [Finding], of sender: Sender, on view: ChainView) async throws {
+    /// - Parameter isWhole: false if the node has failed. Then no payment gains confirmations.
+    private func enter(_ findings: [Finding], of sender: Sender, on view: ChainView, isWhole: Bool) async throws {
         guard !findings.isEmpty || view.head != sender.head else { return }
         if findings.contains(where: \.isLost) { try await noteUnknownTransaction(of: sender.number) }
-        let changed = try await journal.write { try $0.enter(findings, of: sender, on: view) }
+        let changed = try await journal.write { records in
+            if isWhole { try records.change(sender) { $0.head = view.head } }
+            return try records.enter(findings, of: sender, on: view)
+        }
         if !changed.isEmpty { activity.note() }
-        for payment in changed { monitor.log(payment) }
+        for payment in changed {
+            let mined = payment.state == .mined || payment.state == .failed
+            monitor.log(payment, as: mined ? findings.first { $0.nonce == payment.nonce }?.receipt?.hash : nil)
+        }
     }
 }

@@ -31,7 +31,6 @@ struct Payments: Sendable {
     let patience: Duration
     let answering = AnswersUnderway()
     let activity = Activity()
-    let start = ContinuousClock.now
 
     var logger: Logger { monitor.logger }
 
@@ -56,6 +55,7 @@ struct Payments: Sendable {
     func submit(_ order: PaymentOrder) async throws -> PaymentReport {
         guard let identifier = order.identifier else { throw SignerError(.failed, .internal, "It needs an id.") }
         let earlier = try await self.earlier([order])[0].get()
+        if earlier?.goesOn == true { try? await claim(order.account) }
         if let earlier, earlier.goesOn || earlier.state == .cancelled { return try await report(on: identifier) }
         do {
             var asking = Asking(client: nil)
@@ -99,7 +99,7 @@ struct Payments: Sendable {
     /// Throws what a new id would be refused with.
     func requireNewIDs(from account: Accounts.Account) async throws {
         try requireDurableJournal()
-        try journal.claim(account.address, on: await chainID())
+        try await claim(account)
         let count = try await node.count(of: account.address, at: "pending")
         let sender = try await account.turns.take { try await checkedSender(account, count: count) }
         try requireNoLack(sender)
@@ -123,6 +123,10 @@ struct Payments: Sendable {
             if let found = try await node.call(method, .list([.data(other)])) { return found }
         }
         return nil
+    }
+
+    func claim(_ account: Accounts.Account) async throws(SignerError) {
+        try journal.claim(account.address, on: await chainID().description)
     }
 
     func chainID() async throws(SignerError) -> Amount {

@@ -51,8 +51,17 @@ package struct SignerRefusal: Error, Sendable {
         self.sentence = sentence
     }
 
-    /// Whether an operator must confirm that the journal is right.
-    package var needsConfirmation: Bool { reason == SignerError.Cause.needsConfirmation.rawValue }
+    /// What to do next, for a person who does not see its fields.
+    package var hint: String? {
+        guard let wait = json.integer("retry_after_ms") else { return json.text("hint") }
+        return "run this again after \(Moment.now.adding(.milliseconds(min(wait, 1 << 40))).text)"
+    }
+
+    /// Whether an operator must confirm that the journal is right. If the node lacks transactions, a plain confirmation
+    /// does not help, and the hint has the way out.
+    package var needsConfirmation: Bool {
+        reason == SignerError.Cause.needsConfirmation.rawValue && json.text("field") != LackingTransactions.field
+    }
 
     /// Whether the other payments of a list can still pass.
     package var isOfOnePayment: Bool {
@@ -70,7 +79,7 @@ package struct SignerRefusal: Error, Sendable {
     }
 
     /// For the terminal.
-    package var failure: CommandFailure { .failed(sentence, hint: json.text("hint")) }
+    package var failure: CommandFailure { .failed(sentence, hint: hint) }
 }
 
 /// The answer of `POST payments/check`.

@@ -56,7 +56,8 @@ package struct SignerClient: Sendable {
 
     /// Lets the signer take new ids again.
     package func confirm(lacking: LackingTransactions? = nil) async throws -> JSONValue {
-        try JSONValue(answer: await call("/confirm", .fields(["lacking": lacking.map { .string($0.rawValue) }])))
+        try JSONValue(
+            answer: await call("/confirm", .fields([LackingTransactions.field: lacking.map { .string($0.rawValue) }])))
     }
 
     private static func body(_ row: PaymentList.Row, from sender: String?) -> JSONValue {

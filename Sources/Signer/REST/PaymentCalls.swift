@@ -67,7 +67,8 @@ struct PaymentCalls: Sendable {
 
     /// Other signers may send for some of the addresses.
     private func confirm(_ body: [UInt8]) async throws -> WrittenJSON {
-        let given = body.isEmpty ? nil : try JSONNode(body: body).object(["lacking"])["lacking"]
+        let given =
+            body.isEmpty ? nil : try JSONNode(body: body).object([LackingTransactions.field])[LackingTransactions.field]
         let lacking = try given.map { node in
             guard let known = LackingTransactions(rawValue: try node.string()) else {
                 throw node.refusal(.outOfRange, "must be resend or reset")

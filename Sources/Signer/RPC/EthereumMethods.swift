@@ -43,6 +43,8 @@ struct EthereumMethods: Sendable {
     private static let gethVersion = "6.1.0"
     /// The methods that find the bump of a payment by its first hash.
     private static let lookUps = ["eth_getTransactionReceipt", "eth_getTransactionByHash"]
+    /// The methods that try a transaction.
+    private static let trials = ["eth_estimateGas", "eth_call", "eth_createAccessList", "eth_fillTransaction"]
 
     let accounts: Accounts
     let chain: ChainIdentity
@@ -111,11 +113,21 @@ struct EthereumMethods: Sendable {
                 hint: "it signs transactions, messages and typed data of version 4, and never asks a node to sign")
         }
         guard let node = chain.node else { throw Self.needsNode(name) }
-        let result = try await node.pass(method, parameters.map(WrittenJSON.init), keptIn: reservation)
+        let result = try await node.pass(method, Self.forNode(parameters, of: method), keptIn: reservation)
         guard result.bytes == WrittenJSON.null.bytes, Self.lookUps.contains(method),
             let hash = try? parameters?.elements(atMost: 1).first?.hex(count: 32)
         else { return result }
         return try await payments?.lookUp(hash, by: method).map(WrittenJSON.init) ?? result
+    }
+
+    /// Libraries estimate the gas with all fields of a payment. Its id and its note are not for the node.
+    private static func forNode(_ parameters: JSONNode?, of method: String) -> WrittenJSON? {
+        guard trials.contains(method), let list = try? parameters?.elements(atMost: 8),
+            let members = try? list.first?.object().written,
+            members.contains(where: { PaymentOrder.ownFields.contains($0.name) })
+        else { return parameters.map(WrittenJSON.init) }
+        let transaction = WrittenJSON.object(members.filter { !PaymentOrder.ownFields.contains($0.name) })
+        return .list([transaction] + list.dropFirst().map(WrittenJSON.init))
     }
 
     static func needsNode(_ method: String, or option: String? = nil) -> SignerError {

@@ -88,10 +88,16 @@ struct SignerError: Error, Sendable {
     }
 
     /// - Parameter mayPass: true if this case of its cause can end by itself.
-    init(_ cause: Cause, _ sentence: String, hint: String? = nil, transaction: [UInt8]? = nil, mayPass: Bool = false) {
+    init(
+        _ cause: Cause, _ sentence: String, hint: String? = nil, transaction: [UInt8]? = nil, field: String? = nil,
+        mayPass: Bool = false
+    ) {
         self.init(
             .failed, status: mayPass ? 503 : cause.status, reason: cause.rawValue, sentence,
-            [("hint", hint.map(WrittenJSON.text)), ("transaction_id", transaction.map(WrittenJSON.data))])
+            [
+                ("field", field.map(WrittenJSON.text)), ("hint", hint.map(WrittenJSON.text)),
+                ("transaction_id", transaction.map(WrittenJSON.data)),
+            ])
     }
 
     /// The gateway's refusal, with all its fields.
