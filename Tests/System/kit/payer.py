@@ -13,7 +13,7 @@ import urllib.parse
 from approvers import Inbox, KeyHolder
 from eth_utils import keccak, to_checksum_address
 from evm import DOLLAR, ETHER, compiled
-from evm_chain import CHAIN_ID, FINALITY, decoded, unhex
+from evm_chain import CHAIN_ID, FINALITY, GWEI, decoded, unhex
 from geth_node import SEND, GethNode
 from http_double import Hangup
 from instances import PATIENCE, wait_until
@@ -199,6 +199,28 @@ class Payer:
         self.on_next_payment(lambda _: self.kill())
         assert not self.ask(name, value)
         return self.node.offered[-1]
+
+    def keep_signature(self, name, value=1, **fields):
+        """The gateway has the payment signed, and says that it was refused. Return what it keeps."""
+        self.gateway.on_signature = lambda _: (403, "not_permitted")
+        assert self.refusal(name, value, **fields)["reason"] == "not_permitted"
+        self.gateway.on_signature = None
+        return self.gateway.signed[-1]
+
+    def foreign(self, value):
+        """A transaction with the nonce 0 that the journal does not have."""
+        return decoded(self.signer.result("eth_signTransaction", {
+            "from": self.address, "to": ANN, "value": hex(value), "nonce": "0x0", "gas": "0x5208",
+            "gasPrice": hex(2 * GWEI)}))
+
+    def tool(self, arguments, code=0):
+        """Run `renclave payments` for this signer."""
+        return self.firm.trial.run(self.gateway.url, f"renclave payments {arguments} --signer {self.signer.url}", code)
+
+    def is_watched(self):
+        """Wait until a whole round of the watch has begun and ended. A payment must be open."""
+        before = self.node.calls.count("eth_blockNumber")
+        self.until("a round has passed", lambda: self.node.calls.count("eth_blockNumber") >= before + 2)
 
     def payment(self, name):
         return self.signer.ask(f"payments/{urllib.parse.quote(name, safe='')}")[1]

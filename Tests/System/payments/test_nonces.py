@@ -17,14 +17,6 @@ UNCLEAR = {"already known": Refusal("already known"), "-32002": Refusal("request
            "429": HTTPFailure(429), "502": HTTPFailure(502), "lost": Hangup()}
 
 
-def keep_signature(payer, name, value=1):
-    """The gateway has the payment signed, and says that it was refused. Return what it keeps."""
-    payer.gateway.on_signature = lambda _: (403, "not_permitted")
-    assert payer.refusal(name, value)["reason"] == "not_permitted"
-    payer.gateway.on_signature = None
-    return payer.gateway.signed[-1]
-
-
 @contextlib.contextmanager
 def asking_again(payer, name):
     """A call that waits, because another payment has taken its last nonce."""
@@ -136,7 +128,7 @@ def test_a_client_that_names_a_nonce_replaces_its_payment(payer):
 
 
 def test_a_gateway_that_refuses_and_sends_the_payment_itself_does_not_get_it_twice(payer):
-    kept = keep_signature(payer.start(), "invoice")
+    kept = payer.start().keep_signature("invoice")
     payer.node.mine(kept)
     payer.node.pass_blocks(FINALITY)
     payer.node.tip = 2 * GWEI
@@ -152,7 +144,7 @@ def test_a_gateway_that_refuses_and_sends_the_payment_itself_does_not_get_it_twi
 
 
 def test_a_refused_payment_takes_another_nonce_only_after_its_last_is_final_for_another(payer):
-    kept = keep_signature(payer.start(), "invoice")
+    kept = payer.start().keep_signature("invoice")
     payer.pay("other", 2)
     with asking_again(payer, "invoice"):
         payer.node.mine()
@@ -165,7 +157,7 @@ def test_a_refused_payment_takes_another_nonce_only_after_its_last_is_final_for_
 
 
 def test_a_kept_signature_that_wins_after_an_undone_block_is_not_paid_again(payer):
-    kept = keep_signature(payer.start("--stuck-after", "0"), "invoice")
+    kept = payer.start("--stuck-after", "0").keep_signature("invoice")
     payer.pay("other", 2)
     payer.node.mine()
     payer.reaches("other", "mined")
@@ -180,7 +172,7 @@ def test_a_kept_signature_that_wins_after_an_undone_block_is_not_paid_again(paye
 
 def test_an_equal_payment_with_another_id_is_no_proof_that_a_kept_signature_was_not_mined(payer):
     """Both have the same bytes. Whichever id gets them, two ids never pay three times, or report one payment twice."""
-    kept = keep_signature(payer.start(), "january")
+    kept = payer.start().keep_signature("january")
     february = payer.pay("february")
     payer.settle()
     payer.reaches("february", "mined")
@@ -190,7 +182,7 @@ def test_an_equal_payment_with_another_id_is_no_proof_that_a_kept_signature_was_
 
 
 def test_a_gateway_that_signs_each_asking_and_keeps_all_gets_only_one_nonce(payer):
-    kept = keep_signature(payer.start(), "invoice")
+    kept = payer.start().keep_signature("invoice")
     payer.node.pool.add(kept)  # so the node's pending count rises
     payer.node.tip = 2 * GWEI
     payer.gateway.on_signature = lambda _: (503, "busy")
@@ -198,3 +190,20 @@ def test_a_gateway_that_signs_each_asking_and_keeps_all_gets_only_one_nonce(paye
     payer.restart()
     payer.ask("invoice")
     assert has_no_second_nonce(payer, kept)
+
+
+def test_a_refused_request_does_not_pass_its_far_nonce_on_to_an_equal_one(payer):
+    """The gateway may have the first signature, so the equal request is warned once."""
+    payer.start().keep_signature(None, nonce="0x32")
+    assert payer.refusal()["reason"] == "outcome_unknown"
+    payer.pay()
+    assert [each.nonce for each in payer.node.offered[:1]] == [0] and payer.paid() == [1]
+
+
+def test_a_refused_payment_with_an_id_does_not_keep_a_far_nonce_that_it_no_longer_names(payer):
+    kept = payer.start().keep_signature("invoice", 1, nonce="0x32")
+    with contextlib.closing(payer.begin(payer.call("invoice"))):
+        before = payer.node.calls.count("eth_getTransactionCount")
+        payer.until("it has tried three times", lambda: payer.node.offered
+                    or payer.node.calls.count("eth_getTransactionCount") > before + 3)
+    assert payer.gateway.signed == [kept] and payer.payment("invoice")["reason"] == "nonce_pending"

@@ -9,7 +9,7 @@ from evm import ETHER
 from evm_chain import FINALITY, GWEI
 from geth_node import SEND, HTTPFailure
 from geth_pool import Refusal
-from payer import ANN, FUNDS, LARGE, MAX_FEE, SUBJECTS, Firm, Payer, raising
+from payer import ANN, APPROVED, FUNDS, LARGE, MAX_FEE, SUBJECTS, Firm, Payer, raising
 
 BUMP = "--bump", "--bump-after", "0"
 HIGH = {"maxFeePerGas": hex(9 * GWEI), "maxPriorityFeePerGas": hex(3 * GWEI)}
@@ -218,3 +218,60 @@ def test_a_rule_with_receivers_permits_a_cancellation_only_with_also_cancel(firm
     assert payer.cancel("invoice")["cancelling"]
     replacement(payer, first)
     assert payer.paid() == [0]
+
+
+def test_a_second_cancellation_is_signed_only_after_prices_have_risen(payer):
+    payer.start().pay("invoice")
+    assert all(payer.cancel("invoice")["cancelling"] for _ in range(2)) and len(payer.gateway.signed) == 2
+    payer.node.tip = 5 * GWEI
+    assert payer.cancel("invoice")["cancelling"]
+    _, _, second = payer.gateway.signed
+    assert (second.nonce, second.value, second.tip) == (0, 0, 5 * GWEI) and payer.settle() == [second]
+
+
+@pytest.mark.parametrize("asks_again", [True, False], ids=["asked again", "unasked"])
+def test_bumps_go_on_after_a_person_has_rejected_the_cancellation(firm, payer, asks_again):
+    payer.wallet["seed_type"] = "listed"
+    rule = SUBJECTS | {"seed_types": ["listed"], "max_value": "1 ETH"}
+    firm.load(rule | {"name": "only Ann", "to": ["Ann"]}, rule | APPROVED | {"name": "others"})
+    first = payer.start(*MAX_FEE).pay("invoice")
+    assert payer.cancel("invoice")["reason"] == "approval_required"
+    firm.inbox.reject(payer.payment("invoice")["request"], firm.dora, "It is due.")
+    if asks_again:
+        assert payer.cancel("invoice")["reason"] == "rejected"
+    payer.kill()
+    replacement(payer.start(*BUMP, *MAX_FEE), first)
+    assert payer.paid() == [1]
+
+
+def mine_second_of_two(payer):
+    """The payment "second" is mined in place of "first". Return the transaction of "first"."""
+    payer.start().pay("first", 1)
+    payer.pay("second", 2, nonce="0x0", **HIGH)
+    payer.node.mine()
+    payer.reaches("second", "mined")
+    return payer.gateway.signed[0]
+
+
+def test_a_payment_is_no_longer_mined_when_another_block_has_its_nonce(payer):
+    """The node's count stays the same, and no block is final yet."""
+    first = mine_second_of_two(payer)
+    with payer.node.lock:
+        payer.node.undo(returns_to_pool=False)
+        payer.node.mine(first)
+        payer.node.pass_blocks(FINALITY - 1)
+    assert payer.reaches("first", "mined")["transaction_id"] == first.hash
+    second = payer.payment("second")
+    assert (second["state"], second["confirmations"]) == ("sent", 0)
+
+
+def test_a_payment_gains_no_confirmations_while_its_receipt_cannot_be_read(payer):
+    first = mine_second_of_two(payer)
+    payer.node.faults["eth_getTransactionReceipt"] = raising(HTTPFailure(502))
+    payer.is_watched()
+    with payer.node.lock:
+        payer.node.undo(returns_to_pool=False)
+        payer.node.mine(first)
+        payer.node.pass_blocks(20)
+    payer.is_watched()
+    assert payer.payment("second")["confirmations"] == 1

@@ -131,3 +131,25 @@ def test_a_wait_ends_with_its_connection_and_no_later_approval_pays(firm, payer)
     payer.settle()
     payer.reaches("later", "mined")
     assert payer.paid() == [1] and firm.inbox[request]["state"] == "approved"
+
+
+def test_the_twin_of_the_second_of_two_equal_payments_is_warned_of_its_drop_too(payer):
+    first, second = payer.start("--resend-after", "600").pay(), payer.pay()
+    with contextlib.closing(sqlite3.connect(payer.journal)) as journal:
+        payer.until("both are noted as told", lambda: journal.execute(
+            "SELECT count(twin) FROM payments").fetchall() == [(0,)])
+    payer.node.drop(payer.node.pooled()[1])
+    refusal = payer.refusal()
+    assert (refusal["reason"], refusal["transaction_id"]) == ("outcome_unknown", second)
+    assert [each.hash for each in payer.settle()] == [first, second]
+
+
+def test_a_transaction_whose_nonce_was_too_low_never_passes_for_the_payment(payer):
+    payer.node.mine(payer.start().foreign(2))
+    payer.node.lag = lambda: 1
+    first = payer.refusal(value=9)
+    payer.node.lag = lambda: 0
+    for refusal in first, payer.refusal(value=9):
+        assert (refusal["reason"], refusal["transaction_id"]) == ("outcome_unknown", payer.node.offered[0].hash)
+    payer.pay(value=9)
+    assert payer.paid() == [2, 9]
