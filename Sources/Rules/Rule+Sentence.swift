@@ -97,8 +97,11 @@ extension Rule {
     }
 
     private func tokenCall(of amount: String) -> String {
-        let isAllowance = kind.transactions.signature?.canonical == TokenMethod.approve.rawValue
-        return (isAllowance ? "let \(payees) take \(amount)" : "pay \(amount) to \(payees)") + withCoins
+        switch kind.transactions.signature.flatMap({ TokenMethod(rawValue: $0.canonical) }) {
+        case .approve: "let \(payees) take \(amount)\(withCoins)"
+        case .transferFrom: "pay \(amount) to \(payees)\(withCoins), out of OTHERS' allowances"
+        case .transfer, nil: "pay \(amount) to \(payees)\(withCoins)"
+        }
     }
 
     private func call(of contract: String) -> String {

@@ -56,6 +56,14 @@ struct SentenceTests {
         #expect(rules.rules[0].sentence.hasSuffix(#"to "a\", with 3 approvals.", with 1 approval."#))
     }
 
+    @Test("transferFrom does not read as a plain payment")
+    func transferFrom() throws {
+        let method = #""method":"transferFrom(address,address,uint256)""#
+        let rules = try SigningRules.with(
+            rules: [#""chain":"ethereum","approvals":1,"contract":"\#(Cast.safe)",\#(method)"#], "")
+        #expect(rules.rules[0].sentence.hasSuffix("to ANYONE, out of OTHERS' allowances, with 1 approval."))
+    }
+
     @Test("what can cost any amount stands out in capitals, and so does a hand-over")
     func capitals() {
         var open = 0

@@ -118,7 +118,10 @@ struct Payout {
         // The explanation counts the approvals.
         let hasProgress =
             payment.state == .waiting && before?.json.text("explanation") != payment.json.text("explanation")
-        if isNews || hasProgress || before?.transaction != payment.transaction { tell(payment, of: plan.items[place]) }
+        if isNews || hasProgress { return tell(payment, of: plan.items[place]) }
+        if !plan.isList, let bump = payment.transaction, bump != before?.transaction {
+            output.remark("Its price is raised. The transaction \(bump) takes the place of the one before.")
+        }
     }
 
     /// Of a list, only the rows that need a person are told.

@@ -34,14 +34,18 @@ extension ReportedPayment {
 
     /// What a person can do about it.
     func advice(_ access: SignerAccessOptions?) -> String? {
+        let word = (handle ?? "ID").shellWord
+        let cancel = "renclave payments cancel\(access?.repeated ?? "") \(word.hasPrefix("-") ? "-- " : "")\(word)"
         switch state {
-        case .waiting: return inboxRequest.map { "Approvers run: renclave inbox approve \($0.shellWord)" }
+        case .waiting:
+            let stop = goesOn ? "It goes on after Ctrl-C; to give it up, run \(cancel)" : nil
+            guard let request = inboxRequest else { return stop }
+            return (stop.map { "\($0). " } ?? "") + "Approvers run: renclave inbox approve \(request.shellWord)"
         case .stuck where isCancelling: return "It can still be mined. Do not pay again until its state is cancelled."
         case .stuck:
-            let word = (handle ?? "ID").shellWord
-            let cancel = "renclave payments cancel\(access?.repeated ?? "") \(word.hasPrefix("-") ? "-- " : "")\(word)"
-            return "It can still be mined, so do not pay it under another id. To raise its price, restart the signer "
-                + "or this command with --bump and --max-fee. To give it up: \(cancel)"
+            return
+                "It can still be mined, so do not pay it under another id. If the wallet lacks funds, fund it. If the "
+                + "price is too low, the signer needs --bump and --max-fee. To give it up: \(cancel)"
         case .failed, .cancelled: return "This id is used up. To pay after all, use a new one."
         case .replaced, .outcomeUnknown:
             return "Look at the transactions of \(json.text("from") ?? "the wallet") before you pay under another id."

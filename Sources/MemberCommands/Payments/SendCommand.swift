@@ -100,12 +100,18 @@ struct SendCommand: MemberCommand {
             if let obstacle = plan.checked.obstacle { throw signer.failure(obstacle) }
             return .done
         }
+        let isOpen = plan.hasWork || plan.items.contains { $0.entry.payment?.isOpen == true }
+        if plan.hasWork { for line in plan.lines { session.output.remark(line) } }
+        if isOpen { try await nameOtherPayments(beside: plan, through: client, on: session.output) }
         if plan.hasWork {
-            for line in plan.lines { session.output.remark(line) }
             try plan.requireBalance()
             if let obstacle = plan.checked.obstacle { try await clear(obstacle, through: client, in: session) }
             try Confirmation.demandPossible(isGiven: yes, in: session)
             try Confirmation.ask(plan.question, isGiven: yes, in: session)
+        }
+        if isOpen { client.carryOn() }
+        if plan.hasWork, plan.isList {
+            session.output.remark("If you interrupt this, what is asked for goes on. The same command pays the rest.")
         }
         var payout = Payout(plan, client: client, access: signer, output: session.output)
         var interruption: (any Error)?
@@ -119,6 +125,16 @@ struct SendCommand: MemberCommand {
         guard let interruption else { return payout.isComplete ? .done : .failed }
         session.output.remark("The command stops here. Run it again: it pays only what is not yet paid.")
         throw interruption
+    }
+
+    private func nameOtherPayments(
+        beside plan: PayoutPlan, through client: SignerClient, on output: CommandOutput
+    ) async throws {
+        let own = Set(plan.items.map(\.row.id))
+        let others = try await client.paymentsAtRest(from: plan.checked.from).filter { !own.contains($0.handle ?? "") }
+        guard !others.isEmpty else { return }
+        output.remark("This also carries on these open payments of the journal. To stop one: renclave payments cancel")
+        for line in ([ReportedPayment.headings] + others.map(\.cells)).inColumns { output.remark("  \(line)") }
     }
 
     /// Only a person may vouch for the journal: `--yes` would turn a lost journal into a second payment of the list.

@@ -52,14 +52,16 @@ struct SignerAccessOptions: ParsableArguments {
     ) async throws -> Value {
         do {
             if !isForOwnSigner, let client = try running.client(in: session) { return try await body(client) }
-            let options = try options(in: session)
+            var options = try options(in: session)
+            let gate = SendingGate()
+            options.sending.gate = gate
             // The command tells what matters in its own words.
             let isQuiet = session.environment("LOG_LEVEL") == nil
             let logger =
                 isQuiet ? Logger(label: "") { _ in SwiftLogNoOpLogHandler() } : try SignerCommand.logger(in: session)
             return try await access.withClient(in: session) { client in
                 try await Signer.withRunning(options, client: client, logger: logger) { url in
-                    try await body(SignerClient(url: url, from: "The signer's URL"))
+                    try await body(SignerClient(url: url, from: "The signer's URL", gate: gate))
                 }
             }
         } catch let refusal as SignerRefusal {

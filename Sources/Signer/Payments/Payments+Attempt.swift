@@ -57,7 +57,7 @@ extension Payments {
             do {
                 return try await pay(order, as: &payment, quote.get(), &asking)
             } catch {
-                throw await noted(SignerError(error), of: payment, order, asking)
+                throw await noted(SignerError(error).withAdvice(for: order), of: payment, order, asking)
             }
         }
     }

@@ -153,11 +153,16 @@ extension Payments {
         let occupants = try await journal.read { try $0.transactions(at: held) }
         guard let newest = occupants.last, let maxFee else { return }
         let payment: Payment = try await journal.read { try $0.numbered(newest.payment) }
+        // A client that numbers its transactions also replaces them, and blobs need other prices.
+        let isClientsOwn = payment.identifier == nil && payment.namesNonce
+        guard !isClientsOwn, newest.unsigned.type != 3 else { return }
+
         let least = Prices(outbidding: occupants)
         guard !payment.awaitsApprovals(covering: least) else {
             return try await sendReplacement(payment.asked, of: payment, as: account)
         }
-        guard payment.mayBeBumped(from: newest) else { return }
+        let isRejected = payment.reason == Reason.rejected.rawValue && payment.asked.effect == newest.unsigned.effect
+        guard !isRejected else { return }
         let unpriced = try TransactionFields(newest.unsigned.withoutPrices)
         let market = Prices(try await node.fillingCosts(of: unpriced, from: account.address).transaction())
         try await journal.write { try $0.change(held) { $0.pricedAt = .now } }
@@ -217,14 +222,6 @@ extension Payments {
 extension Payment {
     /// Whether its last replacement is in the inbox, and can still replace. Then its bytes must stay.
     fileprivate func awaitsApprovals(covering least: Prices) -> Bool { request != nil && Prices(asked).covers(least) }
-
-    fileprivate func mayBeBumped(from newest: StoredTransaction) -> Bool {
-        // A client that numbers its transactions also replaces them, and blobs need other prices.
-        let isClientsOwn = identifier == nil && namesNonce
-        guard !isClientsOwn, newest.unsigned.type != 3 else { return false }
-        let isBumpRejected = asked.effect == newest.unsigned.effect && reason == Reason.rejected.rawValue
-        return !isBumpRejected
-    }
 
     fileprivate mutating func noteReplacement(refusedBy error: SignerError) {
         reason = error.reason

@@ -186,6 +186,12 @@ extension Payment {
 }
 
 extension SignerError {
+    /// People get the way out. Programs get the node's own error, which their libraries know.
+    func withAdvice(for order: PaymentOrder) -> SignerError {
+        guard order.goesOn, isOfNode, lacksFunds else { return self }
+        return SignerError(.insufficientFunds, sentence, hint: "fund \(order.account.address), also for the fee")
+    }
+
     /// Whether approvals that people may still give are of no use after this. A locked enclave, high prices and an
     /// empty wallet all pass.
     fileprivate var endsApprovals: Bool {

@@ -29,7 +29,7 @@ extension Payments {
         var waits: [Int64: Wait] = [:]
         var nextLook = ContinuousClock.now
         while !Task.isCancelled {
-            if activity.takeWaiting() || !waits.isEmpty || nextLook <= .now {
+            if options.carriesOn, activity.takeWaiting() || !waits.isEmpty || nextLook <= .now {
                 // The watch logs why journal or node fail.
                 try? await resumeAll(&waits)
                 nextLook = .now + Self.pauseWhileIdle

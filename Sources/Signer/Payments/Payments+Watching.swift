@@ -69,6 +69,7 @@ extension Payments {
         for (sender, account) in open where sender.chainID == chain {
             do {
                 let view = try await view(at: head, of: sender, account, &watch)
+                guard options.carriesOn else { continue }
                 try await resendOverdue(of: sender, account, on: view, dueBy: start)
             } catch {
                 failure = error

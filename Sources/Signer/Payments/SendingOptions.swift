@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import Synchronization
 
 /// How the signer sends transactions, and looks after them.
 package struct SendingOptions: Sendable {
@@ -14,8 +15,24 @@ package struct SendingOptions: Sendable {
     package var stuckAfter = Duration.seconds(600)
     /// How many blocks make a transaction final, its own included.
     package var confirmations: Int64 = 12
+    /// nil if the signer carries on the journal's open payments from its start.
+    package var gate: SendingGate?
 
     package init() {}
+
+    /// Whether it may sign and send what no call has just asked for.
+    var carriesOn: Bool { gate?.isOpen ?? true }
+}
+
+/// Keeps a signer inside a command from carrying on earlier payments, until a person has agreed to pay.
+package final class SendingGate: Sendable {
+    private let opened = Atomic(false)
+
+    package init() {}
+
+    var isOpen: Bool { opened.load(ordering: .acquiring) }
+
+    func open() { opened.store(true, ordering: .releasing) }
 }
 
 /// The value of `--max-fee`.

@@ -15,16 +15,33 @@ package struct SignerClient: Sendable {
     private static let timeLimit = Duration.seconds(280)
 
     private let address: GatewayAddress
+    private let gate: SendingGate?
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: 64 << 20)
 
-    /// - Parameter source: where the URL is from, for the error.
-    package init(url: String, from source: String) throws(CommandFailure) {
+    /// - Parameters:
+    ///   - source: where the URL is from, for the error.
+    ///   - gate: of a signer inside this process.
+    package init(url: String, from source: String, gate: SendingGate? = nil) throws(CommandFailure) {
         guard let address = GatewayAddress(url) else { throw .misuse("\(source) \(GatewayAddress.rule).") }
         self.address = address
+        self.gate = gate
     }
 
     /// Whether the token would cross a network unencrypted.
     package var isExposed: Bool { !address.isEncrypted && !address.isLoopback }
+
+    /// The open payments that ``carryOn()`` would take up. A running signer has done that already, so it has none.
+    package func paymentsAtRest(from sender: String) async throws -> [ReportedPayment] {
+        guard gate != nil else { return [] }
+        var open: [ReportedPayment] = []
+        for state in [PaymentState.waiting, .sent, .stuck] {
+            open += try await list(state: state.rawValue, before: nil, limit: Self.longestPage)
+        }
+        return open.filter { $0.json.text("from") == sender && ($0.goesOn || $0.state != .waiting) }
+    }
+
+    /// Lets a signer inside this process sign and send the journal's open payments.
+    package func carryOn() { gate?.open() }
 
     /// Checks a list, and pays nothing.
     package func check(_ rows: [PaymentList.Row], from sender: String?) async throws -> CheckedList {

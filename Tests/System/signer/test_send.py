@@ -20,6 +20,7 @@ from evm import DOLLAR, ETHER, compiled
 from instances import PATIENCE, ask, wait_until
 from terminal import run_at_terminal
 from wallet_trial import marked_commands
+from web3 import HTTPProvider, Web3
 
 NORTHWIND, OTHER, DORA, NUMBERS = "0x" + "11" * 20, "0x" + "22" * 20, KeyHolder("dora"), itertools.count(1)
 
@@ -274,3 +275,27 @@ def test_names_come_only_from_the_newest_approved_rules(books, gateway):
     gateway.changes.clear()
     books.load()
     assert books.count() == before
+
+
+def test_a_dry_run_carries_on_no_approved_payment_and_the_next_payment_names_it(books, gateway):
+    (options, _), receiver = books.own_signer(), stranger()
+    waits = books.run(f"send 8000 USDC --to {receiver} --id earlier --yes --timeout 0 {options}", 1).stdout
+    books.inbox.approve(waits.split("renclave inbox approve ")[1].split()[0], DORA)
+    gateway.bodies.clear()
+    books.run(f"send 1 USDC --to Northwind --id next --dry-run {options}")
+    books.run(f"payments confirm --yes {options}")
+    assert "/sign" not in dict(gateway.bodies) and books.has(receiver)[1] == 0
+    with books.started(f"send 7000 USDC --to Northwind --id next --yes {options}") as process:
+        assert any("This also carries on" in line for line in process.stderr)
+        assert any('"earlier"' in line for line in process.stderr)
+        wait_until("the approved one is paid", lambda: books.has(receiver)[1] == 8000 * DOLLAR)
+
+
+def test_unchanged_web3_pays_a_token_once_with_an_id_that_the_node_never_sees(books, node):
+    eth, receiver = Web3(HTTPProvider(books.signer.url, {"timeout": PATIENCE})).eth, stranger()
+    transfer = eth.contract(books.token.address, abi=books.token.abi).functions.transfer(receiver, DOLLAR)
+    fields = {"from": books.signer.address, "payment_id": "by-web3", "note": "for March"}
+    assert transfer.transact(fields) == transfer.transact(fields) and books.has(receiver)[1] == DOLLAR
+    assert node.count("eth_estimateGas") and "by-web3" not in str(node.calls) and "March" not in str(node.calls)
+    shown = books.signer.ask("payments/by-web3")[1]
+    assert (shown["to"], shown["amount"]) == (receiver, f"{DOLLAR} units of {books.token.address}")
