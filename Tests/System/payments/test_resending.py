@@ -56,6 +56,18 @@ def test_without_bump_no_price_rises_and_the_payment_is_stuck_until_it_is_mined(
     assert payer.metric('payments{state="stuck"}') == 0 and payer.log().count("a payment is stuck") == 1
 
 
+def test_a_signer_that_starts_while_its_node_is_down_reports_its_payment_and_sends_it_later(payer):
+    first = payer.start().pay("invoice")
+    payer.kill()
+    payer.node.drop()
+    payer.node.faults["eth_chainId"] = raising(HTTPFailure(502))
+    payer.start("--stuck-after", "0")
+    payer.until("the metric shows it", lambda: payer.metric('payments{state="stuck"}') == 1)
+    payer.node.faults.clear()
+    payer.until("the node has it again", payer.node.pooled)
+    assert [each.hash for each in payer.settle()] == [first]
+
+
 def test_a_payment_that_the_node_refuses_is_stuck_with_its_reason(payer):
     payer.start().node.faults[SEND] = raising(Refusal("txpool is full"))
     payer.pay("invoice")
