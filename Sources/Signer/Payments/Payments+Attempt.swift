@@ -234,7 +234,9 @@ extension Payment {
         fields = order.fields.bytes
         goesOn = goesOn || order.goesOn
         if let shown = order.shown {
-            (receiver, name, amount) = (shown.receiver, shown.name, shown.amount)
+            receiver = shown.receiver
+            name = shown.name
+            amount = shown.amount
         } else if receiver == nil {
             (receiver, amount) = order.draft.withoutNames
         }

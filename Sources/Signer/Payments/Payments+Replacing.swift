@@ -101,8 +101,8 @@ extension Payments {
             }
             throw SignerError(
                 .noncePending,
-                "This payment was last asked for with the nonce \(payment.nonce). A transaction with it is mined, and the "
-                    + "signer does not know yet which.", hint: "ask again in a moment")
+                "This payment was last asked for with the nonce \(payment.nonce). A transaction with it is mined, "
+                    + "and the signer does not know yet which.", hint: "ask again in a moment")
         case .usedByUnknown:
             let unknown = Self.mayBeMade(payment)
             monitor.log(

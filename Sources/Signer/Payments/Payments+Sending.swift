@@ -27,7 +27,8 @@ extension Payments {
             var held =
                 try records.held(payment.nonce, of: payment.sender)
                 ?? HeldNonce(sender: payment.sender, nonce: payment.nonce, resendAt: resendAt, pricedAt: .now)
-            (held.resendAt, held.pricedAt) = (resendAt, .now)
+            held.resendAt = resendAt
+            held.pricedAt = .now
             try records.save(held)
             try records.change(payment) { $0.noteSignature(signed.hash) }
             try records.restatePayments(at: held)
@@ -108,7 +109,8 @@ extension Payments {
             var payment: Payment = try records.numbered(number)
             guard payment.state == .sent || payment.state == .stuck else { return nil }
             let isNews = payment.state == .sent
-            (payment.state, payment.explanation) = (.stuck, cause)
+            payment.state = .stuck
+            payment.explanation = cause
             try records.save(payment)
             return isNews ? payment : nil
         }
@@ -153,7 +155,8 @@ extension Payments {
 extension Payment {
     fileprivate mutating func noteSignature(_ hash: [UInt8]) {
         guard !isSigned else {
-            (reason, request) = (nil, nil)
+            reason = nil
+            request = nil
             return
         }
         enter(.sent)
