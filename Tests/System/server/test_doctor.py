@@ -132,7 +132,7 @@ def test_a_whole_installation_passes_and_nothing_is_changed(servers, folder):
     assert "Fit for money" not in page
     assert files() == before
     Report(user, RENCLAVE_TOKEN="i0-monitor").says("level", "unchecked", "role").says("limits", "ok")
-    Report(user, RENCLAVE_TOKEN="i0-seed").says("limits", "unchecked", "role")
+    Report(user, RENCLAVE_TOKEN="i0-seed").says("limits", "ok")
     Report(user, RENCLAVE_TOKEN="revoked").says("ready", "failure", "does not know this token")
     assert "Fit for money" in put_on_server(user, first, {}).run("doctor").stdout
 
