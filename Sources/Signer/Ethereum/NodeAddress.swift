@@ -40,7 +40,7 @@ package struct NodeAddress: Sendable {
         hasPassword = at != nil
         guard let at else { return }
         let user = authority[..<at]
-        guard let credentials = Self.percentDecoded(user.contains(":") ? user : user + ":") else { return nil }
+        guard let credentials = (user.contains(":") ? user : user + ":").percentDecoded else { return nil }
         headers.add(name: "Authorization", value: "Basic \(Base64.encode(credentials))")
     }
 
@@ -77,18 +77,5 @@ package struct NodeAddress: Sendable {
             !value.isEmpty, value.utf8.allSatisfy({ (0x20...0x7E).contains($0) })
         else { return nil }
         return (String(name), String(value))
-    }
-
-    private static func percentDecoded(_ text: Substring) -> [UInt8]? {
-        let parts = text.split(separator: "%", omittingEmptySubsequences: false)
-        var bytes = Array(parts[0].utf8)
-        for part in parts.dropFirst() {
-            let digits = part.prefix(2)
-            guard digits.count == 2, digits.allSatisfy(\.isHexDigit), let byte = UInt8(digits, radix: 16) else {
-                return nil
-            }
-            bytes += [byte] + part.dropFirst(2).utf8
-        }
-        return bytes
     }
 }

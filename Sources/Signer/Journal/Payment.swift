@@ -16,6 +16,12 @@ package enum PaymentState: String, CaseIterable, Sendable, ColumnValue {
     case replaced
     case cancelled
     case outcomeUnknown = "outcome_unknown"
+
+    /// Those whose end is still to come.
+    static let open: [PaymentState] = [.waiting, .sent, .stuck]
+
+    /// Whether it is signed, and the signer still sends it.
+    var isUnderway: Bool { self == .sent || self == .stuck }
 }
 
 /// What a client wants to be mined once. It can have several transactions, but all signed ones have the same nonce.

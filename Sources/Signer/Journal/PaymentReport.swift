@@ -34,7 +34,7 @@ struct PaymentReport: Sendable {
     var json: WrittenJSON {
         func number(_ value: Int64) -> WrittenJSON { WrittenJSON(.number(value)) }
         func flag(_ isSet: Bool) -> WrittenJSON? { isSet ? WrittenJSON(.bool(true)) : nil }
-        let isOpen = payment.state == .sent || payment.state == .stuck
+        let isOpen = payment.state.isUnderway
         let hash = receipt?.hash ?? transactions.last { !$0.cancels }?.hash
         return .object([
             ("number", number(payment.number)), ("id", payment.identifier.map(WrittenJSON.text)),

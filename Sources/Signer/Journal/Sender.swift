@@ -109,7 +109,7 @@ extension Records {
     /// Begins again on a chain that was reset. Nothing is erased, and what was still open has an unknown outcome.
     func restart(_ old: Sender, genesis: [UInt8]?, node: String) throws -> Sender {
         try change(old) { $0.isCurrent = false }
-        for state in [PaymentState.waiting, .sent, .stuck] {
+        for state in PaymentState.open {
             for payment in try all("state = ? AND sender = ?", state, old.number) as [Payment] {
                 try change(payment) { $0.enter(.outcomeUnknown, "The chain was reset while this payment was open.") }
             }

@@ -85,7 +85,7 @@ extension Records {
         var changed: [Payment] = []
         for number in Set(all.map(\.payment)).sorted() {
             var payment: Payment = try numbered(number)
-            let isOpen = payment.state == .sent || payment.state == .stuck
+            let isOpen = payment.state.isUnderway
             if let (state, explanation) = held.outcome(of: payment, mined: mined) {
                 guard payment.state != state else { continue }
                 payment.enter(state, explanation)

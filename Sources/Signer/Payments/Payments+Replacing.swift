@@ -211,7 +211,7 @@ extension Payments {
             return try await accounts.sign(transaction, as: account, labels: payment.labels(isFlexible: isFlexible))
         } catch {
             let error = SignerError(error)
-            if payment.state == .sent || payment.state == .stuck {
+            if payment.state.isUnderway {
                 _ = try? await journal.write { try $0.change(payment) { $0.noteReplacement(refusedBy: error) } }
             }
             throw error

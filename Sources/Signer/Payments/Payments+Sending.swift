@@ -107,7 +107,7 @@ extension Payments {
     func markStuck(_ number: Int64, because cause: String) async {
         let stuck = try? await journal.write { records -> Payment? in
             var payment: Payment = try records.numbered(number)
-            guard payment.state == .sent || payment.state == .stuck else { return nil }
+            guard payment.state.isUnderway else { return nil }
             let isNews = payment.state == .sent
             payment.state = .stuck
             payment.explanation = cause

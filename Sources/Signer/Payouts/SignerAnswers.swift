@@ -34,7 +34,7 @@ package struct ReportedPayment: Sendable {
     package var goesOn: Bool { json.member("goes_on") == .bool(true) }
 
     /// Whether its end is still to come.
-    package var isOpen: Bool { goesOn || [.waiting, .sent, .stuck].contains(state) }
+    package var isOpen: Bool { goesOn || PaymentState.open.contains(state) }
 }
 
 /// A signer's error.

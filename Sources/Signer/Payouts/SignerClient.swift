@@ -34,7 +34,7 @@ package struct SignerClient: Sendable {
     package func paymentsAtRest(from sender: String) async throws -> [ReportedPayment] {
         guard gate != nil else { return [] }
         var open: [ReportedPayment] = []
-        for state in [PaymentState.waiting, .sent, .stuck] {
+        for state in PaymentState.open {
             open += try await list(state: state.rawValue, before: nil, limit: Self.longestPage)
         }
         return open.filter { $0.json.text("from") == sender && ($0.goesOn || $0.state != .waiting) }

@@ -127,20 +127,9 @@ extension PaymentSelection {
 extension Substring {
     /// A step of a path, as RFC 3986 encodes it.
     fileprivate func withoutPercents() throws(RequestError) -> String {
-        let invalid = RequestError(.badEncoding, message: "The id in the path is not percent-encoded UTF-8.")
-        var bytes: [UInt8] = []
-        var rest = Array(utf8)[...]
-        while let byte = rest.popFirst() {
-            guard byte == UInt8(ascii: "%") else {
-                bytes.append(byte)
-                continue
-            }
-            let digits = String(decoding: rest.prefix(2), as: UTF8.self)
-            guard let decoded = Hex.decode(digits), decoded.count == 1 else { throw invalid }
-            bytes += decoded
-            rest = rest.dropFirst(2)
+        guard let text = percentDecoded.flatMap({ String(validating: $0, as: UTF8.self) }) else {
+            throw RequestError(.badEncoding, message: "The id in the path is not percent-encoded UTF-8.")
         }
-        guard let text = String(validating: bytes, as: UTF8.self) else { throw invalid }
         return text
     }
 }

@@ -160,7 +160,7 @@ struct ListCheck {
         do {
             return Costs(sample: try await filled([]), isEstimated: true)
         } catch let error as SignerError where error.isOfNode {
-            return Costs(sample: try await filled([("gas", .quantity(Amount(21_000)))]), isEstimated: false)
+            return Costs(sample: try await filled([("gas", .quantity(Node.gasOfPayment))]), isEstimated: false)
         }
     }
 
@@ -191,13 +191,10 @@ struct ListCheck {
     }
 
     private func balance(of asset: Currency) async throws -> Amount {
-        let owner = account.address.bytes
-        guard let token = asset.contract else {
-            return try await payments.node.number("eth_getBalance", .data(owner), .text("latest"), bits: 256)
-        }
+        guard let token = asset.contract else { return try await payments.node.balance(of: account.address) }
         let call = WrittenJSON.object([
             ("from", .text(account.address.description)), ("to", .text(token.description)),
-            ("data", .data(Transfer.balanceSelector + Amount(bytes: owner).word)),
+            ("data", .data(Transfer.balanceSelector + Amount(bytes: account.address.bytes).word)),
         ])
         let result = try await payments.node.call("eth_call", .list([call, .text("latest")]))
         guard let word = try? result?.hex(count: 32) else {
