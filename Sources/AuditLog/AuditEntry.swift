@@ -17,6 +17,8 @@ package struct AuditFacts: Equatable, Sendable {
 
     /// The wallet's id.
     package let wallet: [UInt8]?
+    /// Its name in the rules.
+    package var walletName: String?
     package let intent: JSONValue?
     /// The caller's own text.
     package let note: String?
@@ -103,9 +105,7 @@ package struct AuditEntry: Sendable {
     /// Reads a line; nil unless it has exactly the bytes that an enclave writes. The signature is not verified.
     package init?(line: [UInt8]) {
         guard let value = try? JSONValue(parsing: line), let receipt = Receipt(ofEntry: value) else { return nil }
-        func text(_ name: String) -> String? {
-            if case .string(let text) = value.member(name) { text } else { nil }
-        }
+        let text = value.text(_:)
         guard let kind = text("kind").flatMap(AuditEvent.Kind.init),
             case .integer(let time) = value.member("time_ms"),
             let previous = text("previous").flatMap(Hex.decode)
@@ -118,6 +118,7 @@ package struct AuditEntry: Sendable {
         var facts = AuditFacts(
             wallet: text("wallet_id").flatMap(Hex.decode), intent: value.member("intent"), note: text("note"),
             transaction: text("transaction_id"))
+        facts.walletName = text("wallet_name")
         facts.paymentID = text("payment_id")
         facts.replacementKey = text("replacement_key").flatMap(Hex.decode)
         facts.charged = value.member("charged")

@@ -53,6 +53,7 @@ extension AuditEvent {
         fields.add("operation", hex: decision.operation)
         fields.add("text", text: text)
         fields.add("wallet_id", hex: facts.wallet)
+        fields.add("wallet_name", text: facts.walletName)
         fields.add("transaction_id", text: facts.transaction)
         fields.add("replacement_key", hex: facts.replacementKey)
         fields.add("intent", value: facts.intent)

@@ -46,7 +46,7 @@ package struct WalletOperation: Sendable {
     private func message(kind: String, payload: [UInt8], quorumKey: [UInt8], validUntil: Int64) -> [UInt8] {
         OperationMessage.bytes(
             quorumKey: quorumKey, kind: kind, seed: use.origin.map { ($0.type, $0.data, $0.strength) } ?? ("", "", 0),
-            walletID: use.walletID, chain: use.intent?.network.name ?? "", path: use.intent?.path ?? "",
+            walletID: use.walletID, chain: use.intent?.network.name ?? "", path: use.path ?? "",
             payload: payload, validUntil: UInt64(clamping: validUntil))
     }
 
@@ -92,7 +92,8 @@ package struct WalletOperation: Sendable {
             "kind": .string(kind), "quorum_key_fingerprint": .hex(quorumKey),
             "seed_type": use.origin.map { .string($0.type) }, "seed_data": use.origin.map { .string($0.data) },
             "strength": use.origin.map { .number($0.strength) }, "wallet_id": use.walletID.map(JSONValue.hex),
-            "chain": use.intent.map { .string($0.network.name) }, "path": use.intent?.path.map(JSONValue.string),
+            "chain": use.intent.map { .string($0.network.name) }, "path": use.path.map(JSONValue.string),
+            "imported": use.isImported ? .bool(true) : nil, "has_passphrase": use.hasPassphrase ? .bool(true) : nil,
             "recipient": use.intent == nil ? .hex(payload) : nil, "note": use.note.map(JSONValue.string),
             "payment_id": use.paymentID.map(JSONValue.string), "words": .array(words.map(JSONValue.string)),
         ]).compact()
@@ -134,6 +135,8 @@ extension WalletOperation {
             use.note = try object[WalletCalls.request.note]
             use.paymentID = try object[WalletCalls.request.paymentID]
         }
+        use.isImported = try object["imported"].map(Truth().read) ?? false
+        use.hasPassphrase = try object["has_passphrase"].map(Truth().read) ?? false
     }
 }
 

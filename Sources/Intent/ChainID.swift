@@ -32,6 +32,17 @@ package enum ChainID: Hashable, Comparable, Sendable, CustomStringConvertible {
         if case .number(let number) = self { number } else { nil }
     }
 
+    /// The name of a common chain; nil for any other. Other families use the same numbers for other chains.
+    package func knownName(on network: Network) -> String? {
+        guard case .evm = network.family else { return nil }
+        return EVMChain.all.first { self == .number(Amount($0.identifier)) }?.name
+    }
+
+    /// The id for people, such as `8453 (Base)`.
+    package func shown(on network: Network) -> String {
+        knownName(on: network).map { "\(self) (\($0))" } ?? description
+    }
+
     package var description: String {
         switch self {
         case .number(let number): number.description

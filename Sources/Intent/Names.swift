@@ -52,15 +52,42 @@ package final class Names: Sendable {
         }
     }
 
+    /// A wallet with a name.
+    package struct KnownWallet: Hashable, Sendable {
+        /// Which wallet it is. It has no passphrase.
+        package enum Source: Hashable, Sendable {
+            case sealed(text: String, identifier: [UInt8])
+            case derived(WalletOrigin)
+        }
+
+        package let name: String
+        package let source: Source
+
+        package init(_ name: String, _ source: Source) {
+            self.name = name
+            self.source = source
+        }
+
+        /// Whether an operation uses this wallet, however its request names it.
+        package func isUsed(by use: WalletUse) -> Bool {
+            switch source {
+            case .sealed(_, let identifier): use.origin == nil && use.walletID == identifier
+            case .derived(let origin): use.origin == origin && !use.hasPassphrase
+            }
+        }
+    }
+
     /// Without any.
     package static let none = Names(assets: [], addresses: [])
 
     package let assets: [KnownAsset]
     package let addresses: [KnownAddress]
+    package let wallets: [KnownWallet]
     private let assetsByNetwork: [Network: [KnownAsset]]
     private let entriesByAddress: [Address: [KnownAddress]]
 
-    package init(assets: [KnownAsset], addresses: [KnownAddress]) {
+    package init(assets: [KnownAsset], addresses: [KnownAddress], wallets: [KnownWallet] = []) {
+        self.wallets = wallets
         self.assets = assets
         self.addresses = addresses
         assetsByNetwork = Dictionary(uniqueKeysWithValues: Network.all.map { ($0, Self.assets(on: $0, among: assets)) })
@@ -69,6 +96,12 @@ package final class Names: Sendable {
 
     /// The assets of a network. A coin needs no entry, unless the network has many chains.
     package func assets(on network: Network) -> [KnownAsset] { assetsByNetwork[network] ?? [] }
+
+    /// nil if no wallet has this name.
+    package func wallet(named name: String) -> KnownWallet? { wallets.first { $0.name == name } }
+
+    /// nil if the operation's wallet has no name.
+    package func wallet(of use: WalletUse) -> KnownWallet? { wallets.first { $0.isUsed(by: use) } }
 
     /// The entries of an address, in the order of the rules.
     func entries(of address: Address, on network: Network) -> [KnownAddress] {

@@ -15,6 +15,9 @@ package struct Screen {
     /// Longer labels are not aligned, so that they cannot push other lines beyond the edge.
     package static let labelColumns = 14
 
+    /// Marks a wallet that is a single key.
+    package static let importedKey: Statement = ("Imported", "old copies of this key obey no rule")
+
     /// More movements than these are summed up by receiver, because they may not fit on a terminal.
     private static let fewMovements = 4
     /// The limits of `words`.
@@ -22,6 +25,7 @@ package struct Screen {
     private static let mostWordColumns = 512
 
     private let intent: Intent
+    private let path: String?
     private let speller: Speller
     private let isWhole: Bool
     /// Set if the order and the fee are left open.
@@ -33,18 +37,19 @@ package struct Screen {
     ///
     /// - Parameter isWhole: shows long texts and data uncut.
     package static func rows(of intent: Intent, names: Names = .none, isWhole: Bool = false) -> [Statement] {
-        let screen = Screen(intent: intent, speller: Speller(intent, names: names), isWhole: isWhole)
-        return screen.place + screen.background + screen.effects
+        Screen(intent: intent, path: intent.path, speller: Speller(intent, names: names), isWhole: isWhole).all
     }
 
     /// The screen of a signature or an export, with its wallet.
     package static func rows(of use: WalletUse, names: Names = .none, isWhole: Bool = false) -> [Statement] {
-        let wallet = rows(ofWalletIn: use) + rows(ofNote: use.note, paymentID: use.paymentID)
+        let wallet = rows(ofWalletIn: use, names: names) + rows(ofNote: use.note, paymentID: use.paymentID)
         switch use.act {
         case .sign(let intent):
-            return [row(ofAct: use.act)] + wallet + rows(of: intent, names: names, isWhole: isWhole)
+            let screen = Screen(
+                intent: intent, path: use.path, speller: Speller(intent, names: names), isWhole: isWhole)
+            return [row(ofActIn: use)] + wallet + screen.all
         case .export(_, let fingerprint):
-            return [row(ofAct: use.act)] + wallet + [("Recipient", Hex.encode(fingerprint))]
+            return [row(ofActIn: use)] + wallet + [("Recipient", Hex.encode(fingerprint))]
         }
     }
 
@@ -54,27 +59,30 @@ package struct Screen {
     package static func parts(of use: WalletUse, names: Names) -> (details: [Statement], summary: [Statement]) {
         switch use.act {
         case .export(_, let fingerprint):
-            return (rows(ofWalletIn: use), [row(ofAct: use.act), ("Recipient", Hex.encode(fingerprint))])
+            return (rows(ofWalletIn: use, names: names), [row(ofActIn: use), ("Recipient", Hex.encode(fingerprint))])
         case .sign(let intent):
-            var screen = Screen(intent: intent, speller: Speller(intent, names: names), isWhole: true)
+            var screen = Screen(intent: intent, path: use.path, speller: Speller(intent, names: names), isWhole: true)
             screen.maxFee = use.flexible?.maxFee
             screen.isPayerProven = true
-            var (details, summary) = (rows(ofWalletIn: use), [row(ofAct: use.act), ("Chain", intent.network.shown)])
-            if let path = intent.path, let payer = intent.payer {
-                details.append(("Path", path))
+            var details = rows(ofWalletIn: use, names: names)
+            var summary = [row(ofActIn: use), ("Chain", intent.network.shown)]
+            if intent.path != nil, let payer = intent.payer {
+                if let path = use.path { details.append(("Path", path)) }
                 summary.append(("From", screen.speller.text(payer)))
             }
             return (details + screen.background, summary + screen.effects)
         }
     }
 
-    private static func row(ofAct act: WalletUse.Act) -> Statement {
-        guard case .sign(let intent) = act else { return ("Operation", "Give a wallet's seed phrase to the recipient") }
-        return ("Operation", "Sign \(intent.kind.withArticle)")
+    private static func row(ofActIn use: WalletUse) -> Statement {
+        if let intent = use.intent { return ("Operation", "Sign \(intent.kind.withArticle)") }
+        return ("Operation", "Give a wallet's \(use.isImported ? "private key" : "seed phrase") to the recipient")
     }
 
-    private static func rows(ofWalletIn use: WalletUse) -> [Statement] {
+    private static func rows(ofWalletIn use: WalletUse, names: Names) -> [Statement] {
         var wallet: [Statement] = []
+        if let known = names.wallet(of: use) { wallet.append(("Wallet", known.name)) }
+        if use.isImported { wallet.append(importedKey) }
         if let origin = use.origin {
             wallet += ForeignText.rows("Seed type", text: Array(origin.type.utf8), isWhole: true)
             wallet += ForeignText.rows("Seed data", text: Array(origin.data.utf8), isWhole: true)
@@ -109,9 +117,11 @@ package struct Screen {
         return unchecked("Payment id", paymentID) + unchecked("Note", note)
     }
 
+    private var all: [Statement] { place + background + effects }
+
     private var place: [Statement] {
         var rows: [Statement] = [("Chain", intent.network.shown)]
-        if let path = intent.path { rows.append(("Path", path)) }
+        if let path { rows.append(("Path", path)) }
         // Only typed data signs who pays. Elsewhere that is the caller's claim, until the wallet is open.
         if intent.kind == .typedData, let payer = intent.payer { rows.append(("From", speller.text(payer))) }
         return rows
@@ -159,7 +169,7 @@ package struct Screen {
 
     private var movements: [Statement] {
         let all = intent.actions.compactMap(movement)
-        let chain: [Statement] = intent.chainID.map { [("Chain id", "\($0)")] } ?? []
+        let chain: [Statement] = intent.chainID.map { [("Chain id", $0.shown(on: intent.network))] } ?? []
         return chain + all + (all.count > Self.fewMovements ? sumsByReceiver : [])
     }
 

@@ -15,6 +15,10 @@ package struct WalletUse: Sendable {
     /// nil for the export of a derived phrase, which is the same for every passphrase.
     package let walletID: [UInt8]?
     package private(set) var act: Act
+    /// Whether the wallet is a single key, of which copies may be left elsewhere.
+    package var isImported = false
+    /// Whether a passphrase makes a derived wallet another one than its origin alone gives.
+    package var hasPassphrase = false
     /// The caller's own words, for screens and the audit log. No rule reads them.
     package var note: String?
     /// The caller's name for the payment. Like the note, no rule reads it.
@@ -33,6 +37,9 @@ package struct WalletUse: Sendable {
         if case .sign(let intent) = act { intent } else { nil }
     }
 
+    /// The path of the key that signs; nil if there is no such path.
+    package var path: String? { isImported ? nil : intent?.path }
+
     /// The same use with more knowledge of its intent.
     package func with(_ intent: Intent) -> WalletUse {
         var use = self
@@ -42,7 +49,7 @@ package struct WalletUse: Sendable {
 }
 
 /// What a derived wallet is made from, besides the quorum key.
-package struct WalletOrigin: Sendable {
+package struct WalletOrigin: Hashable, Sendable {
     package let type: String
     package let data: String
     /// Bits of entropy.
@@ -52,5 +59,11 @@ package struct WalletOrigin: Sendable {
         self.type = type
         self.data = data
         self.strength = strength
+    }
+
+    /// Compares bytes: texts that Swift finds equal can give different wallets.
+    package static func == (one: Self, other: Self) -> Bool {
+        one.type.utf8.elementsEqual(other.type.utf8) && one.data.utf8.elementsEqual(other.data.utf8)
+            && one.strength == other.strength
     }
 }

@@ -65,6 +65,10 @@ package enum Limits {
     /// Bytes of a document of rules.
     package static let rulesBytes = 262_144
 
+    /// Wallets with names in a document of rules. Loading it opens each one.
+    package static let namedWallets = 256
+    /// Bytes of a wallet's name. An id has 64 digits, so no name can be taken for one.
+    package static let walletNameBytes = 32
     /// Budgets in a document of rules.
     package static let budgets = 32
 

@@ -8,6 +8,7 @@ package struct WalletRequest: Codable, Equatable, Sendable {
         case create = "/wallets"
         case export = "/wallets/export"
         case address = "/derive-address"
+        case namedAddress = "/wallets/address"
         case account = "/derive-account"
         case sign = "/sign"
     }

@@ -7,7 +7,9 @@ import Networks
 package import Rules
 
 extension Rule {
-    fileprivate var hasWallets: Bool { !wallets.seedTypes.isEmpty || !wallets.identifiers.isEmpty }
+    fileprivate var hasWallets: Bool {
+        !wallets.seedTypes.isEmpty || !wallets.identifiers.isEmpty || !wallets.origins.isEmpty
+    }
 
     /// Whether this rule leaves nothing for a later one to decide. If in doubt, it does not.
     package func covers(_ other: Rule) -> Bool { RuleShape(self).hides(RuleShape(other)) }

@@ -39,7 +39,7 @@ package final class Rule: Sendable {
     private init(_ object: JSONBody, _ known: Set<String>, _ approvers: [Approver], _ vocabulary: Vocabulary) throws {
         name = try object.required("name").visibleName()
         callers = try Callers(object.required(Callers.name.rawValue), among: known)
-        wallets = try NamedWallets(seedTypes: object["seed_types"], identifiers: object["wallets"])
+        wallets = try NamedWallets(seedTypes: object["seed_types"], wallets: object["wallets"], names: vocabulary.names)
         let rule = try WrittenRule(object, vocabulary: vocabulary)
         try rule.requireSoundKinds()
         try Budgets.requireCountable(rule)

@@ -87,7 +87,7 @@ struct RuleIndex: Sendable {
 
     init(_ rules: [Rule]) {
         callers = Column(rules) { $0.callers.names }
-        seedTypes = Column(rules) { $0.wallets.seedTypes }
+        seedTypes = Column(rules) { $0.wallets.seedTypes.union($0.wallets.origins.map { Array($0.type.utf8) }) }
         walletIDs = Column(rules) { $0.wallets.identifiers }
         networks = Column(rules) { $0.kind.network.map { [$0] } }
         chainIDs = Column(rules) { $0.chainIDs.identifiers }

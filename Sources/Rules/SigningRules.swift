@@ -59,7 +59,7 @@ package final class SigningRules: Sendable {
     private init(_ bytes: [UInt8], _ node: JSONNode, _ addresses: any AddressFormats) throws {
         let object = try node.object([
             "format", "quorum_key", "namespace", "version", "valid_until", "callers", "assets", "addresses", "budgets",
-            "approvers", "rules", "$schema",
+            "wallets", "approvers", "rules", "$schema",
         ])
         guard try object.required("format").string() == Self.format else {
             throw RequestError(.badRules, "format", "must be \"\(Self.format)\"")

@@ -1,27 +1,50 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 package import Networks
 import Primitives
 import Protocol
+import Quorum
 package import SecretMemory
 
-/// The keys of one BIP39 seed. It holds the two master keys and the few that were used last, but not the seed.
+/// The keys of one BIP39 seed, or one imported key. It holds the two master keys and the few that were used last, but
+/// not the seed.
 package final class Wallet: Sendable {
     private struct Place: Hashable {
         let path: DerivationPath
         let curve: Curve
     }
 
+    enum Keys {
+        case tree(secp256k1: ExtendedKey, ed25519: ExtendedKey)
+        /// It stands in for the key at its network's first path, and for no other.
+        case single(ExtendedKey)
+    }
+
     package let names: WalletNames
-    let masters: (secp256k1: ExtendedKey, ed25519: ExtendedKey)
+    let keys: Keys
     private let recent = RecentlyUsed<Place, ExtendedKey>(limit: 6)
     private let memory: SecretSupply
 
     package init(seed: borrowing Span<UInt8>, memory: SecretSupply) throws {
         let master = try ExtendedKey(seed: seed, curve: .secp256k1, memory: memory)
-        masters = (master, try ExtendedKey(seed: seed, curve: .ed25519, memory: memory))
+        keys = .tree(secp256k1: master, ed25519: try ExtendedKey(seed: seed, curve: .ed25519, memory: memory))
         names = WalletNames(masterKey: try master.publicKey())
+        self.memory = memory
+    }
+
+    /// The wallet of a single key.
+    ///
+    /// - Throws: ``RequestError`` if the bytes are not a key on the network's curve.
+    package init(key: borrowing Span<UInt8>, on network: Network, memory: SecretSupply) throws {
+        let refusal = RequestError(.badPhrase, "sealed_key", "is not a private key on \(network.family.curve.rawValue)")
+        guard key.count == ImportedKey.byteCount else { throw refusal }
+        let single = try ExtendedKey(
+            material: key, at: network.defaultPath, on: network.family.curve, point: nil, memory: memory)
+        guard let publicKey = try? single.publicKey() else { throw refusal }
+        keys = .single(single)
+        names = WalletNames(publicKey: publicKey, on: network)
         self.memory = memory
     }
 
@@ -31,7 +54,7 @@ package final class Wallet: Sendable {
         memory: SecretSupply
     ) {
         self.names = names
-        self.masters = masters
+        keys = .tree(secp256k1: masters.secp256k1, ed25519: masters.ed25519)
         self.memory = memory
         if let lastUsed { recent.keep(lastUsed, for: Place(path: lastUsed.path, curve: lastUsed.curve)) }
     }
@@ -41,10 +64,22 @@ package final class Wallet: Sendable {
 
     /// The key at a path.
     package func key(at path: DerivationPath, on curve: Curve) throws -> ExtendedKey {
-        let place = Place(path: path, curve: curve)
+        switch keys {
+        case .tree(let secp256k1, let ed25519):
+            return try key(at: path, below: curve == .ed25519 ? ed25519 : secp256k1)
+        case .single(let key):
+            guard key.path == path, key.curve == curve else {
+                throw RequestError(.notSupported, "wallet", "is an imported key, which has no other chain or path")
+            }
+            return key
+        }
+    }
+
+    private func key(at path: DerivationPath, below master: ExtendedKey) throws -> ExtendedKey {
+        let place = Place(path: path, curve: master.curve)
         if let key = recent[place] { return key }
-        guard let parent = path.parent else { return curve == .ed25519 ? masters.ed25519 : masters.secp256k1 }
-        let key = try ExtendedKey(at: path, below: key(at: parent, on: curve), memory: memory)
+        guard let parent = path.parent else { return master }
+        let key = try ExtendedKey(at: path, below: key(at: parent, below: master), memory: memory)
         recent.keep(key, for: place)
         return key
     }
@@ -87,5 +122,17 @@ package struct WalletNames: Equatable, Sendable {
     package init(masterKey: [UInt8]) {
         identifier = SHA256.digest(Array("renclave/wallet-id/v1\0".utf8) + masterKey)
         fingerprint = Array(ChainHash.hash160(masterKey).prefix(4))
+    }
+
+    /// The names of an imported key. The same key is another wallet on another network.
+    ///
+    /// - Parameter publicKey: 33 bytes on secp256k1, 32 on Ed25519.
+    package init(publicKey: [UInt8], on network: Network) {
+        var message = BorshWriter()
+        message.fixed(Array("renclave/key-id/v1\0".utf8))
+        message.string(network.name)
+        message.fixed(publicKey)
+        identifier = SHA256.digest(message.bytes)
+        fingerprint = Array(ChainHash.hash160(publicKey).prefix(4))
     }
 }

@@ -25,11 +25,19 @@ package struct WalletSeal: Sendable {
         }
     }
 
+    /// What keeps one kind of sealed text from opening as another.
+    struct Form: Sendable {
+        let mark: String
+        let purpose: [UInt8]
+        let derivationSalt: [UInt8]
+    }
+
     /// Random bytes that each wallet needs.
     package static let saltBytes = 16
     /// The start of the text, with the version of the format.
     package static let mark = "rw1_"
-    private static let purpose = Array("renclave/wallet/v1\0".utf8)
+    private static let formOfPhrase = Form(
+        mark: mark, purpose: Array("renclave/wallet/v1\0".utf8), derivationSalt: Array("renclave_wallet_v1".utf8))
 
     private let quorumKey: QuorumKeyPair
     private let namespaceName: String
@@ -54,10 +62,7 @@ package struct WalletSeal: Sendable {
             plain.copy(frame.span, at: 0)
             plain.copy(entropy, at: 4)
         }
-        let sealed = try withKey(salt, memory) { key, nonce in
-            try plain.withBytes { try AES256GCM.seal($0, key: key, nonce: nonce, authenticating: Self.purpose) }
-        }
-        return Self.mark + Base64.encodeForURL(salt + sealed)
+        return try encrypt(plain, as: Self.formOfPhrase, salt: salt, memory)
     }
 
     /// Opens a sealed wallet, and lends its entropy.
@@ -67,23 +72,9 @@ package struct WalletSeal: Sendable {
         _ text: String, field: String = "wallet", memory: SecretSupply,
         _ body: (_ entropy: borrowing Span<UInt8>, Facts) throws -> Result
     ) throws -> Result {
-        let refusal = RequestError(
-            .badWallet, field, "was changed or cut, or belongs to another quorum key",
-            hint: "send the whole text from POST /wallets, which begins with \(Self.mark)")
-        let digits = Array(text.utf8.dropFirst(Self.mark.utf8.count).prefix(256))
-        let overhead = Self.saltBytes + AES256GCM.tagBytes
-        guard let bytes = Base64.decode(digits.span), bytes.count > overhead,
-            text == Self.mark + Base64.encodeForURL(bytes)
-        else { throw refusal }
-        let sealed = Array(bytes.dropFirst(Self.saltBytes))
-        var plain = try memory.take(bytes.count - overhead)
-        let isOpen = try withKey(Array(bytes.prefix(Self.saltBytes)), memory) { key, nonce in
-            try plain.withMutableBytes {
-                try AES256GCM.open(sealed, key: key, nonce: nonce, authenticating: Self.purpose, into: &$0)
-            }
-        }
+        let plain = try decrypt(text, as: Self.formOfPhrase, field: field, memory)
         return try plain.withBytes { plain in
-            guard isOpen, let (count, facts) = Self.read(plain) else { throw refusal }
+            guard let (count, facts) = Self.read(plain) else { throw Self.refusal(field) }
             return try body(plain.extracting(4..<4 + count), facts)
         }
     }
@@ -105,8 +96,42 @@ package struct WalletSeal: Sendable {
         return (count, Facts(language: SeedLanguage.allCases[language], createdAt: number(5..<13), label: label))
     }
 
+    // MARK: For phrases and keys
+
+    static func refusal(_ field: String) -> RequestError {
+        RequestError(
+            .badWallet, field, "was changed or cut, or belongs to another quorum key",
+            hint: "send the whole text from POST /wallets, which begins with \(mark)")
+    }
+
+    func encrypt(_ plain: borrowing SecretBytes, as form: Form, salt: [UInt8], _ memory: SecretSupply) throws -> String
+    {
+        let sealed = try withKey(form, salt, memory) { key, nonce in
+            try plain.withBytes { try AES256GCM.seal($0, key: key, nonce: nonce, authenticating: form.purpose) }
+        }
+        return form.mark + Base64.encodeForURL(salt + sealed)
+    }
+
+    func decrypt(_ text: String, as form: Form, field: String, _ memory: SecretSupply) throws -> SecretBytes {
+        let digits = Array(text.utf8.dropFirst(form.mark.utf8.count).prefix(256))
+        let overhead = Self.saltBytes + AES256GCM.tagBytes
+        guard let bytes = Base64.decode(digits.span), bytes.count > overhead,
+            text == form.mark + Base64.encodeForURL(bytes)
+        else { throw Self.refusal(field) }
+        let sealed = Array(bytes.dropFirst(Self.saltBytes))
+        var plain = try memory.take(bytes.count - overhead)
+        let isOpen = try withKey(form, Array(bytes.prefix(Self.saltBytes)), memory) { key, nonce in
+            try plain.withMutableBytes {
+                try AES256GCM.open(sealed, key: key, nonce: nonce, authenticating: form.purpose, into: &$0)
+            }
+        }
+        guard isOpen else { throw Self.refusal(field) }
+        return plain
+    }
+
     private func withKey<Result>(
-        _ salt: [UInt8], _ memory: SecretSupply, _ body: (borrowing Span<UInt8>, _ nonce: [UInt8]) throws -> Result
+        _ form: Form, _ salt: [UInt8], _ memory: SecretSupply,
+        _ body: (borrowing Span<UInt8>, _ nonce: [UInt8]) throws -> Result
     ) throws -> Result {
         var info = BorshWriter()
         info.string(namespaceName)
@@ -114,7 +139,7 @@ package struct WalletSeal: Sendable {
         var derived = try memory.take(AES256GCM.keyBytes + AES256GCM.nonceBytes)
         quorumKey.withSeed { seed in
             derived.withMutableBytes {
-                HKDFSHA512.derive(salt: Array("renclave_wallet_v1".utf8), secret: seed, info: info.bytes, into: &$0)
+                HKDFSHA512.derive(salt: form.derivationSalt, secret: seed, info: info.bytes, into: &$0)
             }
         }
         return try derived.withBytes { derived in

@@ -92,8 +92,10 @@ package final class WalletShelf: Sendable {
         self.state = Mutex(state)
     }
 
-    /// Keeps a wallet's keys. They overwrite those of the wallet that has to leave.
+    /// Keeps a wallet's keys. They overwrite those of the wallet that has to leave. An imported key is quick to open
+    /// again, and is not kept.
     package func put(_ wallet: Wallet, as name: InlineDigest) {
+        guard case .tree(let secp256k1, let ed25519) = wallet.keys else { return }
         let key = wallet.lastUsed.flatMap { $0.path.steps.count <= KeyLabel.Steps.capacity ? $0 : nil }
         let label = Label(
             name: name, identifier: InlineBytes(wallet.names.identifier),
@@ -104,7 +106,7 @@ package final class WalletShelf: Sendable {
         state.withLock { state in
             let start = state.place(label, capacity: capacity) * Self.bytesPerWallet
             state.keys.wipe(start..<start + Self.bytesPerWallet)
-            for (index, key) in [wallet.masters.secp256k1, wallet.masters.ed25519, key].enumerated() {
+            for (index, key) in [secp256k1, ed25519, key].enumerated() {
                 key?.material.withBytes { material in
                     state.keys.withMutableBytes { $0.copy(material, at: start + index * ExtendedKey.materialBytes) }
                 }

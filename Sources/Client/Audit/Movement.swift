@@ -30,7 +30,7 @@ package struct Movement: Sendable {
     fileprivate init(_ json: JSONValue, _ action: String?, of intent: JSONValue) {
         self.action = action ?? json.text("action") ?? ""
         chain = intent.text("chain") ?? ""
-        chainID = intent.text("chain_id")
+        chainID = intent.digits("chain_id")
         payer = intent.text("from")
         receiver = json.text("to")
         owner = json.text("owner")
@@ -38,8 +38,8 @@ package struct Movement: Sendable {
         method = json.text("method") ?? json.text("selector")
         asset = json.text("asset")
         symbol = json.text("symbol")
-        decimals = json.text("decimals").flatMap { UInt8($0) }.map(Int.init)
-        amount = json.text("amount").flatMap {
+        decimals = json.digits("decimals").flatMap { UInt8($0) }.map(Int.init)
+        amount = json.digits("amount").flatMap {
             Amount(bytes: Amount.converted($0.utf8.map { $0 & 0x0F }, from: 10, to: 256))
         }
     }
@@ -134,7 +134,7 @@ extension AuditEntry {
 
 extension JSONValue {
     /// A member that is a text or a number.
-    fileprivate func text(_ name: String) -> String? {
+    fileprivate func digits(_ name: String) -> String? {
         switch member(name) {
         case .string(let text): text
         case .integer(let number): "\(number.magnitude)"

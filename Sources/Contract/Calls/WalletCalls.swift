@@ -11,6 +11,8 @@ package enum WalletCalls {
     package struct Source: FieldSet {
         package let wallet = Field("wallet", Text().optional, "A sealed wallet from `POST /wallets`.")
         package let otherName = Field("encrypted_seed_phrase", Text().optional, "Another name for `wallet`.")
+        package let name = Field(
+            "wallet_name", Text(1...Limits.walletNameBytes).optional, "The name of a wallet in the rules.")
         package let seedType = GenerateSeed.request.seedType
         package let seedData = GenerateSeed.request.seedData
         package let strength = Field(
@@ -32,14 +34,19 @@ package enum WalletCalls {
         package let label = Field(
             "label", Text(0...Limits.walletLabelBytes).optional, "A note, which is sealed with the wallet.")
         package let nonce = Field(
-            "nonce", Text(0...128).optional, "Any random text. With it, the proof shows that the wallet is new.")
+            "nonce", Text(0...128).optional, "Any random text. With it, the proof shows that the answer is new.")
+        package let rulesHash = Field(
+            "rules_hash", Bytes("a hash", 32).optional, "Refuses the call unless these rules are in force.")
         package let sealedPhrase = Field(
             "sealed_phrase", Text().optional,
             "Imports a phrase: an envelope to the enclave's live key in hexadecimal digits, with "
                 + "`{\"seed_phrase\":…}` inside."
         )
+        package let sealedKey = Field(
+            "sealed_key", Text().optional,
+            "Imports a single key: such an envelope with `{\"private_key\":…,\"chain\":…}` inside.")
         package let recipient = Field(
-            "recipient", Bytes("a public key", Limits.publicKeyBytes), "The phrase is encrypted to it.")
+            "recipient", Bytes("a public key", Limits.publicKeyBytes), "The phrase or key is encrypted to it.")
         package let chain = Field("chain", NetworkName().optional, "If absent, the coin type of `path` decides.")
         package let path = Field(
             "path", Text(Limits.pathBytes).optional,
@@ -131,6 +138,9 @@ package enum WalletCalls {
         package let curve = Field("curve", Text(), "As in the request, or the chain's.")
         package let chain = Field("chain", NetworkName(), "The chain of the address.")
         package let path = Field("path", Text(), "The path of the key.")
+        package let pathOfAddress = Field("path", Text().optional, "The path of the key. An imported key has none.")
+        package let chainOfKey = Field("chain", NetworkName().optional, "An imported key: the chain that it signs for.")
+        package let addressOfKey = Field("address", Text().optional, "An imported key: its address.")
         package let publicKey = Field("public_key", Digits(32...33), "The public key; on secp256k1 compressed.")
     }
 
@@ -157,39 +167,51 @@ package enum WalletCalls {
         body: .optional(
             Fields([
                 GenerateSeed.request.strength, GenerateSeed.request.language, request.label, request.sealedPhrase,
-                request.nonce,
-                source.phrase,
-                source.passphrase,
+                request.sealedKey, request.nonce, source.phrase, source.passphrase,
             ])),
-        answer: .object(Fields([answer.wallet, answer.identifier, answer.fingerprint, request.label, answer.proof])),
+        answer: .object(
+            Fields([
+                answer.wallet, answer.identifier, answer.fingerprint, request.label, answer.chainOfKey,
+                answer.addressOfKey, answer.proof,
+            ])),
         reasons: [.wrongState, .entropyFailed, .badPhrase, .sealedSeedRequired] + .anyCaller,
         roles: [.seed], needsEntry: false)
 
     /// `POST /wallets/export`.
     package static let export = Call(
-        .post, "/wallets/export", "Encrypts the phrase of a wallet to a recipient.",
+        .post, "/wallets/export", "Encrypts the phrase or the key of a wallet to a recipient.",
         body: body([request.recipient, request.approvals, request.validUntil]),
         sample: #"'{"wallet":"rw1_…","recipient":"04…"}'"#, answer: .object(Fields(SealedSeed.answer)),
-        reasons: sourceReasons + [.badPublicKey, .entropyFailed, .rejected] + .anyOperation,
+        reasons: sourceReasons + [.notSupported, .badPublicKey, .entropyFailed, .rejected] + .anyOperation,
         roles: [.seed], needsEntry: true)
 
     /// `POST /derive-address`.
     package static let address = Call(
         .post, "/derive-address", "Gives addresses of a wallet.",
-        body: body([request.chain, request.path, request.curve, request.count]),
+        body: body([request.chain, request.path, request.curve, request.count, request.nonce]),
         sample: #"'{"wallet":"rw1_…","chain":"ethereum"}'"#,
         answer: .object(
             Fields([
-                answer.address, answer.path, answer.curve, answer.chain, answer.publicKey, answer.addresses,
-                answer.hint,
-                answer.proof,
-            ])), reasons: pathReasons + [.badCurve],
+                answer.address, answer.pathOfAddress, answer.curve, answer.chain, answer.publicKey, answer.addresses,
+                answer.hint, answer.proof,
+            ])), reasons: pathReasons + [.badCurve, .notSupported],
         roles: [.seed], needsEntry: false)
+
+    /// `POST /wallets/address`.
+    package static let namedAddress = Call(
+        .post, "/wallets/address", "Gives the first address of a wallet that the rules name. It needs no caller.",
+        body: .required(Fields([source.name.required(), request.chain, request.rulesHash, request.nonce])),
+        sample: #"'{"wallet_name":"hot","chain":"ethereum"}'"#,
+        answer: .object(
+            Fields([answer.address, answer.pathOfAddress, answer.curve, answer.chain, answer.publicKey, answer.proof])),
+        reasons: [.wrongState, .badWallet, .olderRules, .unknownChain, .notSupported] + .anyCaller,
+        roles: [.monitor, .seed, .member], needsEntry: false)
 
     /// `POST /derive-account`.
     package static let account = Call(
         .post, "/derive-account", "Gives the extended public key of an account, for a watch-only wallet.",
-        body: body([request.chain, request.path]), sample: #"'{"wallet":"rw1_…","chain":"bitcoin"}'"#,
+        body: body([request.chain, request.path, request.nonce]),
+        sample: #"'{"wallet":"rw1_…","chain":"bitcoin"}'"#,
         answer: .object(
             Fields([
                 answer.xpub, answer.path, answer.fingerprint, answer.descriptor, answer.changeDescriptor, answer.hint,
@@ -230,6 +252,7 @@ extension WalletRequest.Call {
         case .create: WalletCalls.create
         case .export: WalletCalls.export
         case .address: WalletCalls.address
+        case .namedAddress: WalletCalls.namedAddress
         case .account: WalletCalls.account
         case .sign: WalletCalls.sign
         }

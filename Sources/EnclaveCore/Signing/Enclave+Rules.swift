@@ -10,6 +10,8 @@ import Primitives
 import Protocol
 import Quorum
 package import Rules
+import SecretMemory
+import SeedWords
 import Synchronization
 import TextFormats
 import Wallets
@@ -103,7 +105,31 @@ extension Enclave {
                 "has \(approvers.count) of the \(members.threshold) members who must approve",
                 hint: "each member runs renclave rules approve")
         }
+        try requireTrueEntries(rules.names.wallets, holdings)
         return approvers
+    }
+
+    /// Members approve a wallet by its id, and cannot see whether the sealed text beside it is that wallet.
+    private func requireTrueEntries(_ wallets: [Names.KnownWallet], _ holdings: Holdings) throws {
+        guard !wallets.isEmpty else { return }
+        guard let seal = holdings.key?.seal else { throw EnclaveError(.internalFailure) }
+        var scratch = try SecretBuffer(count: SeedStretching.scratchBytes)
+        for (place, entry) in wallets.enumerated() {
+            guard case .sealed(let text, let identifier) = entry.source else { continue }
+            let secret: WalletSecret
+            do {
+                secret = try open(text, field: "wallets[\(place)].wallet", with: seal)
+            } catch let refusal as RequestError {
+                throw RequestError(
+                    .badRules, field: refusal.field, message: refusal.message,
+                    hint: "copy \"wallet\" of \"\(entry.name)\" from the wallet's file")
+            }
+            guard try wallet(of: secret, passphrase: nil, &scratch).names.identifier == identifier else {
+                throw RequestError(
+                    .badRules, "wallets[\(place)].wallet_id", "is not the id of the sealed wallet \"\(entry.name)\"",
+                    hint: "a wallet with a passphrase cannot have a name; list its wallet_id in the rule instead")
+            }
+        }
     }
 
     func heldRules() throws(EnclaveError) -> RulesText {

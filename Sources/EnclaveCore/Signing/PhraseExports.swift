@@ -3,6 +3,7 @@
 
 import Chains
 import Intent
+import Networks
 import Primitives
 import Protocol
 import Quorum
@@ -22,16 +23,17 @@ struct PhraseDelivery: Sendable {
 }
 
 extension SigningPipeline {
-    /// Encrypts the phrase of a wallet to a recipient, if that is permitted; only on a worker.
+    /// Encrypts the phrase or the key of a wallet to a recipient, if that is permitted; only on a worker.
     func export(
-        _ seed: SeedOrder, _ delivery: PhraseDelivery, approvals: BroughtApprovals, withoutRules: WithoutRules,
+        _ secret: WalletSecret, _ delivery: PhraseDelivery, approvals: BroughtApprovals, withoutRules: WithoutRules,
         _ scratch: inout SecretBuffer
     ) throws -> CallOutcome<SealedPhrase> {
         // The phrase also opens the wallet without the passphrase, so that is the one whose export must be permitted.
-        let walletID = try enclave.wallet(of: seed, passphrase: nil, &scratch).names.identifier
-        let operation = WalletOperation(exportTo: delivery.recipient, origin: delivery.origin, walletID: walletID)
+        let walletID = try enclave.wallet(of: secret, passphrase: nil, &scratch).names.identifier
+        var operation = WalletOperation(exportTo: delivery.recipient, origin: delivery.origin, walletID: walletID)
+        if case .key = secret { operation.use.isImported = true }
         return perform(operation, walletID: walletID, approvals: approvals, withoutRules: withoutRules) {
-            (try enclave.seal(seed, delivery, &scratch), nil)
+            (try enclave.seal(secret, delivery, &scratch), nil)
         }
     }
 
@@ -49,8 +51,8 @@ extension SigningPipeline {
             throw EnclaveError(.noManifest)
         }
         guard let origin else {
-            let phrase = try enclave.seal(
-                SeedOrder(source: .fresh, strength: call.strength, language: .english), call.delivery, &scratch)
+            let fresh = SeedOrder(source: .fresh, strength: call.strength, language: .english)
+            let phrase = try enclave.seal(.phrase(fresh), call.delivery, &scratch)
             return CallOutcome(end: .done(phrase), record: CallRecord(decision: bareDecision))
         }
         guard let key = holdings.key else { throw EnclaveError(.internalFailure) }
@@ -58,16 +60,20 @@ extension SigningPipeline {
         let seed = SeedOrder(
             source: .derived(key.seeds, type: origin.type, data: origin.data), strength: call.strength,
             language: .english)
-        return try export(seed, call.delivery, approvals: call.approvals, withoutRules: .manifestSet, &scratch)
+        return try export(.phrase(seed), call.delivery, approvals: call.approvals, withoutRules: .manifestSet, &scratch)
     }
 }
 
 extension Enclave {
-    /// Encrypts the answer with a phrase. The live key signs the proof; development without a manifest has none.
+    /// Encrypts the answer with a secret. The live key signs the proof; development without a manifest has none.
     fileprivate func seal(
-        _ order: SeedOrder, _ delivery: PhraseDelivery, _ scratch: inout SecretBuffer
+        _ secret: WalletSecret, _ delivery: PhraseDelivery, _ scratch: inout SecretBuffer
     ) throws -> SealedPhrase {
-        let text = try SeedAnswerText.text(of: seed(order, delivery, &scratch), for: delivery)
+        let text: SecretBytes
+        switch secret {
+        case .phrase(let order): text = try SeedAnswerText.text(of: seed(order, delivery, &scratch), for: delivery)
+        case .key(let key): text = try key.secret.withBytes { try KeyText.write($0, on: key.network, memory: .guarded) }
+        }
         let envelope = try text.withBytes {
             try Envelope.seal($0, to: delivery.recipient, entropy: entropy, memory: .arena(arena))
         }

@@ -3,6 +3,7 @@
 
 import AuditLog
 import Contract
+import Intent
 import Primitives
 import Protocol
 import SecretMemory
@@ -86,7 +87,10 @@ final class SigningBatch: Sendable {
         let body = try JSONBody(locked: text, SignBatch.call.request, bodies: SignBatch.requests)
         let places = try body.places(of: SignBatch.requests, in: text)
         var shared: WalletSource?
-        if WalletSource.isNamed(in: body) { shared = try WalletSource(body, in: text, arena: arena, mayBeNew: false) }
+        let names = try whole.names()
+        if WalletSource.isNamed(in: body) {
+            shared = try WalletSource(body, in: text, arena: arena, names: names, mayBeNew: false)
+        }
         let secrets = SecretsShare(of: whole.enclave)
         if shared?.hasSecret == true { try secrets.addOne() }
         var requests: [Request] = []
@@ -94,7 +98,8 @@ final class SigningBatch: Sendable {
             let call: Result<WalletCall, any Error>
             do {
                 call = .success(
-                    try WalletCall(.sign, text.extracting(place), digest: digest, arena: arena, shared: shared))
+                    try WalletCall(
+                        .sign, text.extracting(place), digest: digest, arena: arena, names: names, shared: shared))
             } catch {
                 call = .failure(error)
             }

@@ -166,9 +166,11 @@ extension SigningPipeline {
 extension Findings {
     /// The facts for one entry, with as many actions as fit.
     fileprivate func facts(walletID: [UInt8]?, fromAction start: Int = 0) -> AuditFacts {
-        guard let intent = use.intent else { return AuditFacts(wallet: walletID, intent: nil, note: nil) }
-        let places = start..<min(start + AuditFacts.mostActions, intent.actions.count)
-        var facts = AuditFacts(wallet: walletID, intent: intent.json(names: names, actions: places), note: use.note)
+        let intent = use.intent.map { intent in
+            intent.json(names: names, actions: start..<min(start + AuditFacts.mostActions, intent.actions.count))
+        }
+        var facts = AuditFacts(wallet: walletID, intent: intent, note: use.note)
+        facts.walletName = names.wallet(of: use)?.name
         facts.paymentID = use.paymentID
         return facts
     }

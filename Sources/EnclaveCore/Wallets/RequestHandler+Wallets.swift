@@ -8,6 +8,7 @@ import Logging
 import Primitives
 import Protocol
 import Quorum
+import Rules
 import SecretMemory
 
 extension RequestHandler {
@@ -38,8 +39,17 @@ extension RequestHandler {
     ) throws -> WalletCall {
         func read(_ text: Span<UInt8>, _ arena: SecretArena?) throws -> WalletCall {
             let digest = SHA256.digest(text)
-            try pipeline.authenticate(request.call.declaration, bodyDigest: digest)
-            return try WalletCall(request.call, text, digest: digest, arena: arena)
+            // Members have no caller's key, and must see the addresses of the wallets that their rules name.
+            if request.call != .namedAddress || request.context?.needsCaller == true {
+                try pipeline.authenticate(request.call.declaration, bodyDigest: digest)
+            }
+            let rules = try enclave.read { $0.holdings.rules?.rules }
+            let call = try WalletCall(request.call, text, digest: digest, arena: arena, names: rules?.names ?? .none)
+            guard call.rulesHash == nil || call.rulesHash == rules?.hash else {
+                throw RequestError(
+                    .olderRules, "rules_hash", "is not that of the rules in force", hint: "fetch the rules again")
+            }
+            return call
         }
         if let body = request.body { return try read(secrets.extracting(body.range), enclave.arena) }
         // `MAX_BODY_BYTES` has limited the frame.

@@ -46,7 +46,7 @@ final class WalletCache: Sendable {
     /// nil for wallets that are not kept: new ones, and plain phrases.
     func name(of wallet: WalletSource) -> Name? {
         var source = salt
-        switch wallet.phrase {
+        switch wallet.kind {
         case .sealed(let text, _):
             source.append(0)
             source += text.utf8
@@ -54,7 +54,7 @@ final class WalletCache: Sendable {
             source += [UInt8(wallet.strength.entropyBytes), UInt8(origin.type.utf8.count)]
             source += origin.type.utf8
             source += origin.data.utf8
-        case .fresh, .plain, .imported: return nil
+        case .fresh, .plain, .importedPhrase, .importedKey: return nil
         }
         guard let passphrase = wallet.passphrase else { return Name(SHA256.digest(source)) }
         var code = [UInt8](repeating: 0, count: HMACSHA512.byteCount)

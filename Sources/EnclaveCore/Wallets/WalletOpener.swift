@@ -3,6 +3,7 @@
 
 import Contract
 import Intent
+import Networks
 import Primitives
 import Protocol
 import Quorum
@@ -10,7 +11,13 @@ import SecretMemory
 import SeedWords
 import Wallets
 
-/// Turns the source of a call into a phrase and its keys. Its functions throw ``RequestError`` and failures of the
+/// What a wallet is made from.
+enum WalletSecret {
+    case phrase(SeedOrder)
+    case key(ImportedKey)
+}
+
+/// Turns the source of a call into its secret and its keys. Its functions throw ``RequestError`` and failures of the
 /// machine.
 struct WalletOpener: Sendable {
     let source: WalletSource
@@ -49,12 +56,12 @@ struct WalletOpener: Sendable {
 
     /// The wallet; only on a worker.
     func wallet(_ scratch: inout SecretBuffer) throws -> Wallet {
-        try keptWallet() ?? wallet(of: seed(), &scratch)
+        try keptWallet() ?? wallet(of: secret(), &scratch)
     }
 
-    /// The wallet of what ``seed()`` gave; only on a worker.
-    func wallet(of seed: SeedOrder, _ scratch: inout SecretBuffer) throws -> Wallet {
-        let wallet = try enclave.wallet(of: seed, passphrase: source.passphrase, &scratch)
+    /// The wallet of what ``secret()`` gave; only on a worker.
+    func wallet(of secret: WalletSecret, _ scratch: inout SecretBuffer) throws -> Wallet {
+        let wallet = try enclave.wallet(of: secret, passphrase: source.passphrase, &scratch)
         if let name { key?.wallets.keep(wallet, as: name) }
         return try expected(wallet)
     }
@@ -67,33 +74,26 @@ struct WalletOpener: Sendable {
             hint: source.passphrase == nil ? "send the wallet's passphrase" : "check the passphrase")
     }
 
-    // MARK: The phrase
+    // MARK: The secret
 
-    /// What the wallet's phrase is made from.
-    func seed() throws -> SeedOrder {
-        switch (source.phrase, key) {
+    /// The wallet's key, or what its phrase is made from.
+    func secret() throws -> WalletSecret {
+        switch (source.kind, key) {
         case (.fresh, _):
             var entropy = try enclave.arena.lend(source.strength.entropyBytes)
             try enclave.entropy.draw(into: &entropy)
-            return try entropy.withBytes { try known($0, source.language ?? .english) }
+            return .phrase(try entropy.withBytes { try enclave.order(of: $0, source.language ?? .english) })
         case (.derived(let origin), let key?):
-            return SeedOrder(
-                source: .derived(key.seeds, type: origin.type, data: origin.data), strength: source.strength,
-                language: .english)
-        case (.sealed(let text, let field), let key?):
-            return try key.seal.open(text, field: field, memory: .arena(enclave.arena)) { try known($0, $1.language) }
-        case (.plain(let phrase), _): return try read(phrase, source.language, field: "seed_phrase")
-        case (.imported(let envelope), _): return try imported(envelope)
+            return .phrase(
+                SeedOrder(
+                    source: .derived(key.seeds, type: origin.type, data: origin.data), strength: source.strength,
+                    language: .english))
+        case (.sealed(let text, let field), let key?): return try enclave.open(text, field: field, with: key.seal)
+        case (.plain(let phrase), _): return .phrase(try read(phrase, source.language, field: "seed_phrase"))
+        case (.importedPhrase(let envelope), _): return .phrase(try importedPhrase(envelope))
+        case (.importedKey(let envelope), _): return .key(try importedKey(envelope))
         case (_, nil): throw EnclaveError(.internalFailure)
         }
-    }
-
-    private func known(_ entropy: borrowing Span<UInt8>, _ language: SeedLanguage) throws -> SeedOrder {
-        guard let strength = SeedStrength(rawValue: UInt16(8 * entropy.count)) else {
-            throw EnclaveError(.internalFailure)
-        }
-        let copy = LentSecret(try SecretSupply.arena(enclave.arena).copy(entropy))
-        return SeedOrder(source: .known(copy), strength: strength, language: language)
     }
 
     private func read(_ phrase: LentSecret, _ language: SeedLanguage?, field: String) throws -> SeedOrder {
@@ -102,11 +102,11 @@ struct WalletOpener: Sendable {
             throw RequestError(
                 .badPhrase, field, "is not a valid BIP39 phrase", hint: "renclave seed validate says why")
         }
-        return try validation.withEntropy { try known($0, language) }
+        return try validation.withEntropy { try enclave.order(of: $0, language) }
     }
 
     /// The envelope holds what an export does: JSON with `seed_phrase`, and perhaps `language`.
-    private func imported(_ envelope: [UInt8]) throws -> SeedOrder {
+    private func importedPhrase(_ envelope: [UInt8]) throws -> SeedOrder {
         let refusal = RequestError(
             .badPhrase, "sealed_phrase", "is not a phrase that was encrypted to this enclave's live key",
             hint: "run renclave wallet import with the address of one instance, not of a load balancer")
@@ -125,9 +125,50 @@ struct WalletOpener: Sendable {
             throw refusal
         }
     }
+
+    private func importedKey(_ envelope: [UInt8]) throws -> ImportedKey {
+        let refusal = RequestError(
+            .badPhrase, "sealed_key",
+            "is not a key of ethereum, tron or solana that was encrypted to this enclave's live key",
+            hint: "run renclave wallet import with the address of one instance, not of a load balancer")
+        guard let liveKey, envelope.count <= 4096 else { throw refusal }
+        do {
+            let text = try liveKey.open(envelope, memory: .guarded)
+            guard let key = try text.withBytes({ try KeyText.read($0, memory: .arena(enclave.arena)) }) else {
+                throw refusal
+            }
+            return key
+        } catch let error as QuorumError where !error.isOfTheMachine {
+            throw refusal
+        }
+    }
 }
 
 extension Enclave {
+    /// Opens a sealed phrase or a sealed key.
+    func open(_ text: String, field: String, with seal: WalletSeal) throws -> WalletSecret {
+        guard WalletSeal.network(ofKey: text) == nil else {
+            return .key(try seal.openKey(text, field: field, memory: .arena(arena)))
+        }
+        return .phrase(try seal.open(text, field: field, memory: .arena(arena)) { try order(of: $0, $1.language) })
+    }
+
+    fileprivate func order(of entropy: borrowing Span<UInt8>, _ language: SeedLanguage) throws -> SeedOrder {
+        guard let strength = SeedStrength(rawValue: UInt16(8 * entropy.count)) else {
+            throw EnclaveError(.internalFailure)
+        }
+        let copy = LentSecret(try SecretSupply.arena(arena).copy(entropy))
+        return SeedOrder(source: .known(copy), strength: strength, language: language)
+    }
+
+    /// The keys of a secret; only on a worker.
+    func wallet(of secret: WalletSecret, passphrase: LentSecret?, _ scratch: inout SecretBuffer) throws -> Wallet {
+        switch secret {
+        case .phrase(let seed): try wallet(of: seed, passphrase: passphrase, &scratch)
+        case .key(let key): try key.secret.withBytes { try Wallet(key: $0, on: key.network, memory: .arena(arena)) }
+        }
+    }
+
     /// The keys of a phrase; takes about a millisecond, so only on a worker.
     func wallet(of seed: SeedOrder, passphrase: LentSecret?, _ scratch: inout SecretBuffer) throws -> Wallet {
         let memory = SecretSupply.arena(arena)

@@ -110,6 +110,8 @@ final class WalletWork: Sendable {
         let walletID = wallet.names.identifier
         var operation = WalletOperation(signable, from: request.content, origin: call.source.origin, walletID: walletID)
         operation.use = operation.use.with(signable.intent(signedBy: address))
+        operation.use.isImported = call.source.networkOfKey != nil
+        operation.use.hasPassphrase = call.source.origin != nil && call.source.hasPassphrase
         operation.use.note = call.note
         operation.use.paymentID = call.paymentID
         if let terms = call.flexible { try operation.leaveOrderOpen(terms, of: signable, names: pipeline.names()) }
@@ -150,13 +152,14 @@ final class WalletWork: Sendable {
     private func export(
         to recipient: QuorumPublicKey, _ scratch: inout SecretBuffer
     ) throws -> CallOutcome<WalletResult> {
-        let seed = try opener.seed()
+        let secret = try opener.secret()
         if call.source.expectedID != nil { _ = try opener.wallet(&scratch) }
+        let language: SeedLanguage? = if case .phrase(let seed) = secret { seed.language } else { nil }
         let delivery = PhraseDelivery(
-            recipient: recipient, language: seed.language, passphrase: call.source.passphrase,
+            recipient: recipient, language: language, passphrase: call.source.passphrase,
             origin: call.source.origin, requestDigest: call.digest)
         let outcome = try pipeline.export(
-            seed, delivery, approvals: call.approvals, withoutRules: .asPolicySays, &scratch)
+            secret, delivery, approvals: call.approvals, withoutRules: .asPolicySays, &scratch)
         return outcome.map { sealed, record in
             var answer = JSONObject()
             answer.write(sealed, receipt: record.decision.receipt)
@@ -171,22 +174,34 @@ final class WalletWork: Sendable {
     }
 
     private func create(label: String?, _ scratch: inout SecretBuffer) throws -> JSONObject {
-        let seed = try opener.seed()
-        guard let key = opener.key, case .known(let entropy) = seed.source else { throw EnclaveError(.internalFailure) }
-        let facts = WalletSeal.Facts(
-            language: seed.language, createdAt: UInt64(clamping: enclave.wallMilliseconds), label: label ?? "")
-        let text = try entropy.withBytes {
-            try key.seal.seal(
-                $0, facts, salt: enclave.entropy.bytes(WalletSeal.saltBytes), memory: .arena(enclave.arena))
-        }
-        let names = try opener.wallet(of: seed, &scratch).names
+        let secret = try opener.secret()
+        let wallet = try opener.wallet(of: secret, &scratch)
+        let (text, names) = (try seal(secret, label: label ?? ""), wallet.names)
         var answer = JSONObject()
         answer.write(keys.wallet, text)
         answer.write(keys.identifier, names.identifier)
         answer.write(keys.fingerprint, names.fingerprint)
         answer.write(WalletCalls.request.label, label)
+        if case .key(let key) = secret {
+            let single = try Keychain(wallet, for: key.network).key(at: key.network.defaultPath)
+            answer.write(keys.chainOfKey, key.network)
+            answer.write(keys.addressOfKey, try key.network.address(of: single).description)
+        }
         answer.write(keys.proof, try proof(of: text))
         return answer
+    }
+
+    private func seal(_ secret: WalletSecret, label: String) throws -> String {
+        guard let seal = opener.key?.seal else { throw EnclaveError(.internalFailure) }
+        let (now, salt) = (UInt64(clamping: enclave.wallMilliseconds), try enclave.entropy.bytes(WalletSeal.saltBytes))
+        let memory = SecretSupply.arena(enclave.arena)
+        switch secret {
+        case .key(let key): return try seal.seal(key, createdAt: now, label: label, salt: salt, memory: memory)
+        case .phrase(let seed):
+            guard case .known(let entropy) = seed.source else { throw EnclaveError(.internalFailure) }
+            let facts = WalletSeal.Facts(language: seed.language, createdAt: now, label: label)
+            return try entropy.withBytes { try seal.seal($0, facts, salt: salt, memory: memory) }
+        }
     }
 
     private func addresses(
@@ -198,7 +213,7 @@ final class WalletWork: Sendable {
         let all = try paths.map { try network.address(of: wallet.key(at: $0, on: curve)).description }
         var answer = JSONObject()
         answer.write(keys.address, all[0])
-        answer.write(keys.path, "\(path)")
+        answer.write(keys.pathOfAddress, call.source.networkOfKey == nil ? "\(path)" : nil)
         answer.write(keys.curve, named ?? curve.rawValue)
         answer.write(keys.chain, network)
         answer.write(keys.publicKey, try first.publicKey())

@@ -158,10 +158,6 @@ extension Activity {
 }
 
 extension JSONValue {
-    fileprivate func text(_ name: String) -> String? {
-        if case .string(let text) = member(name) { text } else { nil }
-    }
-
     private func number(_ name: String) -> UInt64? {
         if case .integer(let number) = member(name) { number.uint64 } else { nil }
     }

@@ -82,7 +82,7 @@ struct WalletFile {
         let json = try? JSONValue(parsing: bytes)
         sealed = (try? json?.member("wallet")?.text()) ?? String(decoding: bytes.withoutLayout, as: UTF8.self)
         // A phrase or a key that was named by mistake must not reach the gateway.
-        guard sealed.hasPrefix(WalletSeal.mark) else {
+        guard WalletSeal.isSealed(sealed) else {
             throw .failed("This file is not a sealed wallet.", hint: "renclave wallet new or import creates one.")
         }
         do {

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Intent
+package import Intent
 import Networks
 import TextFormats
 
@@ -28,25 +28,44 @@ package struct Callers: Condition {
     func statements(in _: RuleNames) -> [Statement] { [("callers", names.listed)] }
 }
 
-/// The wallets: derived ones by their type, all others by their ids. A rule that names none matches nothing.
+/// The wallets: by their names, derived ones also by their type, all others also by their ids. A rule that names none
+/// matches nothing.
 package struct NamedWallets: Condition {
     static let name = ConditionName.wallets
     /// In UTF-8: texts that Swift finds equal can give different wallets.
     package let seedTypes: Set<[UInt8]>
-    package let identifiers: Set<[UInt8]>
+    package private(set) var identifiers: Set<[UInt8]> = []
+    /// Single derived wallets, without a passphrase.
+    package private(set) var origins: Set<WalletOrigin> = []
 
-    init(seedTypes: JSONNode?, identifiers: JSONNode?) throws {
-        self.seedTypes = try seedTypes?.set { try $0.utf8() } ?? []
-        self.identifiers = try identifiers?.set(Self.identifier) ?? []
+    private enum Entry: Hashable {
+        case identifier([UInt8])
+        case origin(WalletOrigin)
     }
 
-    private static func identifier(_ node: JSONNode) throws -> [UInt8] {
-        guard Hex.decode(try node.string()) != nil else {
-            throw node.refusal(
-                .badRules, "is not the id of a wallet",
-                hint: "use its wallet_id: the 64 hexadecimal digits in the wallet's file")
+    init(seedTypes: JSONNode?, wallets: JSONNode?, names: Names) throws {
+        self.seedTypes = try seedTypes?.set { try $0.utf8() } ?? []
+        for entry in try wallets?.set({ try Self.entry($0, names: names) }) ?? [] {
+            switch entry {
+            case .identifier(let identifier): identifiers.insert(identifier)
+            case .origin(let origin): origins.insert(origin)
+            }
         }
-        return try node.hex(count: 32)
+    }
+
+    private static func entry(_ node: JSONNode, names: Names) throws -> Entry {
+        let text = try node.string()
+        switch names.wallet(named: text)?.source {
+        case .sealed(_, let identifier): return .identifier(identifier)
+        case .derived(let origin): return .origin(origin)
+        case nil:
+            guard Hex.decode(text) != nil else {
+                throw node.refusal(
+                    .badRules, "is not the id of a wallet, nor a name in the list \"wallets\"",
+                    hint: "use its wallet_id, the 64 hexadecimal digits in the wallet's file, or give it a name")
+            }
+            return .identifier(try node.hex(count: 32))
+        }
     }
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
@@ -54,16 +73,26 @@ package struct NamedWallets: Condition {
     }
 
     private func names(_ use: WalletUse) -> Bool {
-        if let origin = use.origin { return seedTypes.contains(Array(origin.type.utf8)) }
+        if let origin = use.origin {
+            if seedTypes.contains(Array(origin.type.utf8)) { return true }
+            return origins.contains(origin) && !use.hasPassphrase
+        }
         guard let identifier = use.walletID else { return false }
         return identifiers.contains(identifier)
     }
 
     func statements(in names: RuleNames) -> [Statement] {
-        let derived = seedTypes.map {
-            "every wallet of type \(ForeignText.quoted(String(decoding: $0, as: UTF8.self)))"
+        var all = seedTypes.map { "every wallet of type \(ForeignText.quoted(String(decoding: $0, as: UTF8.self)))" }
+        var unnamed = identifiers
+        for wallet in names.vocabulary.names.wallets {
+            let isListed =
+                switch wallet.source {
+                case .sealed(_, let identifier): unnamed.remove(identifier) != nil
+                case .derived(let origin): origins.contains(origin)
+                }
+            if isListed { all.append("\"\(wallet.name)\"") }
         }
-        let all = derived + identifiers.map(Hex.encode)
+        all += unnamed.map(Hex.encode)
         return [("wallets", all.isEmpty ? "none" : all.listed)]
     }
 }

@@ -7,7 +7,7 @@ import Networks
 import Protocol
 import TextFormats
 
-/// The `assets`, `addresses` and `budgets` of a document, with which its rules are read.
+/// The `assets`, `addresses`, `wallets` and `budgets` of a document, with which its rules are read.
 final class Vocabulary: Sendable {
     private static let mostEntries = 1024
 
@@ -33,7 +33,8 @@ final class Vocabulary: Sendable {
             }
             addresses.append(new)
         }
-        let names = Names(assets: assets, addresses: addresses)
+        let names = Names(
+            assets: assets, addresses: addresses, wallets: try Names.KnownWallet.all(in: document["wallets"]))
         budgets = try document["budgets"]?.elements(atMost: Limits.budgets).map { try Budget($0, names: names) } ?? []
         guard Set(budgets.map(\.name)).count == budgets.count else {
             throw RequestError(.badRules, "budgets", "has a name twice")
@@ -117,7 +118,7 @@ final class Vocabulary: Sendable {
 
     /// What members vouch for with these entries.
     var statements: [Statement] {
-        names.assets.map(\.statement)
+        names.wallets.map(\.statement) + names.assets.map(\.statement)
             + names.addresses.map {
                 ("Address", "\"\($0.name)\" on \($0.network) is \(Payee($0.address, memo: $0.memo))")
             }

@@ -127,11 +127,6 @@ extension JSONValue {
         self = json
     }
 
-    /// A member that is a string.
-    package func text(_ name: String) -> String? {
-        if case .string(let text) = member(name) { text } else { nil }
-    }
-
     /// A member that is a whole number, and not negative.
     package func integer(_ name: String) -> Int64? {
         if case .integer(let number) = member(name) { number.uint64.flatMap { Int64(exactly: $0) } } else { nil }

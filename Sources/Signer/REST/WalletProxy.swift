@@ -39,7 +39,7 @@ struct WalletProxy: Sendable {
         let exchange = try await client.granted(call, body)
         switch call {
         case .create, .export: try await client.check(exchange[keys.wallet], of: exchange)
-        case .address: try await checkAddresses(of: exchange, asked: fields)
+        case .address, .namedAddress: try await checkAddresses(of: exchange, asked: fields)
         case .account: try await checkAccount(of: exchange, asked: fields)
         case .sign:
             let isOwn = usesDefault && !fields.has(WalletCalls.source.passphrase)

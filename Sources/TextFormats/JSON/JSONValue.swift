@@ -35,6 +35,11 @@ extension JSONValue {
         guard case .object(let members) = self else { return nil }
         return members.first { $0.isNamed(name) }?.value
     }
+
+    /// A member that is a string.
+    package func text(_ name: String) -> String? {
+        if case .string(let text) = member(name) { text } else { nil }
+    }
 }
 
 // MARK: Members
