@@ -87,11 +87,11 @@ final class RequestHandler: Sendable {
     // MARK: Refusals and the log
 
     func refuse(_ error: EnclaveError, _ caller: Caller) {
-        caller.send(Payload(refusal: error))
         var facts: Logger.Metadata = ["reason": "\(error.code)"]
         if let field = error.field { facts["field"] = "\(field)" }
         // A failed internal check is not the caller's fault.
         log(error.code == .internalFailure ? .critical : .info, "refused", caller, facts)
+        caller.send(Payload(refusal: error))
     }
 
     func log(
