@@ -19,6 +19,8 @@ package struct AuditFacts: Equatable, Sendable {
     package let wallet: [UInt8]?
     /// Its name in the rules.
     package var walletName: String?
+    /// Whether the wallet is an imported key.
+    package var isImported = false
     package let intent: JSONValue?
     /// The caller's own text.
     package let note: String?
@@ -119,6 +121,7 @@ package struct AuditEntry: Sendable {
             wallet: text("wallet_id").flatMap(Hex.decode), intent: value.member("intent"), note: text("note"),
             transaction: text("transaction_id"))
         facts.walletName = text("wallet_name")
+        facts.isImported = value.member("imported") == .bool(true)
         facts.paymentID = text("payment_id")
         facts.replacementKey = text("replacement_key").flatMap(Hex.decode)
         facts.charged = value.member("charged")

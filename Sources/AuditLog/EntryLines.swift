@@ -54,6 +54,7 @@ extension AuditEvent {
         fields.add("text", text: text)
         fields.add("wallet_id", hex: facts.wallet)
         fields.add("wallet_name", text: facts.walletName)
+        fields.add("imported", value: facts.isImported ? .bool(true) : nil)
         fields.add("transaction_id", text: facts.transaction)
         fields.add("replacement_key", hex: facts.replacementKey)
         fields.add("intent", value: facts.intent)

@@ -45,8 +45,9 @@ struct WalletCommand: ParsableCommand {
         commandName: "wallet",
         abstract: "Get addresses and signatures from keys that stay in the enclave.",
         subcommands: [
-            WalletNewCommand.self, WalletImportCommand.self, WalletAddressCommand.self, WalletAccountCommand.self,
-            WalletSignCommand.self, WalletSignBatchCommand.self, WalletExportCommand.self, WalletOpenCommand.self,
+            WalletNewCommand.self, WalletImportCommand.self, WalletListCommand.self, WalletAddressCommand.self,
+            WalletAccountCommand.self, WalletSignCommand.self, WalletSignBatchCommand.self, WalletExportCommand.self,
+            WalletOpenCommand.self,
         ]
     )
 }

@@ -6,9 +6,11 @@ import Contract
 import LocalServer
 package import Logging
 import NIOCore
+import Networks
 import Protocol
 import ServiceLifecycle
 import UnixSignals
+import Wallets
 
 /// Runs beside a program with its caller's key, and speaks the protocols that the program already knows
 /// (`docs/tools.md`). It decides nothing: the enclave's rules do.
@@ -20,6 +22,7 @@ package struct Signer: Sendable {
     private let rpc: RPCEndpoint
     private let web3Signer: Web3SignerCalls
     private let wallets: WalletProxy
+    private let budgets: BudgetReport
     private let waiter: ApprovalWaiter
     /// nil without a node.
     private let paymentCalls: PaymentCalls?
@@ -27,20 +30,30 @@ package struct Signer: Sendable {
     /// Asks the enclave for the addresses, and opens the journal.
     private init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
         let accounts = try await Accounts(options, client: client, logger: logger)
+        guard options.node == nil || !accounts.all.isEmpty else {
+            throw CommandFailure.failed(
+                "Payments through a node are for EVM chains, but no wallet here has a key for ethereum.",
+                hint: "Use another wallet, or a signer without a node.")
+        }
+        try await Self.proveKeysOfOtherChains(options.wallets, client: client, logger: logger)
         let node = options.node.map { Node($0, timeLimit: options.nodeTimeLimit) }
         let chain = ChainIdentity(named: options.chainID, node: node)
         token = options.token
         gateway = client.gateway
         waiter = ApprovalWaiter(limit: options.wait, logger: logger)
         monitor = Monitor(logger: logger)
+        let rules: VerifiedRules
         if let node {
             let payments = Payments(
                 accounts: accounts, chain: chain, node: node,
                 journal: await Journal(in: options.sending.state, logger: logger), waiter: waiter,
                 monitor: PaymentMonitor(monitor), options: options.sending, maxFee: options.maxFee,
                 patience: options.nodeTimeLimit)
-            paymentCalls = PaymentCalls(payments: payments, terms: PaymentTerms(for: payments, caller: options.caller))
+            rules = VerifiedRules(client: client, directory: payments.journal.isDurable ? options.sending.state : nil)
+            let terms = PaymentTerms(payments: payments, rules: rules, caller: options.caller)
+            paymentCalls = PaymentCalls(payments: payments, terms: terms)
         } else {
+            rules = VerifiedRules(client: client, directory: nil)
             paymentCalls = nil
         }
         rpc = RPCEndpoint(
@@ -49,8 +62,21 @@ package struct Signer: Sendable {
                 result: options.result),
             monitor: monitor)
         web3Signer = Web3SignerCalls(accounts: accounts, chain: chain)
-        wallets = WalletProxy(client: client, wallet: options.wallets[0], accounts: accounts, chain: chain)
+        let served = ServedWallets(all: options.wallets, rules: rules)
+        wallets = WalletProxy(client: client, wallets: served, accounts: accounts, chain: chain)
+        budgets = BudgetReport(rules: rules, caller: options.caller)
         try await checkNode()
+    }
+
+    /// A key that the enclave cannot open stops the start, as a wallet with an account does.
+    private static func proveKeysOfOtherChains(
+        _ wallets: [WalletSource], client: WalletClient, logger: Logger
+    ) async throws {
+        for wallet in wallets {
+            guard let network = wallet.networkOfKey, network != Accounts.network else { continue }
+            let address = try await client.addresses(of: wallet, on: network, at: [network.defaultPath])[0]
+            logger.info("imported key", metadata: ["chain": "\(network.name)", "address": "\(address)"])
+        }
     }
 
     /// Serves until SIGTERM or SIGINT.
@@ -63,7 +89,10 @@ package struct Signer: Sendable {
         let signer = try await Signer(options, client: client, logger: logger)
         let (listener, url) = try await signer.listen(on: options.address)
         for account in signer.rpc.methods.accounts.all {
-            logger.info("account", metadata: ["address": "\(account.address)", "path": "\(account.path)"])
+            var facts: Logger.Metadata = ["address": "\(account.address)"]
+            facts["path"] = account.path.map { "\($0)" }
+            facts["wallet"] = account.wallet.name.map { "\($0.text)" }
+            logger.info("account", metadata: facts)
         }
         // The group handles signals before it starts a service.
         let service = ClosureService {
@@ -144,6 +173,7 @@ package struct Signer: Sendable {
         case .upcheck: SignerResponse(text: "OK")
         case .healthcheck: await web3Signer.health(of: gateway)
         case .metrics: await metrics()
+        case .budgets: await rest("GET /budgets") { try await budgets.answer() }
         }
     }
 

@@ -16,7 +16,7 @@ package struct SignerOptions: Sendable {
         case object
     }
 
-    /// The first is the default of the wallet calls.
+    /// The default of a wallet call is the first that has keys for its chain.
     package let wallets: [WalletSource]
     package let address: ListenAddress
     /// The first step of every path; nil if none is needed.

@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """Callers, their rules, and a gateway that was taken over, for the tests of rules."""
 
+import hashlib
 import io
 import json
 import pathlib
@@ -10,6 +11,9 @@ import struct
 import sys
 import time
 
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec, utils
+from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from instances import PATIENCE, ROOT, ask
 from wallet_trial import Wallet
 
@@ -58,6 +62,18 @@ class Members:
         self.trial.run("", "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done")
         lines = (self.trial.folder / "rules.json.approvals").read_text().splitlines()
         return {"document": json.dumps(self.document(*rules, **names)), "approvals": [*map(json.loads, lines)]}
+
+    def approved(self, document):
+        """As GET /rules has it, with approvals that the tool would not give."""
+        text, approvals = json.dumps(document), []
+        for name in "alice", "bob":
+            seed = bytes.fromhex((self.trial.folder / f"keys/renclave/trial/{name}.secret").read_text())
+            scalar = int.from_bytes(HKDF(hashes.SHA512(), 32, b"qos_p256_sign", b"").derive(seed))
+            signature = ec.derive_private_key(scalar, ec.SECP256R1()).sign(
+                b"renclave/rules/v1\0" + hashlib.sha256(text.encode()).digest(), ec.ECDSA(hashes.SHA256()))
+            halves = utils.decode_dss_signature(signature)
+            approvals.append({"member_alias": name, "signature": "".join(f"{half:064x}" for half in halves)})
+        return {"document": text, "approvals": approvals}
 
     def load(self, instance, *rules, **names):
         body = self.approve(*rules, **names)

@@ -98,6 +98,7 @@ function signatureRow(entry) {
     actions.length ? actions.slice(0, SHOWN_ACTIONS).map(actionLine) : el("p", foreign(asText(entry.text))),
     further > 0 && el("p.muted", `and ${counted(further, "further action")}: see `, el("code", "renclave audit show")),
     el("p.muted", origin.filter(Boolean).map((part, place) => [place > 0 && " · ", foreign(part)])),
+    walletLine(asText(entry.wallet_name), entry.imported === true),
     asText(entry.payment_id) && el("p.muted", "The caller’s id: “", foreign(asText(entry.payment_id)), "”"),
     asText(entry.note) && el("p.muted", "The caller’s note: “", foreign(asText(entry.note)), "”"),
     transaction && el("p.muted", el("code", transaction))));

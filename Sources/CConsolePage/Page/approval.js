@@ -62,7 +62,7 @@ function summaryOf(approval) {
 }
 
 // What every payment has. Any other line, such as a memo, can decide who gets the money.
-const ROUTINE = /^(Seed type|Seed data|Strength|Wallet id|Path|Nonce|Gas)$/;
+const ROUTINE = /^(Wallet|Imported|Seed type|Seed data|Strength|Wallet id|Path|Nonce|Gas)$/;
 
 function isPlainPayment({ summary, details }) {
   const has = (...labels) => summary.some((line) => labels.includes(line.label));
@@ -83,6 +83,12 @@ function callersWords({ note, payment_id: paymentID, flexible }) {
   const ids = [...new Set([paymentID, flexible?.id].filter(Boolean))];
   return (note || ids.length > 0) && el("figure.words", el("figcaption", "The caller’s own words, unchecked"),
     el("blockquote", note && el("p.note", foreign(note)), ids.map((id) => el("p.muted", "Id: ", foreign(id)))));
+}
+
+// The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
+function walletOf({ details }) {
+  const name = details[0]?.label === "Wallet" ? details[0].text : "";
+  return walletLine(name, details[name ? 1 : 0]?.label === "Imported");
 }
 
 function termsOf(approval) {

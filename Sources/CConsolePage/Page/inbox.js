@@ -91,7 +91,7 @@ class Card {
       el("strong", "Why it waits, unchecked: "), foreign(entry.because));
     this.element = el("article.card.entry", { "data-request": approval.id, "aria-labelledby": `by-${approval.id}` },
       el("div.context", el("h3", { id: `by-${approval.id}` }, foreign(approval.caller), " asks"), termsOf(approval),
-        callersWords(approval), this.progress, detailsOf(approval)),
+        walletOf(approval), callersWords(approval), this.progress, detailsOf(approval)),
       el("div.decision", el("p.checked", "You sign this, and the enclave checks it"), summary,
         approval.flexible && el("p.muted", "This approval pays at most once. Only the order and the fee stay open."),
         because, warning, this.actions, this.outcome));

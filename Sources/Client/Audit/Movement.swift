@@ -100,6 +100,15 @@ package struct Movement: Sendable {
     }
 }
 
+extension AuditFacts {
+    /// The wallet's name, and the mark of an imported key; nil if it has neither.
+    package var walletWords: String? {
+        let parts = [walletName.map { "wallet \(ForeignText.quoted($0))" }, isImported ? "IMPORTED key" : nil]
+        let words = parts.compactMap(\.self)
+        return words.isEmpty ? nil : words.joined(separator: ", ")
+    }
+}
+
 extension AuditEntry {
     /// Its actions, then its fee. Entries of earlier releases have none.
     package var movements: [Movement] {
@@ -122,8 +131,9 @@ extension AuditEntry {
 
     /// Whether it is about a wallet.
     ///
-    /// - Parameter text: the start of the wallet's id, or an address that pays.
+    /// - Parameter text: the wallet's name at that time, the start of its id, or an address that pays.
     package func isOf(wallet text: String) -> Bool {
+        if event.facts.walletName == text { return true }
         let text = text.lowercased()
         if event.facts.intent?.text("from")?.lowercased() == text { return true }
         if let wallet = event.facts.wallet { return Hex.encode(wallet).hasPrefix(text) }

@@ -23,6 +23,9 @@ package struct PaymentBook: Sendable {
         package let note: String?
         package let transaction: String?
         package let approvers: [String]
+        /// The name that its wallet had in the rules.
+        package let walletName: String?
+        package let isOfImportedKey: Bool
         /// Whether the reader has asked for its caller and its wallet.
         package let isWanted: Bool
     }
@@ -106,7 +109,7 @@ package struct PaymentBook: Sendable {
         let signature = Signature(
             time: event.time, entry: entry.receipt.name, caller: event.decision.caller, note: event.facts.note,
             transaction: event.facts.transaction, approvers: event.facts.approvedBy ?? earlierApprovers,
-            isWanted: isWanted)
+            walletName: event.facts.walletName, isOfImportedKey: event.facts.isImported, isWanted: isWanted)
         let movements = (earlierMovements + entry.movements).filter { !$0.isIncidental }
         if movements.count == 1, movements[0].paysNothingToItself {
             if let nonce = Self.nonce(of: event) { cancellations[nonce, default: []].append(signature) }

@@ -90,13 +90,15 @@ package struct WalletClient: Sendable {
 
     /// Addresses that follow each other, proven.
     ///
-    /// - Parameter paths: from ``DerivationPath/following(_:on:)``.
+    /// - Parameter paths: from ``DerivationPath/following(_:on:)``. For an imported key, only the chain's first path,
+    ///   which stands for its one address.
     package func addresses(
         of source: WalletSource, on chain: Network, at paths: [DerivationPath]
     ) async throws -> [String] {
+        let isWithoutPath = source.isImportedKey && paths == [chain.defaultPath]
         let exchange = try await ask(.address, source) {
             $0.write(WalletCalls.request.chain, chain)
-            $0.write(WalletCalls.request.path, paths.first?.description)
+            $0.write(WalletCalls.request.path, isWithoutPath ? nil : paths.first?.description)
             $0.write(WalletCalls.request.count, paths.count)
         }
         let addresses = try exchange[WalletCalls.answer.addresses] ?? []
@@ -109,6 +111,11 @@ package struct WalletClient: Sendable {
     package func account(
         of source: WalletSource, on chain: Network, at path: DerivationPath
     ) async throws -> ExtendedPublicKey {
+        guard !source.isImportedKey else {
+            throw CommandFailure.failed(
+                "An imported key has no account and no extended public key, only one address.",
+                hint: "renclave wallet address shows it.")
+        }
         let exchange = try await ask(.account, source) {
             $0.write(WalletCalls.request.chain, chain)
             $0.write(WalletCalls.request.path, "\(path)")
@@ -119,7 +126,7 @@ package struct WalletClient: Sendable {
         return key
     }
 
-    /// The names of a wallet. No proof covers them, so they are computed from its proven master key.
+    /// The names of a wallet with a phrase. No proof covers them, so they are computed from its proven master key.
     package func names(of source: WalletSource) async throws -> WalletNames {
         // Every network on secp256k1 has the same master key.
         WalletNames(masterKey: try await account(of: source, on: Network.all[0], at: DerivationPath("m")).publicKey)
@@ -154,7 +161,10 @@ extension WalletClient.Exchange {
 
 extension CommandFailure {
     fileprivate static func otherWallet(_ source: WalletSource) -> Self {
-        .failed(
+        guard !source.isImportedKey, source.name == nil else {
+            return .failed("This is another wallet than its wallet_id says.")
+        }
+        return .failed(
             "\(source.passphrase == nil ? "Without a passphrase" : "With this passphrase"), this is another wallet "
                 + "than its wallet_id says.",
             hint: "Give the right passphrase with --passphrase-prompt. To use another one on purpose, add "

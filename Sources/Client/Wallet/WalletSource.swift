@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import Intent
+package import Networks
 import Primitives
 package import Protocol
 import Quorum
@@ -19,6 +21,9 @@ package struct WalletSource: Sendable {
     package var passphrase: RedactedText?
     /// The `wallet_id` that all this must give.
     package var expected: [UInt8]?
+    /// Set if the wallet was looked up by its name. Requests leave the name out, so they stay with this wallet when
+    /// later rules give the name to another.
+    package internal(set) var name: WalletName?
 
     package init(
         sealed: String? = nil, seedType: String? = nil, seedData: String? = nil, strength: SeedStrength? = nil,
@@ -30,6 +35,31 @@ package struct WalletSource: Sendable {
         self.strength = strength
         self.passphrase = passphrase
         self.expected = expected
+    }
+
+    /// The one chain of an imported key; nil for a wallet with a phrase.
+    package var networkOfKey: Network? { sealed.flatMap { WalletSeal.network(ofKey: $0) } }
+
+    /// Whether it is one imported key, which has no paths and no passphrase.
+    package var isImportedKey: Bool { networkOfKey != nil }
+
+    /// nil for a sealed wallet.
+    package var origin: WalletOrigin? {
+        seedType.map { WalletOrigin(type: $0, data: seedData ?? "", strength: (strength ?? .bits256).rawValue) }
+    }
+
+    /// Whether it has keys for this chain.
+    package func hasKeys(for network: Network) -> Bool { !isImportedKey || networkOfKey == network }
+
+    /// Adds a BIP39 passphrase, unless the wallet cannot have one.
+    package mutating func add(passphrase: RedactedText?) throws(CommandFailure) {
+        guard let passphrase else { return }
+        guard !isImportedKey else { throw .misuse("An imported key has no passphrase.", hint: "Leave it out.") }
+        guard name == nil else {
+            throw .misuse(
+                "A wallet with a name has no passphrase.", hint: "Leave it out, or give the wallet's file instead.")
+        }
+        self.passphrase = passphrase
     }
 
     package func write(to object: inout JSONObject) {

@@ -12,6 +12,7 @@ import TextFormats
 /// headings begin at the left edge, and all else is escaped, indented, and broken before the terminal would break it.
 struct InboxPage {
     private static let indent = "  "
+    private static let walletLabels = ["Wallet", Screen.importedKey.label]
 
     private(set) var lines: [String] = []
     private let width: Int
@@ -24,6 +25,8 @@ struct InboxPage {
     mutating func addOverview(of entry: InboxEntry) {
         let text = entry.text
         var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
+        // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
+        rows += text.details.prefix { Self.walletLabels.contains($0.label) }.map { ($0.label, $0.text) }
         rows += text.summary.map { ($0.label, $0.text) }
         if !text.details.isEmpty { rows.append(("Details", "left out here; renclave inbox approve ID shows them")) }
         if let identifier = text.paymentID { rows.append(("Payment id", ForeignText.quoted(identifier))) }

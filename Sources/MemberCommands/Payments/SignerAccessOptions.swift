@@ -17,7 +17,9 @@ struct SignerAccessOptions: ParsableArguments {
 
     @OptionGroup var running: SignerURLOptions
 
-    @Option(help: ArgumentHelp("With --node: the sealed wallet that pays.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("With --node: the file or the name of the wallet that pays.", valueName: "wallet"),
+        completion: .file())
     var wallet: String?
 
     @OptionGroup var derived: DerivedWalletsOptions
@@ -52,7 +54,7 @@ struct SignerAccessOptions: ParsableArguments {
     ) async throws -> Value {
         do {
             if !isForOwnSigner, let client = try running.client(in: session) { return try await body(client) }
-            var options = try options(in: session)
+            var options = try await options(in: session)
             let gate = SendingGate()
             options.sending.gate = gate
             // The command tells what matters in its own words.
@@ -87,15 +89,15 @@ struct SignerAccessOptions: ParsableArguments {
         return given.compactMap { name, value in value.map { " --\(name) \($0.shellWord)" } }.joined()
     }
 
-    private func options(in session: CommandSession) throws -> SignerOptions {
+    private func options(in session: CommandSession) async throws -> SignerOptions {
         let missing = CommandFailure.misuse(
             "Name a running signer, or a node and a wallet.",
             hint: "Set \(SignerURLOptions.variable), and give no option for a node, a wallet, a caller or a journal. "
                 + "Or add --node URL and --wallet FILE.")
         guard namesWallet, let address = ListenAddress("127.0.0.1:0") else { throw missing }
         var options = SignerOptions(
-            wallets: try derived.read(after: wallet.map { [$0] } ?? [], in: session), address: address,
-            token: try SignerCommand.newToken())
+            wallets: try await derived.read(after: wallet.map { [$0] } ?? [], through: access, in: session),
+            address: address, token: try SignerCommand.newToken())
         options.path = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, in: session)

@@ -95,7 +95,8 @@ struct AuditShowCommand: MemberCommand {
         let source = movements.first?.source
         let note = entry.event.facts.note.map { "note: \(ForeignText.quoted($0))" }
         let identifier = entry.event.facts.paymentID.map { "payment id: \(ForeignText.quoted($0))" }
-        var details = [source].compactMap(\.self) + movements.map(\.words) + [identifier, note].compactMap(\.self)
+        var details = [entry.event.facts.walletWords, source].compactMap(\.self) + movements.map(\.words)
+        details += [identifier, note].compactMap(\.self)
         details += approvalLines(of: entry.event.facts)
         if entry.omitsContent { details.append("CUT: the log keeps no texts or data; the caller's request has them") }
         if case .repeated = outcome { details.append("signed before, so the totals do not count it again") }
@@ -140,7 +141,9 @@ struct AuditFilter: ParsableArguments {
     @Option(help: ArgumentHelp("Show only the entries of this caller.", valueName: "name"))
     var caller: String?
 
-    @Option(help: ArgumentHelp("Show only one wallet: the start of its id, or an address that pays.", valueName: "id"))
+    @Option(
+        help: ArgumentHelp(
+            "Show only one wallet: its name, the start of its id, or an address that pays.", valueName: "wallet"))
     var wallet: String?
 
     @Option(help: ArgumentHelp("Show only one asset: its symbol, its contract, or coin.", valueName: "asset"))

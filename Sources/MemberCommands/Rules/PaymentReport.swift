@@ -9,7 +9,7 @@ import TextFormats
 struct PaymentReport {
     static let head =
         "time,payment_id,note,caller,wallet_id,chain,chain_id,from,action,to,owner,name,asset,symbol,amount,"
-        + "smallest_units,approved_by,transaction_ids,cancellation_ids,payable_times,warning,entry"
+        + "smallest_units,approved_by,transaction_ids,cancellation_ids,payable_times,warning,entry,wallet_name,imported"
 
     /// Those that the reader has asked for.
     let movements: [Movement]
@@ -66,7 +66,11 @@ struct PaymentReport {
         let identifier = payment.identifier.map { ForeignText.quoted($0) } ?? "no id"
         let who = callers.isEmpty ? "" : "\(callers.joined(separator: ", ")): "
         var details: [String] = []
-        if let wallet = payment.wallet { details.append("wallet \(Hex.encode(wallet).prefix(16))") }
+        if let wallet = payment.wallet {
+            let name = first.walletName.map { " (\(ForeignText.quoted($0)))" } ?? ""
+            let mark = first.isOfImportedKey ? ", IMPORTED key" : ""
+            details.append("wallet \(Hex.encode(wallet).prefix(16))\(name)\(mark)")
+        }
         if let movement = movements.first { details.append(movement.source) }
         details += movements.isEmpty ? ["an earlier release has logged no amounts"] : movements.map(\.words)
         details += notes.map { "note: \(ForeignText.quoted($0))" }
@@ -94,6 +98,7 @@ struct PaymentReport {
         cells += [movement?.wholeUnits, movement?.amount?.description, text(approvers, separator: ", ")]
         cells += [transactions.joined(separator: " "), cancellations.joined(separator: " "), "\(payableTimes)"]
         cells += [warnings.joined(separator: "; "), first.entry]
+        cells += [AuditTable.text(first.walletName), first.isOfImportedKey ? "yes" : nil]
         return AuditTable.line(cells)
     }
 }

@@ -19,7 +19,7 @@ struct BitcoinSignerCommand: MemberCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "The sealed wallet, unless it is a derived one; then the node's words.", valueName: "wallet"),
+            "The wallet's file or name, unless --type gives it; then the node's words.", valueName: "wallet"),
         completion: .file())
     var words: [String] = []
 
@@ -45,7 +45,7 @@ struct BitcoinSignerCommand: MemberCommand {
 
     func validate() throws {
         guard derived.seedData.count <= 1, words.count >= fileCount else {
-            throw ValidationError("Name one wallet: its file, or a derived one with --type and --data.")
+            throw ValidationError("Name one wallet: its file, its name, or a derived one with --type and --data.")
         }
         guard account < DerivationPath.hardened else { throw ValidationError("--account must be below 2^31.") }
     }
@@ -56,7 +56,7 @@ struct BitcoinSignerCommand: MemberCommand {
         }
         let request = try request(in: session)
         do {
-            let wallet = try derived.read(after: Array(words.prefix(fileCount)), in: session)[0]
+            let wallet = try await derived.read(after: Array(words.prefix(fileCount)), through: access, in: session)[0]
             let answer = try await access.withClient(in: session) { client in
                 let signer = try await ExternalSigner(client: client, wallet: wallet, expected: fingerprint?.unquoted)
                 return switch request {

@@ -34,19 +34,17 @@ struct DerivedWalletsOptions: ParsableArguments {
         for name in names { try WalletOptions.validate(type: name.type, data: name.data) }
     }
 
-    /// The sealed wallets in these files, then the derived ones.
-    func read(after files: [String], in session: CommandSession) throws(CommandFailure) -> [WalletSource] {
+    /// The wallets with these files or names, then the derived ones.
+    func read(
+        after words: [String], through access: WalletClientOptions, in session: CommandSession
+    ) async throws -> [WalletSource] {
         var passphrase: RedactedText?
         if let secret = try NewPassphrase.read(file: passphraseFile, prompt: false, in: session) {
             passphrase = RedactedText(secret)
         }
-        let sealed = try files.map { path throws(CommandFailure) in
-            let file = try WalletFile(path, in: session)
-            return WalletSource(sealed: file.sealed, passphrase: passphrase, expected: file.identifier)
-        }
-        return sealed
-            + names.map {
-                WalletSource(seedType: $0.type, seedData: $0.data, strength: strength, passphrase: passphrase)
-            }
+        var wallets = try await access.wallets(words, in: session)
+        wallets += names.map { WalletSource(seedType: $0.type, seedData: $0.data, strength: strength) }
+        for place in wallets.indices { try wallets[place].add(passphrase: passphrase) }
+        return wallets
     }
 }

@@ -57,7 +57,7 @@ struct SignerCommand: MemberCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let options = try options(in: session)
+        let options = try await options(in: session)
         let logger = try Self.logger(in: session)
         try await access.withClient(in: session) { client in
             try await Signer.run(options, client: client, logger: logger) { [tokenFile] url in
@@ -69,15 +69,18 @@ struct SignerCommand: MemberCommand {
         return .done
     }
 
-    private func options(in session: CommandSession) throws(CommandFailure) -> SignerOptions {
-        guard let address = ListenAddress(listen) else { throw .misuse("--listen \(ListenAddress.rule).") }
+    private func options(in session: CommandSession) async throws -> SignerOptions {
+        guard let address = ListenAddress(listen) else {
+            throw CommandFailure.misuse("--listen \(ListenAddress.rule).")
+        }
         if !address.isLoopback {
-            guard !noToken else { throw .misuse("--no-token needs a loopback address in --listen.") }
+            guard !noToken else { throw CommandFailure.misuse("--no-token needs a loopback address in --listen.") }
             session.output.remark("Warning: The signer has no TLS. Others on the network can read its token.")
         }
         let firstPath = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         var options = SignerOptions(
-            wallets: try wallets.read(in: session), address: address, token: noToken ? nil : try token(in: session))
+            wallets: try await wallets.derived.read(after: wallets.words, through: access, in: session),
+            address: address, token: noToken ? nil : try token(in: session))
         options.path = firstPath
         options.count = count
         options.caller = access.caller.name(in: session)
@@ -135,18 +138,15 @@ extension SignerOptions.ResultForm: ExpressibleByArgument {}
 /// The wallets that the signer serves.
 struct SignerWalletOptions: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("Sealed wallets, from wallet new or import.", valueName: "wallet"), completion: .file())
-    var files: [String] = []
+        help: ArgumentHelp("The files of sealed wallets, or names in the rules.", valueName: "wallet"),
+        completion: .file())
+    var words: [String] = []
 
     @OptionGroup var derived: DerivedWalletsOptions
 
     func validate() throws {
-        guard files.count + derived.seedData.count > 0 else {
-            throw ValidationError("Name the file of a wallet, or a derived wallet with --type and --data.")
+        guard words.count + derived.seedData.count > 0 else {
+            throw ValidationError("Give a wallet's file or name, or a derived wallet with --type and --data.")
         }
-    }
-
-    func read(in session: CommandSession) throws(CommandFailure) -> [WalletSource] {
-        try derived.read(after: files, in: session)
     }
 }

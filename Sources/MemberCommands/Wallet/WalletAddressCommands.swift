@@ -32,24 +32,34 @@ struct WalletAddressCommand: MemberCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (chain, source) = (place.chain, try wallet.read(in: session))
+        let source = try await wallet.read(through: access, in: session)
+        let chain = try place.network(for: source)
+        guard !source.isImportedKey || count ?? 1 == 1 else {
+            throw CommandFailure.failed("An imported key has only one address.", hint: "Leave out --count.")
+        }
         let paths = try CommandFailure.explaining {
             try (place.path() ?? chain.defaultPath).following(count ?? 1, on: chain.family.curve)
         }
         let warning = chain.warning(forAddressesAt: paths)
         if let warning { session.output.remark("Warning: \(warning).") }
         let addresses = try await access.withClient(in: session) { client in
-            try await client.addresses(of: source, on: chain, at: paths)
+            // A member without a caller's key gets only the first address of a name, and cannot add a wallet's id.
+            guard paths == [chain.defaultPath], wallet.walletId == nil else {
+                return try await client.addresses(of: source, on: chain, at: paths)
+            }
+            return [try await client.firstAddress(of: source, on: chain)]
         }
         if format.json {
             try session.output.json(
                 JSONValue.fields([
-                    "address": .string(addresses[0]), "path": .string("\(paths[0])"), "chain": .string(chain.name),
+                    "address": .string(addresses[0]), "path": source.isImportedKey ? nil : .string("\(paths[0])"),
+                    "chain": .string(chain.name),
                     "addresses": count.map { _ in .array(addresses.map(JSONValue.string)) },
                     "hint": warning.map(JSONValue.string),
                 ]).line)
         } else {
-            try session.output.lines(count == nil ? addresses : zip(addresses, paths).map { "\($0)  \($1)" })
+            let isPlain = count == nil || source.isImportedKey
+            try session.output.lines(isPlain ? addresses : zip(addresses, paths).map { "\($0)  \($1)" })
         }
         return .done
     }
@@ -66,11 +76,13 @@ struct WalletAccountCommand: MemberCommand {
     @OptionGroup var access: WalletClientOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (source, path) = (try wallet.read(in: session), try place.path() ?? place.chain.defaultPath.account)
-        let warning = place.chain.warning(forAccountAt: path)
+        let source = try await wallet.read(through: access, in: session)
+        let chain = try place.network(for: source)
+        let path = try place.path() ?? chain.defaultPath.account
+        let warning = chain.warning(forAccountAt: path)
         if let warning { session.output.remark("Warning: \(warning).") }
         let (key, names) = try await access.withClient(in: session) { client in
-            try await (client.account(of: source, on: place.chain, at: path), client.names(of: source))
+            try await (client.account(of: source, on: chain, at: path), client.names(of: source))
         }
         let values =
             [key.text, "\(path)", Hex.encode(names.identifier), Hex.encode(names.fingerprint)]

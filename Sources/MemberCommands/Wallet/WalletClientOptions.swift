@@ -44,6 +44,16 @@ struct WalletClientOptions: ParsableArguments {
         return key.flatMap { RulesMemory(quorumKey: $0, in: session).newest(in: session)?.rules }
     }
 
+    /// The rules that the enclave holds, verified against the quorum file. They need no caller.
+    func rulesInForce(in session: CommandSession) async throws -> SigningRules {
+        let manifest = insecureDevelopment ? nil : try own.manifest(in: session)
+        guard manifest != nil || insecureDevelopment else { throw QuorumOptions.missing }
+        let address = try gateway.address(sending: "wallets and passphrases", in: session)
+        return try await GatewayClient.withClients(of: [address], in: session) { clients in
+            try await clients[0].rulesInForce(under: manifest, in: session)
+        }
+    }
+
     private func trust(in session: CommandSession) throws(CommandFailure) -> EnclaveTrust? {
         guard !insecureDevelopment else {
             session.output.remark("Warning: Nothing is verified. The gateway may have made up the answer.")

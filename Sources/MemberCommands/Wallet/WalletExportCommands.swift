@@ -41,7 +41,7 @@ struct WalletExportCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         if let saveRequest { try NewSecretOptions.demandRoom(for: saveRequest, force: true) }
-        let source = try wallet.read(in: session)
+        let source = try await wallet.read(through: access, in: session)
         let own = try CommandFailure.explaining { try QuorumKeyPair.generate(from: EntropySource()) }
         let key = try recipient.map { try PublicKeyFile.read($0, "recipient's key", in: session) } ?? own.publicKey
         let exchange = try await access.withClient(in: session) { client in

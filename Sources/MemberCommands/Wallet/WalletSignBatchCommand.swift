@@ -9,6 +9,7 @@ import Intent
 import Protocol
 import Rules
 import TextFormats
+import Wallets
 
 /// `renclave wallet sign-batch`
 struct WalletSignBatchCommand: MemberCommand {
@@ -35,11 +36,12 @@ struct WalletSignBatchCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([requests] + wallet.files)
+        let shared = try await wallet.read(through: access, in: session)
         var source = JSONObject(capacity: 16_384)
-        try wallet.read(in: session).write(to: &source)
+        shared.write(to: &source)
         // A request that cannot be shown is not sent.
         let batch = try nodes(in: session).map(BatchRequest.read)
-        try show(batch, in: session)
+        try await show(batch, sharing: shared, in: session)
         let readable = batch.compactMap { try? $0.get() }.count
         if readable > 0 {
             try Confirmation.demandPossible(isGiven: yes, in: session)
@@ -65,16 +67,23 @@ struct WalletSignBatchCommand: MemberCommand {
         return nodes
     }
 
-    private func show(_ batch: [Result<BatchRequest, RequestError>], in session: CommandSession) throws {
+    private func show(
+        _ batch: [Result<BatchRequest, RequestError>], sharing shared: WalletSource, in session: CommandSession
+    ) async throws {
         let (rules, output) = (try access.knownRules(in: session), session.output)
+        let hasNames = batch.contains { (try? $0.get())?.walletName != nil }
+        let inForce = hasNames ? try await access.rulesInForce(in: session) : nil
         for (number, request) in zip(1..., batch) {
             switch request {
             case .failure(let error): output.remark("Request \(number) is not sent: \(error.message)")
             case .success(let request):
-                output.remark("Request \(number), \(request.signer):")
+                let wallet = request.hasOwnWallet ? request.ownWallet(under: inForce) : shared
+                let key = wallet?.isImportedKey == true ? "with the key" : "at \(request.path)"
+                output.remark("Request \(number), \(key)\(request.hasOwnWallet ? " of the wallet that it names" : ""):")
                 if let hint = request.signable.hint { output.remark("Warning: \(hint).") }
                 screen.show(
-                    request.signable.intent, note: request.note, paymentID: request.paymentID, under: rules, on: output)
+                    request.signable.intent, of: wallet, note: request.note, paymentID: request.paymentID,
+                    under: rules, on: output)
             }
         }
     }
@@ -127,8 +136,11 @@ private struct BatchRequest {
     let signable: any Signable
     let note: String?
     let paymentID: String?
-    /// Which key signs, in words.
-    let signer: String
+    let path: DerivationPath
+    /// Whether the batch's wallet does not apply to it.
+    let hasOwnWallet: Bool
+    let walletName: String?
+    private let sealed: String?
     private let isDryRun: Bool
 
     static func read(_ node: JSONNode) -> Result<BatchRequest, RequestError> {
@@ -145,8 +157,17 @@ private struct BatchRequest {
         signable = try request.read()
         note = try fields[WalletCalls.request.note]
         paymentID = try fields[WalletCalls.request.paymentID]
-        signer = "at \(request.path)" + (fields.hasSourceField ? " of the wallet that it names" : "")
+        path = request.path
+        hasOwnWallet = fields.hasSourceField
+        walletName = try fields[WalletCalls.source.name]
+        sealed = try fields[WalletCalls.source.wallet] ?? fields[WalletCalls.source.otherName]
         isDryRun = try fields[WalletCalls.request.dryRun] == true
+    }
+
+    /// For its screen; nil if that has nothing to tell of the wallet.
+    func ownWallet(under rules: SigningRules?) -> WalletSource? {
+        if let walletName { return rules?.wallet(named: walletName) }
+        return sealed.map { WalletSource(sealed: $0) }
     }
 
     /// The line for an answer with the status 200, and whether the enclave has signed or would sign.

@@ -78,11 +78,12 @@ struct WalletSignCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([transaction, messageFile, typedData, authorization] + wallet.files)
-        let source = try wallet.read(in: session)
+        let source = try await wallet.read(through: access, in: session)
+        let chain = try place.network(for: source)
         let (kind, text) = try content(in: session)
         let node = try JSONNode(file: text, kind.rawValue, name: kind.rawValue)
         let signable = try CommandFailure.explaining {
-            var request = try SigningRequest(kind, node, on: place.chain, path: place.path())
+            var request = try SigningRequest(kind, node, on: chain, path: place.path())
             request.foreignInputs = .unmarked
             return try request.read()
         }
@@ -91,14 +92,16 @@ struct WalletSignCommand: MemberCommand {
             session.output.remark("Warning: \(kind == .message ? words : hint).")
         }
         let advice = approval.wait ? try order.advice(forWaitingWith: signable.intent) : nil
-        screen.show(signable.intent, note: note, under: try access.knownRules(in: session), on: session.output)
+        let rules = try access.knownRules(in: session)
+        screen.show(signable.intent, of: source, note: note, under: rules, on: session.output)
         if !dryRun {
             try Confirmation.demandPossible(isGiven: yes, in: session)
             try Confirmation.ask("Sign this?", isGiven: yes, in: session)
         }
         let signed = try await access.withClient(needsProof: false, in: session) { client in
             try await approval.ask(.sign, source, client, advice: advice, in: session) { object in
-                place.write(to: &object)
+                object.write(WalletCalls.request.chain, chain)
+                object.write(WalletCalls.request.path, place.pathText)
                 object.write(WalletCalls.request.content(kind), node)
                 object.write(WalletCalls.request.note, note)
                 order.terms?.write(to: &object)
@@ -214,10 +217,15 @@ struct ScreenOptions: ParsableArguments {
     ///
     /// - Parameter rules: give symbols, names and methods.
     func show(
-        _ intent: Intent, note: String?, paymentID: String? = nil, under rules: SigningRules?, on output: CommandOutput
+        _ intent: Intent, of wallet: WalletSource?, note: String?, paymentID: String? = nil,
+        under rules: SigningRules?, on output: CommandOutput
     ) {
         let read = rules?.explained(WalletUse(origin: nil, walletID: nil, .sign(intent))).intent ?? intent
-        let rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: whole)
+        var rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: whole)
+        if wallet?.isImportedKey == true, let place = rows.firstIndex(where: { $0.label == "Path" }) {
+            rows[place] = Screen.importedKey
+        }
+        if let name = wallet?.name { rows.insert(("Wallet", name.text), at: 0) }
         let unchecked = Screen.rows(ofNote: note, paymentID: paymentID)
         for line in LabelledLines(screen: unchecked + rows).lines { output.remark(line) }
     }

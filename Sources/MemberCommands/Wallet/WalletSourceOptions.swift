@@ -4,10 +4,12 @@
 import ArgumentParser
 import Client
 import Contract
+import Intent
 package import Networks
 import Primitives
 import Protocol
 import Quorum
+import Rules
 import SecretMemory
 import TextFormats
 import Wallets
@@ -15,7 +17,8 @@ import Wallets
 /// Which wallet a command uses: a sealed one, or one that is derived from the quorum key.
 struct WalletNameOptions: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("The sealed wallet, from wallet new or import.", valueName: "wallet"), completion: .file())
+        help: ArgumentHelp("The file of a sealed wallet, or a wallet's name in the rules.", valueName: "wallet"),
+        completion: .file())
     var file: String?
 
     @Option(name: .customLong("type"), help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
@@ -30,7 +33,7 @@ struct WalletNameOptions: ParsableArguments {
     func validate() throws {
         let isDerived = seedType != nil && seedData != nil
         guard file == nil ? isDerived : seedType == nil && seedData == nil && strength == nil else {
-            throw ValidationError("Name either the file of a wallet, or a derived wallet with --type and --data.")
+            throw ValidationError("Give a wallet's file or name, or a derived wallet with --type and --data.")
         }
         if let seedType, let seedData { try WalletOptions.validate(type: seedType, data: seedData) }
     }
@@ -58,16 +61,56 @@ struct WalletSourceOptions: ParsableArguments {
         }
     }
 
-    func read(in session: CommandSession) throws(CommandFailure) -> WalletSource {
+    /// - Parameter access: finds a name in the rules.
+    func read(through access: WalletClientOptions, in session: CommandSession) async throws -> WalletSource {
         var source = WalletSource(seedType: name.seedType, seedData: name.seedData, strength: name.strength)
-        if let file = name.file {
-            let wallet = try WalletFile(file, in: session)
-            source.sealed = wallet.sealed
-            source.expected = wallet.identifier
-        }
+        if let word = name.file { source = try await access.wallets([word], in: session)[0] }
         if let walletId { source.expected = walletId == Self.anyWallet ? nil : Hex.decode(walletId) }
-        source.passphrase = try passphrase.read(in: session)
+        try source.add(passphrase: passphrase.read(in: session))
         return source
+    }
+}
+
+extension WalletClientOptions {
+    /// The wallets that the words of a command line stand for. A file wins over a name in the rules.
+    func wallets(_ words: [String], in session: CommandSession) async throws -> [WalletSource] {
+        var rules: SigningRules?
+        var wallets: [WalletSource] = []
+        for word in words {
+            guard Self.isName(word) else {
+                let file = try WalletFile(word, in: session)
+                wallets.append(WalletSource(sealed: file.sealed, expected: file.identifier))
+                continue
+            }
+            let known = if let rules { rules } else { try await rulesForName(in: session) }
+            rules = known
+            guard let wallet = known.wallet(named: word) else { throw Self.unknownName(in: known) }
+            wallets.append(wallet)
+        }
+        return wallets
+    }
+
+    private static func isName(_ word: String) -> Bool {
+        let isFile = MemberFiles.isStandardInput(word) || MemberFiles.exists(word) && !MemberFiles.isDirectory(word)
+        return !isFile && Names.KnownWallet.isName(word)
+    }
+
+    private func rulesForName(in session: CommandSession) async throws -> SigningRules {
+        do {
+            return try await rulesInForce(in: session)
+        } catch {
+            session.output.remark("Note: There is no such wallet file, so the command has looked for a name instead.")
+            throw error
+        }
+    }
+
+    /// It does not repeat the word, which may be a secret in the wrong place.
+    private static func unknownName(in rules: SigningRules) -> CommandFailure {
+        let names = rules.names.wallets.map(\.name)
+        let listed = names.prefix(20).joined(separator: ", ") + (names.count > 20 ? ", and more" : "")
+        return .failed(
+            "There is no such wallet file, and no wallet has this name in version \(rules.version) of the rules.",
+            hint: names.isEmpty ? "Give the wallet's file. The rules name no wallets." : "The rules name \(listed).")
     }
 }
 
@@ -122,8 +165,8 @@ struct WalletPassphraseOptions: ParsableArguments {
 
 /// Which key of a wallet a command uses.
 struct ChainOptions: ParsableArguments {
-    @Option(help: "The chain. Every EVM chain is ethereum.")
-    var chain: Network
+    @Option(help: "The chain. Every EVM chain is ethereum. (default: that of an imported key)")
+    var chain: Network?
 
     @Option(
         name: .customLong("path"),
@@ -134,9 +177,17 @@ struct ChainOptions: ParsableArguments {
         try CommandFailure.explaining { try pathText.map { try DerivationPath($0) } }
     }
 
-    func write(to object: inout JSONObject) {
-        object.write(WalletCalls.request.chain, chain)
-        object.write(WalletCalls.request.path, pathText)
+    /// The chain of a command. An imported key has only one, and no path.
+    func network(for wallet: WalletSource) throws(CommandFailure) -> Network {
+        guard let own = wallet.networkOfKey else {
+            guard let chain else { throw .misuse("Name the chain with --chain, such as --chain ethereum.") }
+            return chain
+        }
+        guard chain == nil || chain == own else {
+            throw .failed("This key was imported for \(own.name), and has no other chain.", hint: "Leave out --chain.")
+        }
+        guard pathText == nil else { throw .failed("An imported key has no paths.", hint: "Leave out --path.") }
+        return own
     }
 }
 

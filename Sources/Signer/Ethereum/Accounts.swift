@@ -17,8 +17,10 @@ struct Accounts: Sendable {
     struct Account: Sendable {
         let address: EthereumAddress
         let wallet: WalletSource
-        let path: DerivationPath
-        let isOfFirstWallet: Bool
+        /// nil for an imported key.
+        let path: DerivationPath?
+        /// The place of its wallet among the signer's.
+        let walletPlace: Int
         let turns = Turns()
     }
 
@@ -37,7 +39,7 @@ struct Accounts: Sendable {
 
     static let network = Network.ethereum
 
-    /// In the order of the command line.
+    /// In the order of the command line. Empty if the signer has only keys of other chains.
     let all: [Account]
     let client: WalletClient
     private let logger: Logger
@@ -49,12 +51,18 @@ struct Accounts: Sendable {
             try Self.network.requireOwn(first)
             return try first.following(options.count, on: Self.network.family.curve)
         }
+        guard options.path == nil && options.count == 1 || !options.wallets.allSatisfy(\.isImportedKey) else {
+            throw CommandFailure.failed(
+                "An imported key has one address, and no paths.", hint: "Leave out --path and --count.")
+        }
         var all: [Account] = []
-        for (place, wallet) in options.wallets.enumerated() {
+        for (place, wallet) in options.wallets.enumerated() where wallet.hasKeys(for: Self.network) {
+            let paths = wallet.isImportedKey ? [Self.network.defaultPath] : paths
             for (text, path) in zip(try await client.addresses(of: wallet, on: Self.network, at: paths), paths) {
                 guard let address = try? EthereumAddress(Hex.decode(text) ?? []) else { throw CommandFailure.forged }
                 guard !all.contains(where: { $0.address == address }) else { continue }
-                all.append(Account(address: address, wallet: wallet, path: path, isOfFirstWallet: place == 0))
+                let path = wallet.isImportedKey ? nil : path
+                all.append(Account(address: address, wallet: wallet, path: path, walletPlace: place))
             }
         }
         self.all = all
@@ -76,6 +84,22 @@ struct Accounts: Sendable {
                 hint: "eth_accounts lists its addresses, and --count gives it more of each wallet")
         }
         return account
+    }
+
+    /// The address that pays if a payment names none.
+    func first() throws(SignerError) -> Account {
+        guard let account = all.first else {
+            throw SignerError(.unknownAccount, "The signer has no wallet for Ethereum.")
+        }
+        return account
+    }
+
+    /// The id of an account's sealed wallet. If its file has none, the id follows from a proven key.
+    func walletID(of account: Account) async throws -> [UInt8]? {
+        let wallet = account.wallet
+        guard wallet.sealed != nil, wallet.expected == nil else { return wallet.expected }
+        guard wallet.isImportedKey else { return try await client.names(of: wallet).identifier }
+        return WalletNames(publicKey: try await publicKey(of: account).compressed, on: Self.network).identifier
     }
 
     /// The key of an account. No proof covers it, so it is compared with the address.
@@ -167,7 +191,7 @@ struct Accounts: Sendable {
         var object = JSONObject(capacity: 2048)
         account.wallet.write(to: &object)
         object.write(WalletCalls.request.chain, Self.network)
-        object.write(WalletCalls.request.path, "\(account.path)")
+        object.write(WalletCalls.request.path, account.path?.description)
         fields(&object)
         return object.finished()
     }

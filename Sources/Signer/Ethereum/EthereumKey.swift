@@ -35,5 +35,8 @@ struct EthereumKey {
         bytes = point.suffix(64)
     }
 
+    /// The 33 bytes of SEC 1.
+    var compressed: [UInt8] { [2 + bytes[63] % 2] + bytes.prefix(32) }
+
     var address: EthereumAddress { EthereumAddress(ofPoint: bytes) }
 }

@@ -15,8 +15,7 @@ import Wallets
 /// The wallet calls of the REST API, for clients that sign no header and check no proof.
 struct WalletProxy: Sendable {
     let client: WalletClient
-    /// For a body that names no wallet.
-    let wallet: WalletSource
+    let wallets: ServedWallets
     let accounts: Accounts
     let chain: ChainIdentity
 
@@ -29,21 +28,15 @@ struct WalletProxy: Sendable {
                 .notPermitted, message: "The signer exports no phrases.", hint: "use renclave wallet export")
         }
         let fields = try JSONBody(given.isEmpty ? Array("{}".utf8) : given, call.declaration.request)
-        let usesDefault = call != .create && !Self.namesWallet(fields)
-        var added = JSONObject()
-        if usesDefault { defaultWallet(for: fields).write(to: &added) }
-        // Without a nonce, a gateway could repeat the answer for an old wallet.
-        if call == .create { added.write(WalletCalls.request.nonce, Hex.encode(try AttestationNonce.fresh())) }
-        let body = try Self.adding(added.finished(), to: fields)
+        let completed = try await complete(fields, for: call)
+        let body = WrittenJSON.object(completed.members).bytes
         if call == .sign { try await requireOwnChain(in: fields) }
         let exchange = try await client.granted(call, body)
         switch call {
         case .create, .export: try await client.check(exchange[keys.wallet], of: exchange)
         case .address, .namedAddress: try await checkAddresses(of: exchange, asked: fields)
         case .account: try await checkAccount(of: exchange, asked: fields)
-        case .sign:
-            let isOwn = usesDefault && !fields.has(WalletCalls.source.passphrase)
-            try checkSignature(of: exchange, asked: fields, isOfDefaultWallet: isOwn)
+        case .sign: try checkSignature(of: exchange, asked: fields, ofWalletAt: completed.place)
         }
         // Only declared fields: some clients would read "Address" in place of the "address" that was checked.
         let answer = try exchange.answer.read(call.declaration, from: client.gateway.address) { $0 }
@@ -53,36 +46,64 @@ struct WalletProxy: Sendable {
     /// `POST /sign/batch`. Each request gets the checks of `POST /sign`, and one that fails them is not sent.
     func answerBatch(_ given: [UInt8]) async throws -> SignerResponse {
         let fields = try JSONBody(given, SignBatch.call.request)
-        let requests = try await requests(of: fields)
-        var added = JSONObject()
-        if !Self.namesWallet(fields) { defaultWallet(for: fields).write(to: &added) }
-        let source = try JSONNode(body: Self.adding(added.finished(), to: fields)).object().written
+        let shared = try await wallets.complete(fields, on: nil)
+        let requests = try await requests(of: fields, sharing: shared.place)
         let answer: BatchAnswer
         do {
             answer = try await client.signBatch(
-                requests.map { $0.map(\.node.written) },
-                source: WrittenJSON.object(source.filter { $0.name != SignBatch.requests.name }).bytes)
+                requests.map { $0.map(\.body) },
+                source: WrittenJSON.object(shared.members.filter { $0.name != SignBatch.requests.name }).bytes)
         } catch let refusal as WalletClient.BatchRefusal {
             throw SignerError(refused: refusal.answer, by: client.gateway.address)
         }
-        let isOwn = !Self.namesWallet(fields) && !fields.has(WalletCalls.source.passphrase)
-        let results = try zip(requests, answer.results).map { try checked($1, asked: $0, isOfDefaultWallet: isOwn) }
+        let results = try zip(requests, answer.results).map { try checked($1, asked: $0) }
         return SignerResponse(answer.json(results: results), mediaType: "application/json", status: 200)
     }
 
     // MARK: The request
 
-    private func requests(of batch: JSONBody) async throws -> [Result<JSONBody, RequestError>] {
+    /// One request of a batch.
+    private struct BatchRequest {
+        let fields: JSONBody
+        /// What is sent.
+        let body: [UInt8]
+        /// The place of its wallet among the signer's; nil for any other wallet.
+        let place: Int?
+    }
+
+    private func complete(_ fields: JSONBody, for call: WalletRequest.Call) async throws -> ServedWallets.Completed {
+        guard call == .create else { return try await wallets.complete(fields, on: fields[WalletCalls.request.chain]) }
+        // Without a nonce, a gateway could repeat the answer for an old wallet.
+        var added = JSONObject()
+        added.write(WalletCalls.request.nonce, Hex.encode(try AttestationNonce.fresh()))
+        return ServedWallets.Completed(members: try fields.written(adding: added.finished()), place: nil)
+    }
+
+    /// - Parameter shared: the place of the batch's wallet.
+    private func request(_ fields: JSONBody, of batch: JSONBody, sharing shared: Int?) async throws -> BatchRequest {
+        let network = try fields[WalletCalls.request.chain]
+        let namesNoWallet = !fields.hasSourceField && !batch.hasSourceField
+        let needsOtherDefault = namesNoWallet && wallets.defaultPlace(on: network) != shared
+        guard fields.has(WalletCalls.source.name) || needsOtherDefault else {
+            return BatchRequest(fields: fields, body: fields.node.written, place: fields.hasSourceField ? nil : shared)
+        }
+        let completed = try await wallets.complete(fields, on: network)
+        return BatchRequest(fields: fields, body: WrittenJSON.object(completed.members).bytes, place: completed.place)
+    }
+
+    private func requests(
+        of batch: JSONBody, sharing shared: Int?
+    ) async throws -> [Result<BatchRequest, RequestError>] {
         let (list, limits) = (try batch.required(SignBatch.requests.name), Limits.batchRequests)
         guard let nodes = try? list.elements(atMost: limits.upperBound), limits.contains(nodes.count) else {
             throw list.refusal(.outOfRange, "must be a list of \(limits.lowerBound) to \(limits.upperBound)")
         }
-        var requests: [Result<JSONBody, RequestError>] = []
+        var requests: [Result<BatchRequest, RequestError>] = []
         for node in nodes {
             do {
                 let fields = try JSONBody(node.written, WalletRequest.Call.sign.declaration.request)
                 try await requireOwnChain(in: fields)
-                requests.append(.success(fields))
+                requests.append(.success(try await request(fields, of: batch, sharing: shared)))
             } catch let error as RequestError {
                 requests.append(.failure(error))
             }
@@ -96,46 +117,25 @@ struct WalletProxy: Sendable {
         call == .sign && (try? JSONNode(body: body).object()[WalletCalls.request.flexible.name]) == nil
     }
 
-    private static func namesWallet(_ fields: JSONBody) -> Bool {
-        let source = WalletCalls.source
-        let names: [any DeclaredField] = [
-            source.wallet, source.otherName, source.seedType, source.seedData, source.strength, source.phrase,
-        ]
-        return names.contains(where: fields.has)
-    }
-
     private func requireOwnChain(in fields: JSONBody) async throws {
         let request = try SigningRequest(fields)
         guard request.network == Accounts.network, request.kind == .transaction else { return }
         try await chain.require(EthereumTransaction(request.content).chainID)
     }
 
-    private func defaultWallet(for fields: JSONBody) -> WalletSource {
-        var wallet = wallet
-        // Another passphrase gives a wallet with another id.
-        if fields.has(WalletCalls.source.passphrase) { wallet.expected = nil }
-        return wallet
-    }
-
-    /// The client's fields, and those of the object that the client did not give.
-    private static func adding(_ object: [UInt8], to fields: JSONBody) throws -> [UInt8] {
-        let more = try JSONNode(body: object).object().written
-        return WrittenJSON.object(fields.written + more.filter { fields[$0.name] == nil }).bytes
-    }
-
     // MARK: The answer
 
     /// One result of a batch, with only its declared fields.
     private func checked(
-        _ result: WalletClient.Exchange, asked request: Result<JSONBody, RequestError>, isOfDefaultWallet: Bool
+        _ result: WalletClient.Exchange, asked request: Result<BatchRequest, RequestError>
     ) throws -> [UInt8] {
         let status = [(SignBatch.status.name, WrittenJSON?(WrittenJSON(.number(result.answer.status))))]
         guard result.answer.status == 200 else {
             guard GatewayRefusal(result.answer) != nil else { throw SignerError.forged }
             return WrittenJSON.object(status + (try JSONBody(refusal: result.answer.body).written)).bytes
         }
-        let fields = try request.get()
-        try checkSignature(of: result, asked: fields, isOfDefaultWallet: isOfDefaultWallet && !fields.hasSourceField)
+        let sent = try request.get()
+        try checkSignature(of: result, asked: sent.fields, ofWalletAt: sent.place)
         let answer = try result.answer.read(result.call.declaration, from: client.gateway.address) { $0 }
         return WrittenJSON.object(status + answer.written).bytes
     }
@@ -163,7 +163,7 @@ struct WalletProxy: Sendable {
     }
 
     private func checkSignature(
-        of exchange: WalletClient.Exchange, asked fields: JSONBody, isOfDefaultWallet: Bool
+        of exchange: WalletClient.Exchange, asked fields: JSONBody, ofWalletAt place: Int?
     ) throws {
         guard try fields[WalletCalls.request.dryRun] != true else { return }
         var request = try SigningRequest(fields)
@@ -171,8 +171,9 @@ struct WalletProxy: Sendable {
         let (signable, texts) = (try request.read(), try exchange.signedTexts)
         guard signable.isAnswered(by: texts) else { throw SignerError.forged }
         // The signer knows whose signature to expect only for its own addresses.
-        guard isOfDefaultWallet, request.network == Accounts.network,
-            let account = accounts.all.first(where: { $0.isOfFirstWallet && $0.path == request.path })
+        let own = accounts.all.filter { $0.walletPlace == place }
+        guard request.network == Accounts.network,
+            let account = own.first(where: { $0.wallet.isImportedKey || $0.path == request.path })
         else { return }
         let signature = texts.signature.flatMap(Hex.decode) ?? []
         guard EthereumKey(signing: request.kind, signable.payload, with: signature)?.address == account.address,

@@ -20,6 +20,7 @@ enum SignerRoute: Route {
     case upcheck
     case healthcheck
     case metrics
+    case budgets
 
     private static let signPrefix = "/api/v1/eth1/sign/"
 
@@ -51,7 +52,7 @@ enum SignerRoute: Route {
         switch self {
         case .payments(let route): route.method
         case .rpc, .wallet, .signBatch, .signBytes: .POST
-        case .publicKeys, .upcheck, .healthcheck, .metrics: .GET
+        case .publicKeys, .upcheck, .healthcheck, .metrics, .budgets: .GET
         }
     }
 
@@ -59,7 +60,7 @@ enum SignerRoute: Route {
     var isOpen: Bool {
         switch self {
         case .upcheck, .healthcheck: true
-        case .rpc, .payments, .wallet, .signBatch, .publicKeys, .signBytes, .metrics: false
+        case .rpc, .payments, .wallet, .signBatch, .publicKeys, .signBytes, .metrics, .budgets: false
         }
     }
 
@@ -69,6 +70,9 @@ enum SignerRoute: Route {
         case "/upcheck": .upcheck
         case "/healthcheck": .healthcheck
         case "/metrics": .metrics
+        case "/budgets": .budgets
+        // It would give the addresses of wallets that the signer does not serve.
+        case WalletRequest.Call.namedAddress.declaration.path[...]: nil
         case "/api/v1/eth1/publicKeys": .publicKeys
         case SignBatch.call.path[...]: .signBatch
         case _ where path.hasPrefix(signPrefix): .signBytes(key: String(path.dropFirst(signPrefix.count)))

@@ -5,14 +5,14 @@ import Chains
 import Contract
 import Intent
 import Networks
+import Primitives
 import Rules
 import TextFormats
 
 /// A payment of a coin or a token, read from `to` and `amount`.
 struct Transfer: Sendable {
-    /// Of `transfer(address,uint256)` and `balanceOf(address)` in ERC-20.
-    static let transferSelector: [UInt8] = [0xA9, 0x05, 0x9C, 0xBB]
-    static let balanceSelector: [UInt8] = [0x70, 0xA0, 0x82, 0x31]
+    static let balanceSelector = selector(of: "balanceOf(address)")
+    static let transferSelector = selector(of: TokenMethod.transfer.rawValue)
 
     let receiver: EthereumAddress
     /// The receiver's name in the rules.
@@ -24,6 +24,10 @@ struct Transfer: Sendable {
     var call: (to: EthereumAddress, value: Amount, data: [UInt8]) {
         guard let token = asset.contract else { return (receiver, amount, []) }
         return (token, .zero, Self.transferSelector + Amount(bytes: receiver.bytes).word + amount.word)
+    }
+
+    private static func selector(of method: String) -> [UInt8] {
+        Array(ChainHash.keccak256(Array(method.utf8)).prefix(4))
     }
 }
 

@@ -53,7 +53,7 @@ struct ListCheck {
         }
         let holder = rules.budgets.isEmpty ? nil : try await terms.rules.runs().holder
         var forecast = RulesForecast(rules, caller: terms.caller ?? "", holder: holder)
-        let walletID = try await walletID()
+        let walletID = try await payments.accounts.walletID(of: account)
         let written = try rows.map { row -> WrittenJSON in
             switch row {
             case .invalid(let error): return .object([("error", error.body)])
@@ -121,24 +121,16 @@ struct ListCheck {
 
     // MARK: The rules
 
-    /// Rules name a sealed wallet by its id, and a derived one by its type.
-    private func walletID() async throws -> [UInt8]? {
-        let wallet = account.wallet
-        guard wallet.sealed != nil, wallet.expected == nil else { return wallet.expected }
-        return try await payments.accounts.client.names(of: wallet).identifier
-    }
-
     private func use(of transfer: Transfer, like sample: EthereumTransaction?, walletID: [UInt8]?) throws -> WalletUse {
         let costs: WrittenJSON.Members = [
             ("gas", .quantity(sample?.gas ?? .zero)), ("gasPrice", .quantity(sample?.price ?? .zero)),
         ]
         let request = SigningRequest(
             .transaction, try fields(of: transfer, costs), on: Accounts.network, path: account.path)
-        let wallet = account.wallet
-        let origin = wallet.seedType.map {
-            WalletOrigin(type: $0, data: wallet.seedData ?? "", strength: (wallet.strength ?? .bits256).rawValue)
-        }
-        return WalletUse(origin: origin, walletID: walletID, .sign(try request.read().intent))
+        var use = WalletUse(origin: account.wallet.origin, walletID: walletID, .sign(try request.read().intent))
+        use.isImported = account.wallet.isImportedKey
+        use.hasPassphrase = use.origin != nil && account.wallet.passphrase != nil
+        return use
     }
 
     private func fields(of transfer: Transfer, _ more: WrittenJSON.Members = []) throws -> JSONNode {

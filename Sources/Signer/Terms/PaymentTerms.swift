@@ -22,13 +22,6 @@ struct PaymentTerms: Sendable {
     /// The name under which the signer calls the enclave.
     let caller: String?
 
-    init(for payments: Payments, caller: String?) {
-        self.payments = payments
-        self.caller = caller
-        let directory = payments.journal.isDurable ? payments.options.state : nil
-        rules = VerifiedRules(client: payments.accounts.client, directory: directory)
-    }
-
     /// Reads the body of `POST payments`.
     func order(from body: [UInt8]) async throws -> PaymentOrder {
         let object = try JSONNode(body: body).object(Self.fields + ["from"])
@@ -75,6 +68,6 @@ struct PaymentTerms: Sendable {
 
     /// By default the signer's first address.
     private func sender(_ node: JSONNode?) throws -> Accounts.Account {
-        try node.map { try payments.accounts.account($0) } ?? payments.accounts.all[0]
+        try node.map { try payments.accounts.account($0) } ?? payments.accounts.first()
     }
 }

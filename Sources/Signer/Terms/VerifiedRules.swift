@@ -75,24 +75,11 @@ final class VerifiedRules: Sendable {
     }
 
     private static func verified(_ answer: [UInt8], under manifest: CheckedManifest) throws -> SigningRules {
-        let body = try? JSONBody(answer: answer, RulesCalls.held)
-        guard body?.has(RulesCalls.document) != false else {
-            throw SignerError(
-                .failed, .rulesRequired, "The enclave holds no rules, so no name or symbol is known.",
-                hint: "members run renclave unlock if it is locked, and otherwise renclave rules load")
-        }
-        guard let body, let approved = try? ApprovedRules(body), approved.isComplete(under: manifest) else {
-            throw SignerError(
-                .forgedAnswer, "The gateway's rules lack the approvals of the members in the signer's quorum file.",
-                hint: "after a change of members, use the new quorum file; otherwise do not trust this gateway")
-        }
         do {
-            try approved.rules.require(
-                quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+            return try SigningRules.held(in: answer, under: manifest)
         } catch {
-            throw SignerError(.forgedAnswer, "The gateway's rules are those of another quorum.")
+            throw SignerError(flaw: error)
         }
-        return approved.rules
     }
 
     private static func require(_ rules: SigningRules, notOlderThan seen: UInt64) throws(SignerError) {
@@ -116,6 +103,22 @@ final class VerifiedRules: Sendable {
             try StagedFile(Span(), for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
         } catch {
             throw SignerError(.journalUnavailable, error.sentence)
+        }
+    }
+}
+
+extension SignerError {
+    fileprivate init(flaw: HeldRulesFlaw) {
+        switch flaw {
+        case .missing:
+            self.init(
+                .failed, .rulesRequired, "The enclave holds no rules, so no name or symbol is known.",
+                hint: "members run renclave unlock if it is locked, and otherwise renclave rules load")
+        case .unapproved:
+            self.init(
+                .forgedAnswer, "The gateway's rules lack the approvals of the members in the signer's quorum file.",
+                hint: "after a change of members, use the new quorum file; otherwise do not trust this gateway")
+        case .ofAnotherQuorum: self.init(.forgedAnswer, "The gateway's rules are those of another quorum.")
         }
     }
 }

@@ -214,6 +214,14 @@ def test_activity_shows_the_owner_of_a_token_account(browser, console, gateway):
     assert browser.text(".signature", "Ann OwneR")
 
 
+def test_activity_shows_the_name_of_a_wallet_and_marks_an_imported_key(browser, console, gateway):
+    entry = {"time_ms": 1, "wallet_name": "old", "imported": True}
+    gateway.changes["/activity"] = lambda answer: answer | {"signatures": [entry]}
+    browser.open(console.url)
+    browser.view("activity")
+    assert browser.text(".signature .wallet", "Wallet “old” · Imported key")
+
+
 @pytest.mark.parametrize("junk", ["__proto__", 1e300, {"constructor": [], "toString": 1}])
 def test_bad_answers_do_not_break_the_page(browser, office, console, gateway, junk):
     def spoil(value, name=""):

@@ -3,7 +3,6 @@
 """`renclave send` and `renclave payments`: payments in people's terms, one or a list."""
 
 import contextlib
-import hashlib
 import itertools
 import json
 import shlex
@@ -13,9 +12,6 @@ import threading
 
 import pytest
 from approvers import Inbox, KeyHolder
-from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec, utils
-from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from evm import DOLLAR, ETHER, compiled
 from instances import PATIENCE, ask, wait_until
 from terminal import run_at_terminal
@@ -61,18 +57,6 @@ class Books:
         self.trial.write("rules.json", self.document(**names))
         self.trial.run(self.bench.instance.url, "for name in alice bob; do renclave rules approve rules.json "
                                                 "--as $name --yes; done; renclave rules load rules.json")
-
-    def approved(self, document):
-        """As GET /rules has it, with approvals that the tool would not give."""
-        text, approvals = json.dumps(document), []
-        for name in "alice", "bob":
-            seed = bytes.fromhex((self.trial.folder / f"keys/renclave/trial/{name}.secret").read_text())
-            scalar = int.from_bytes(HKDF(hashes.SHA512(), 32, b"qos_p256_sign", b"").derive(seed))
-            signature = ec.derive_private_key(scalar, ec.SECP256R1()).sign(
-                b"renclave/rules/v1\0" + hashlib.sha256(text.encode()).digest(), ec.ECDSA(hashes.SHA256()))
-            halves = utils.decode_dss_signature(signature)
-            approvals.append({"member_alias": name, "signature": "".join(f"{half:064x}" for half in halves)})
-        return {"document": text, "approvals": approvals}
 
     def fund(self, address):
         with self.chain.lock:
@@ -261,7 +245,7 @@ def test_names_come_only_from_the_newest_approved_rules(books, gateway):
     assert books.check(row)["reason"] == "forged_answer"
     for change, reason in [({"valid_until": "2020-01-01"}, "rules_expired"),
                            ({"quorum_key": "ab" * 32}, "forged_answer")]:
-        approved = books.approved(books.document() | change)
+        approved = books.bench.members.approved(books.document() | change)
         gateway.changes["/rules"] = lambda _, approved=approved: approved
         assert books.check(row)["reason"] == reason
 

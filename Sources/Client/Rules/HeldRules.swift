@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Quorum
+package import Rules
+
+/// Why the rules that a gateway reports cannot be used.
+package enum HeldRulesFlaw: Error {
+    /// The enclave has no rules.
+    case missing
+    /// Too few of the user's members have approved them.
+    case unapproved
+    case ofAnotherQuorum
+}
+
+extension SigningRules {
+    /// Reads the response of `GET /rules`.
+    ///
+    /// - Parameter manifest: nil to verify nothing.
+    package static func held(
+        in answer: [UInt8], under manifest: CheckedManifest?
+    ) throws(HeldRulesFlaw) -> SigningRules {
+        guard let body = try? JSONBody(answer: answer, RulesCalls.held) else { throw .unapproved }
+        guard body.has(RulesCalls.document) else { throw .missing }
+        guard let approved = try? ApprovedRules(body) else { throw .unapproved }
+        guard let manifest else { return approved.rules }
+        guard approved.isComplete(under: manifest) else { throw .unapproved }
+        do {
+            try approved.rules.require(
+                quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+        } catch {
+            throw .ofAnotherQuorum
+        }
+        return approved.rules
+    }
+}
+
+extension GatewayClient {
+    /// The rules in force. They say which wallet has a name, so a gateway must not choose them, or an earlier version.
+    ///
+    /// - Parameter manifest: nil to verify nothing.
+    package func rulesInForce(
+        under manifest: CheckedManifest?, in session: CommandSession
+    ) async throws(CommandFailure) -> SigningRules {
+        let answer = try await call(RulesCalls.held)
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        let rules: SigningRules
+        do {
+            rules = try SigningRules.held(in: answer.body, under: manifest)
+        } catch {
+            throw CommandFailure(error)
+        }
+        guard let manifest else { return rules }
+        let version = Int64(clamping: rules.version)
+        let runs = try await runs(of: manifest.quorumKey)
+        let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
+        let isReplaced = runs.contains { $0.status.rulesVersion > version }
+        guard !isReplaced, memory.lastSightOfRules(above: version) == nil else {
+            throw .failed(
+                "The gateway has version \(version) of the rules, but a later version has replaced it.",
+                hint: "Members run renclave rules load. If the later version is in force, do not trust this gateway.")
+        }
+        return rules
+    }
+}
+
+extension CommandFailure {
+    fileprivate init(_ flaw: HeldRulesFlaw) {
+        self =
+            switch flaw {
+            case .missing:
+                .failed(
+                    "The enclave holds no rules, so no wallet has a name.",
+                    hint: "Members run renclave unlock if it is locked, and otherwise renclave rules load.")
+            case .unapproved:
+                .failed(
+                    "The gateway's rules lack the approvals of the members in your quorum file.",
+                    hint: "After a change of members, use the new quorum file. Otherwise do not trust this gateway.")
+            case .ofAnotherQuorum:
+                .failed("The gateway's rules are those of another quorum.", hint: "Is --url the right gateway?")
+            }
+    }
+}

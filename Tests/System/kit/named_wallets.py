@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Wallets for the list `wallets` of rules. Keys are imported through the API, in envelopes from `cryptography`."""
+
+import base64
+import hmac
+import json
+import os
+
+import cbor2
+from approvers import point
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from rules_trial import entries
+
+
+def envelope(content, receiver):
+    """QuorumOS's envelope to a point on P-256."""
+    own, nonce = ec.generate_private_key(ec.SECP256R1()), os.urandom(12)
+    shared = own.exchange(ec.ECDH(), ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), receiver))
+    key = hmac.digest(point(own) + receiver + shared, b"qos_encryption_hmac_message", "sha512")[:32]
+    sealed = AESGCM(key).encrypt(nonce, content, point(own) + b"\x41" + receiver + b"\x41")
+    return nonce + point(own) + len(sealed).to_bytes(4, "little") + sealed
+
+
+def caller(shared):
+    """Signs its calls, and names no wallet."""
+    wallet = shared.members.caller(shared.instance)
+    wallet.source = {}
+    return wallet
+
+
+def create(shared, name, **fields):
+    """Write NAME.wallet, and return its entry. The instance must have rules."""
+    answer = caller(shared).call("/wallets", **fields)
+    shared.trial.write(f"{name}.wallet", answer)
+    return {"name": name, "wallet": answer["wallet"], "wallet_id": answer["wallet_id"]}
+
+
+def import_key(shared, name, key, chain):
+    """The same for the 32 bytes of a key. The instance must also have an audit log, which tells its live key."""
+    document = next(entry["document"] for entry in entries(shared.instance) if "document" in entry)
+    live_key = cbor2.loads(cbor2.loads(base64.b64decode(document))[2])["public_key"]
+    text = json.dumps({"private_key": key.hex(), "chain": chain}, separators=(",", ":"))
+    return create(shared, name, sealed_key=envelope(text.encode(), live_key[:65]).hex())
