@@ -38,20 +38,25 @@ package enum SeedStretching {
         }
         defer { scratch.wipe(0..<scratch.count) }
         guard let saltCount else { throw EnclaveError(.outOfRange, field: "passphrase") }
-        let derived = seed.withMutableBytes { seed in
-            phrase.withBytes { phrase in
-                scratch.withBytes { scratch in
-                    PBKDF2.derive(
-                        password: phrase,
-                        salt: scratch.extracting(first: saltCount),
-                        rounds: rounds,
-                        into: &seed
-                    )
-                }
-            }
-        }
+        let derived = scratch.withBytes { stretch(phrase, salt: $0.extracting(first: saltCount), into: &seed) }
         guard derived else { throw EnclaveError(.internalFailure) }
         return seed
+    }
+
+    /// The same without a passphrase. The salt is no secret then, so it needs no scratch memory.
+    package static func seed(phrase: borrowing SecretBytes, arena: SecretArena) throws(EnclaveError) -> SecretBytes {
+        var seed = try arena.lend(seedBytes)
+        let salt = saltPrefix
+        guard stretch(phrase, salt: salt.span, into: &seed) else { throw EnclaveError(.internalFailure) }
+        return seed
+    }
+
+    private static func stretch(
+        _ phrase: borrowing SecretBytes, salt: borrowing Span<UInt8>, into seed: inout SecretBytes
+    ) -> Bool {
+        seed.withMutableBytes { seed in
+            phrase.withBytes { PBKDF2.derive(password: $0, salt: salt, rounds: rounds, into: &seed) }
+        }
     }
 
     private static func salt(for passphrase: borrowing Span<UInt8>, in scratch: inout MutableSpan<UInt8>) -> Int? {

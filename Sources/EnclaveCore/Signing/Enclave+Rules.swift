@@ -10,8 +10,6 @@ import Primitives
 import Protocol
 import Quorum
 package import Rules
-import SecretMemory
-import SeedWords
 import Synchronization
 import TextFormats
 import Wallets
@@ -113,7 +111,6 @@ extension Enclave {
     private func requireTrueEntries(_ wallets: [Names.KnownWallet], _ holdings: Holdings) throws {
         guard !wallets.isEmpty else { return }
         guard let seal = holdings.key?.seal else { throw EnclaveError(.internalFailure) }
-        var scratch = try SecretBuffer(count: SeedStretching.scratchBytes)
         for (place, entry) in wallets.enumerated() {
             guard case .sealed(let text, let identifier) = entry.source else { continue }
             let secret: WalletSecret
@@ -124,7 +121,7 @@ extension Enclave {
                     .badRules, field: refusal.field, message: refusal.message,
                     hint: "copy \"wallet\" of \"\(entry.name)\" from the wallet's file")
             }
-            guard try wallet(of: secret, passphrase: nil, &scratch).names.identifier == identifier else {
+            guard try wallet(of: secret).names.identifier == identifier else {
                 throw RequestError(
                     .badRules, "wallets[\(place)].wallet_id", "is not the id of the sealed wallet \"\(entry.name)\"",
                     hint: "a wallet with a passphrase cannot have a name; list its wallet_id in the rule instead")

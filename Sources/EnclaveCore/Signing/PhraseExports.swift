@@ -29,7 +29,7 @@ extension SigningPipeline {
         _ scratch: inout SecretBuffer
     ) throws -> CallOutcome<SealedPhrase> {
         // The phrase also opens the wallet without the passphrase, so that is the one whose export must be permitted.
-        let walletID = try enclave.wallet(of: secret, passphrase: nil, &scratch).names.identifier
+        let walletID = try enclave.wallet(of: secret).names.identifier
         var operation = WalletOperation(exportTo: delivery.recipient, origin: delivery.origin, walletID: walletID)
         if case .key = secret { operation.use.isImported = true }
         return perform(operation, walletID: walletID, approvals: approvals, withoutRules: withoutRules) {

@@ -171,6 +171,7 @@ extension Findings {
         }
         var facts = AuditFacts(wallet: walletID, intent: intent, note: use.note)
         facts.walletName = names.wallet(of: use)?.name
+        facts.isImported = use.isImported
         facts.paymentID = use.paymentID
         return facts
     }

@@ -161,21 +161,30 @@ extension Enclave {
         return SeedOrder(source: .known(copy), strength: strength, language: language)
     }
 
-    /// The keys of a secret; only on a worker.
-    func wallet(of secret: WalletSecret, passphrase: LentSecret?, _ scratch: inout SecretBuffer) throws -> Wallet {
+    /// The keys of a secret without a passphrase. A phrase takes about a millisecond, so only on a worker.
+    func wallet(of secret: WalletSecret) throws -> Wallet {
         switch secret {
-        case .phrase(let seed): try wallet(of: seed, passphrase: passphrase, &scratch)
+        case .phrase(let seed): try wallet(ofSeed: SeedStretching.seed(phrase: words(of: seed), arena: arena))
         case .key(let key): try key.secret.withBytes { try Wallet(key: $0, on: key.network, memory: .arena(arena)) }
         }
     }
 
-    /// The keys of a phrase; takes about a millisecond, so only on a worker.
-    func wallet(of seed: SeedOrder, passphrase: LentSecret?, _ scratch: inout SecretBuffer) throws -> Wallet {
-        let memory = SecretSupply.arena(arena)
-        let stretched = try SeedStretching.seed(
-            phrase: mnemonic(seed).phrase(in: library[seed.language], separator: [0x20], arena: arena),
-            passphrase: (passphrase ?? LentSecret(memory.take(0))).withBytes { try memory.copy($0) },
-            scratch: &scratch, arena: arena)
-        return try stretched.withBytes { try Wallet(seed: $0, memory: memory) }
+    /// The same with a passphrase, which only a phrase can have.
+    fileprivate func wallet(
+        of secret: WalletSecret, passphrase: LentSecret?, _ scratch: inout SecretBuffer
+    ) throws -> Wallet {
+        guard let passphrase else { return try wallet(of: secret) }
+        guard case .phrase(let seed) = secret else { throw RequestError.notForKey("passphrase") }
+        let copy = try passphrase.withBytes { try SecretSupply.arena(arena).copy($0) }
+        return try wallet(
+            ofSeed: SeedStretching.seed(phrase: words(of: seed), passphrase: copy, scratch: &scratch, arena: arena))
+    }
+
+    private func words(of seed: SeedOrder) throws -> SecretBytes {
+        try mnemonic(seed).phrase(in: library[seed.language], separator: [0x20], arena: arena)
+    }
+
+    private func wallet(ofSeed seed: borrowing SecretBytes) throws -> Wallet {
+        try seed.withBytes { try Wallet(seed: $0, memory: .arena(arena)) }
     }
 }
