@@ -46,6 +46,8 @@ package struct Exposure: Sendable {
     /// In the smallest unit; nil for no limit.
     package let most: Amount?
     package let rule: String
+    /// Those of the rule's wallets that have a name.
+    package let walletNames: [String]
     /// A body for `rules check` that costs this much. nil if none was found; the amount is then only an upper bound.
     package let request: JSONValue?
     package let uncounted: Uncounted?
@@ -69,14 +71,16 @@ extension SigningRules {
                 (whole, whole.singleCases.lazy.filter { part in !guards.contains { $0.covers(part) } })
             }
             for (whole, open) in parts where !open.isEmpty {
-                let request = open.prefix(Self.mostTries).lazy.flatMap(\.sharesOfCoins).flatMap(SampleRequest.variants)
+                let request = open.prefix(Self.mostTries).lazy.flatMap(\.sharesOfCoins)
+                    .flatMap { SampleRequest.variants($0, names: self.names) }
                     .first { isSigned($0, for: caller, like: rule) }
                 for (stake, most) in whole.openStakes {
                     all.add(
                         Exposure(
                             network: whole.subject == .export ? nil : rule.kind.network, chainID: whole.chainID,
                             stake: stake, most: most,
-                            rule: rule.name, request: request, uncounted: whole.uncounted,
+                            rule: rule.name, walletNames: names.wallets.filter(rule.covers).map(\.name),
+                            request: request, uncounted: whole.uncounted,
                             budgets: whole.budgets(counting: stake), isOnlyFee: stake == .coin && whole.coins == .zero))
                 }
             }
@@ -176,14 +180,12 @@ extension RuleShape {
     /// A part with one wallet, and with one receiver unless a transaction can pay several. Earlier rules with approvals
     /// may each take away some of these.
     fileprivate var singleCases: some Collection<RuleShape> {
-        let names =
-            seedTypes.sorted { $0.lexicographicallyPrecedes($1) }.map { (types: Set([$0]), ids: Set<[UInt8]>()) }
-            + wallets.sorted { $0.lexicographicallyPrecedes($1) }.map { (types: [], ids: [$0]) }
+        let singles = wallets.singles
         let single = samplePayees?.filter { $0.memo == nil || canCarryMemo }.map { Optional(Set([$0])) } ?? [nil]
         let receivers = canPaySeveral && single.count != 1 ? single + [payees] : single
-        return (0..<names.count * receivers.count).lazy.map { number in
+        return (0..<singles.count * receivers.count).lazy.map { number in
             var part = self
-            (part.seedTypes, part.wallets) = names[number / receivers.count]
+            part.wallets = singles[number / receivers.count]
             part.payees = receivers[number % receivers.count]
             return part
         }

@@ -14,6 +14,9 @@ extension Rule {
     /// Whether this rule leaves nothing for a later one to decide. If in doubt, it does not.
     package func covers(_ other: Rule) -> Bool { RuleShape(self).hides(RuleShape(other)) }
 
+    /// Whether the rule is for this wallet: by its name, its id or its seed type.
+    package func covers(_ wallet: Names.KnownWallet) -> Bool { WalletSet(wallets).contains(wallet) }
+
     /// What its author may not expect; each completes "The rule …".
     fileprivate var warnings: [String] {
         var warnings: [String] = []
@@ -149,10 +152,7 @@ extension SigningRules {
         let unused = budgets.filter { budget in !counted.contains { $0.budgets.contains(budget.identity) } }
         let outside = rules.filter { rule in
             let shape = RuleShape(rule)
-            return !shape.isFallback
-                && counted.contains {
-                    !$0.seedTypes.isDisjoint(with: shape.seedTypes) || !$0.wallets.isDisjoint(with: shape.wallets)
-                }
+            return !shape.isFallback && counted.contains { $0.wallets.meets(shape.wallets) }
         }
         return unused.map { "No rule names the budget \(quote($0.name)), so it limits nothing" }
             + outside.map {

@@ -30,8 +30,9 @@ extension SigningRules {
             let (before, after) = (Moment(milliseconds: old.validUntil).text, Moment(milliseconds: validUntil).text)
             time = [RuleChange("The rules end at \(after), not at \(before)", permitsMore: validUntil > old.validUntil)]
         }
-        return time + callerChanges(from: old) + approverChanges(from: old, quote: quote) + nameChanges(from: old)
-            + trustChanges(from: old) + budgetChanges(from: old, quote: quote) + ruleChanges(from: old, quote: quote)
+        return time + callerChanges(from: old) + approverChanges(from: old, quote: quote) + walletChanges(from: old)
+            + nameChanges(from: old) + trustChanges(from: old) + budgetChanges(from: old, quote: quote)
+            + ruleChanges(from: old, quote: quote)
     }
 
     private func callerChanges(from old: SigningRules) -> [RuleChange] {
@@ -64,6 +65,16 @@ extension SigningRules {
                     "\(name) \(gain.map { "has \($0)" } ?? "changes")", Self.difference([before.words], [person.words]),
                     permitsMore: gain != nil)
             }
+    }
+
+    /// A caller that asks for a name then spends from another wallet, even if no rule reaches more wallets than before.
+    private func walletChanges(from old: SigningRules) -> [RuleChange] {
+        names.wallets.compactMap { wallet in
+            guard let before = old.names.wallet(named: wallet.name), !before.isSameWallet(as: wallet) else {
+                return nil
+            }
+            return RuleChange("The name \"\(wallet.name)\" goes to ANOTHER WALLET", permitsMore: true)
+        }
     }
 
     /// The effect on a rule is that rule's change. But a name that moves also misleads those who approve payments.

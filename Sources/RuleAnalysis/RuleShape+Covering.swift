@@ -38,7 +38,7 @@ private struct Comparison {
     func holds(_ condition: ConditionName) -> Bool {
         switch condition {
         case .callers: wide.callers.isSuperset(of: narrow.callers)
-        case .wallets: wide.seedTypes.isSuperset(of: narrow.seedTypes) && wide.wallets.isSuperset(of: narrow.wallets)
+        case .wallets: wide.wallets.isSuperset(of: narrow.wallets)
         case .allows: allowsSubject
         case .chain: subject == .export || wide.kind.network == narrow.kind.network
         case .recipients: subject != .export || wide.recipients.isSuperset(of: narrow.recipients)

@@ -11,8 +11,7 @@ import Rules
 struct RuleShape {
     let rule: Rule
     var callers: Set<String>
-    var seedTypes: Set<[UInt8]>
-    var wallets: Set<[UInt8]>
+    var wallets: WalletSet
     var subjects: Set<OperationKind>
     var chainIDs: Set<ChainID>?
     var payees: Set<Payee>?
@@ -27,8 +26,7 @@ struct RuleShape {
     init(_ rule: Rule) {
         self.rule = rule
         callers = rule.callers.names
-        seedTypes = rule.wallets.seedTypes
-        wallets = rule.wallets.identifiers
+        wallets = WalletSet(rule.wallets)
         subjects = rule.kind.subjects
         payees = rule.receivers.payees
         chainIDs = rule.chainIDs.identifiers ?? rule.domain.chainID.map { [$0] }
@@ -74,8 +72,7 @@ extension RuleShape {
     }
 
     private func sharedSubjects(_ other: RuleShape, whateverIsCalled: Bool = false) -> Set<OperationKind> {
-        let sharesWallets = !seedTypes.isDisjoint(with: other.seedTypes) || !wallets.isDisjoint(with: other.wallets)
-        guard sharesWallets, !callers.isDisjoint(with: other.callers) else { return [] }
+        guard wallets.meets(other.wallets), !callers.isDisjoint(with: other.callers) else { return [] }
         return subjects.intersection(other.subjects).filter { subject in
             guard subject != .export else { return !recipients.isDisjoint(with: other.recipients) }
             guard kind.network == other.kind.network else { return false }

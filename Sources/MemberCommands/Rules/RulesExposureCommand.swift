@@ -75,7 +75,11 @@ struct RulesExposureCommand: MemberCommand {
         var shown: Set<String> = []
         for exposure in exposures where shown.insert(exposure.rule).inserted {
             let request = exposure.request?.line ?? "none was found, so the amounts are only upper bounds"
-            rows += [("  Rule", exposure.rule.quoted), ("    request", request)]
+            rows.append(("  Rule", exposure.rule.quoted))
+            if !exposure.walletNames.isEmpty {
+                rows.append(("    named wallets", exposure.walletNames.joined(separator: ", ")))
+            }
+            rows.append(("    request", request))
             let uncounted = exposures.filter { $0.rule == exposure.rule }.compactMap(\.uncounted?.words)
             rows += Set(uncounted).sorted().map { ("    not counted", $0) }
         }
@@ -129,6 +133,7 @@ extension Exposure {
             "chain": network.map { .string($0.name) }, "chain_id": chainID.map { .string("\($0)") },
             "asset": .string(name),
             "most": .string(most?.description ?? "no limit"), "rule": .string(rule),
+            "wallet_names": walletNames.isEmpty ? nil : .array(walletNames.map(JSONValue.string)),
             "budgets": budgets.isEmpty ? nil : .array(budgets.map { .string($0.name) }),
             "not_counted": uncounted.map { .string($0.word) },
             "request": request,

@@ -3,24 +3,36 @@
 
 import Intent
 import Networks
+import Protocol
 import Rules
 import TextFormats
 
 /// Requests that take as much as one part of a rule permits. Their nonces, coins and keys are made up.
 enum SampleRequest {
     /// A plain one, and one with all that `memo` and `also` permit, which an earlier rule with approvals may not match.
-    static func variants(_ part: RuleShape) -> [JSONValue] {
+    static func variants(_ part: RuleShape, names: Names) -> [JSONValue] {
         var plain = part
         plain.permitsMemos = false
         plain.features = []
-        return [plain, part].compactMap(body)
+        return [plain, part].compactMap { body($0, names: names) }
     }
 
-    private static func body(_ part: RuleShape) -> JSONValue? {
-        let type = part.seedTypes.first.map { JSONValue.string(String(decoding: $0, as: UTF8.self)) }
+    /// For a seed type, a wallet without a name, which no earlier rule can list alone.
+    private static func origin(in wallets: WalletSet, names: Names) -> WalletOrigin? {
+        guard let type = wallets.seedTypes.first else { return wallets.origins.first }
+        return (1...names.wallets.count + 1).lazy
+            .map { WalletOrigin(type: String(decoding: type, as: UTF8.self), data: "\($0)", strength: usualStrength) }
+            .first { origin in !names.wallets.contains { $0.source == .derived(origin) } }
+    }
+
+    private static let usualStrength = SeedStrength.bits256.rawValue
+
+    private static func body(_ part: RuleShape, names: Names) -> JSONValue? {
+        let origin = origin(in: part.wallets, names: names)
         let wallet = JSONValue.fields([
-            "seed_type": type, "seed_data": type.map { _ in .string("1") },
-            "wallet_id": part.wallets.first.map(JSONValue.hex),
+            "seed_type": origin.map { .string($0.type) }, "seed_data": origin.map { .string($0.data) },
+            "strength": origin.flatMap { $0.strength == usualStrength ? nil : .number($0.strength) },
+            "wallet_id": part.wallets.identifiers.first.map(JSONValue.hex),
             "chain": part.subject == .export ? nil : part.kind.network.map { .string($0.name) },
         ])
         guard case .object(let members) = wallet, let content = content(of: part) else { return nil }

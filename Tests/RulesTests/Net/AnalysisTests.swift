@@ -164,6 +164,40 @@ struct AnalysisTests {
         }
     }
 
+    // MARK: Names of wallets
+
+    @Test("exposure, changes and unreachable rules also hold where rules list wallets by name")
+    func walletNames() {
+        var (signed, wider) = (0, 0)
+        for (plain, first) in Self.scenes(Self.length(250), from: 4_000_000) {
+            var scene = plain
+            let seed = scene.random.next()
+            scene.nameWallets(seed: seed)
+            guard let rules = try? SigningRules(scene.document) else {
+                Issue.record("names do not load in\n\(scene)")
+                continue
+            }
+            let (exposures, all) = (rules.exposures(of: "app"), rules.rules)
+            let hidden = all.indices.filter { place in all[..<place].contains { $0.covers(all[place]) } }
+            for request in scene.requests {
+                for way in rules.openWays(for: request.use) {
+                    let isMeant = request.use.intent?.features.contains(.largeAccessLists) != true
+                    #expect(!isMeant || !hidden.contains { all[$0] === way.rule }, "\(request)\n\(scene)")
+                    guard way.rule.approvals == 0 else { continue }
+                    signed += 1
+                    #expect(Self.gap(in: exposures, for: way) == nil, "\(request)\n\(scene)")
+                }
+            }
+            for (old, new) in [(first, rules), (rules, first)]
+            where scene.requests.contains(where: { Self.isEasier($0.use, under: new, than: old) }) {
+                wider += 1
+                let isMarked = new.changes(from: old, quote: ForeignText.quoted).contains(where: \.permitsMore)
+                #expect(isMarked, "\(plain)\nand\n\(scene)")
+            }
+        }
+        #expect(min(signed, wider) > 10, "\(signed) are signed, and \(wider) wider")
+    }
+
     @Test("a rule that is called unreachable decides nothing")
     func unreachable() {
         var hidden = 0

@@ -39,6 +39,7 @@ struct Scene: CustomStringConvertible {
     var assets: [Fields] = []
     var addresses: [Fields] = []
     var budgets: [Fields] = []
+    var wallets: [Fields] = []
     var rules: [Fields] = []
     /// Beside those that the frozen verdicts have.
     var furtherRequests: [Specimen] = []
@@ -67,7 +68,7 @@ struct Scene: CustomStringConvertible {
     }
 
     /// Exports have no network, and are tried with the rules for Ethereum.
-    var requests: [Specimen] { Specimen.all.filter { $0.network == network } + furtherRequests }
+    var requests: [Specimen] { Specimen.all.filter { $0.network == network } + furtherRequests + ofOtherWallets }
 
     var coin: String { network.coin.symbol }
 
@@ -129,6 +130,7 @@ struct Scene: CustomStringConvertible {
             "format": "renclave/rules/v1", "quorum_key": .string(World.wallets[0]), "namespace": "test", "version": 1,
             "valid_until": "2100-01-01", "callers": .array(callers), "assets": .array(assets.map(JSONValue.sorted)),
             "addresses": .array(addresses.map(JSONValue.sorted)), "budgets": .array(budgets.map(JSONValue.sorted)),
+            "wallets": wallets.isEmpty ? nil : .array(wallets.map(JSONValue.sorted)),
             "approvers": [
                 .fields(["name": "dora", "public_key": .string(World.recipients[0])]),
                 .fields(["name": "erik", "passkey": passkey]),
@@ -138,7 +140,9 @@ struct Scene: CustomStringConvertible {
     }
 
     var description: String {
-        let parts = [("assets", assets), ("addresses", addresses), ("budgets", budgets), ("rules", rules)]
+        let parts = [
+            ("wallets", wallets), ("assets", assets), ("addresses", addresses), ("budgets", budgets), ("rules", rules),
+        ]
         return parts.flatMap { name, entries in
             entries.map { "\(name): " + String(decoding: JSONValue.sorted($0).compact(), as: UTF8.self) }
         }.joined(separator: "\n")

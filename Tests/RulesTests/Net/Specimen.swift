@@ -21,6 +21,15 @@ struct Specimen: Sendable, CustomStringConvertible {
         description = name
         use = try WalletOperation(JSONNode(parsing: body)).use
     }
+
+    /// The same request for another wallet.
+    init(_ other: Specimen, origin: WalletOrigin?, walletID: [UInt8]?, hasPassphrase: Bool = false) {
+        var use = WalletUse(origin: origin, walletID: walletID, other.use.act)
+        use.hasPassphrase = hasPassphrase
+        let wallet = origin.map { "\($0.type) \($0.data)" } ?? "a sealed wallet"
+        description = "\(other.description), from \(wallet)\(hasPassphrase ? " with a passphrase" : "")"
+        self.use = use
+    }
 }
 
 // The frozen verdicts depend on these lists, and on their order.
