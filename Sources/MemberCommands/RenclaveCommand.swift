@@ -67,8 +67,8 @@ struct RulesCommand: ParsableCommand {
         commandName: "rules", abstract: "Decide who may sign what.",
         subcommands: [
             RulesNewCommand.self, RulesCheckCommand.self, RulesExposureCommand.self, RulesApproveCommand.self,
-            RulesLoadCommand.self, RulesShowCommand.self,
-            RulesForgetCommand.self,
+            RulesLoadCommand.self, RulesShowCommand.self, RulesAddCommand.self, RulesRemoveCommand.self,
+            RulesBudgetCommand.self, RulesRenewCommand.self, RulesForgetCommand.self,
         ])
 }
 

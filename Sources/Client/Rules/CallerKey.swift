@@ -76,10 +76,15 @@ package final class CallerKey: Sendable {
     /// Creates a key in `NAME.pem`, which must not exist.
     package static func create(_ name: String, in session: CommandSession) throws -> CallerKey {
         let key = try CallerKey(name: name)
-        try key.pem().withBytes {
+        try key.save(in: session)
+        return key
+    }
+
+    /// Writes the key to `NAME.pem`, which must not exist.
+    package func save(in session: CommandSession) throws {
+        try pem().withBytes {
             try FileBatch.write($0, to: "\(name).pem", mode: 0o600, force: false, remarkingOn: session.output)
         }
-        return key
     }
 
     /// The entry for `callers` in the rules.

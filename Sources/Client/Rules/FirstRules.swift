@@ -12,48 +12,72 @@ package struct FirstRules {
     /// Ethereum.
     package static var usualNetwork: Network { Network.all.filter(\.family.hasManyCoins)[0] }
 
+    /// For how many days new rules are valid.
+    package static let days = 90
+    static let format = "renclave/rules/v1"
+
     package let text: String
 
-    /// - Parameter caller: the entry for `callers`.
+    /// - Parameters:
+    ///   - caller: the entry for `callers`.
+    ///   - coin: its symbol; nil for that of the network.
     package init(
         for manifest: CheckedManifest, caller: JSONValue, name: String, on network: Network, chainID: UInt64?,
-        in session: CommandSession
+        coin: String?, in session: CommandSession
     ) {
-        let fingerprint = manifest.quorumKey.fingerprint
-        let end = Moment(milliseconds: session.clock().milliseconds + 90 * 86_400_000).text.prefix(10)
         let chain = chainID ?? Self.sepolia
         let hasManyCoins = network.family.hasManyCoins
-        let symbol = network.coin.symbol
+        let symbol = coin ?? network.coin.symbol
         let subjects =
             #""callers": ["\#(name)"], "seed_types": ["hot"], "chain": "\#(network.name)""#
             + (hasManyCoins ? #", "chain_ids": [\#(chain)]"# : "")
         let coin = hasManyCoins ? #"{"symbol": "\#(symbol)", "chain": "\#(network.name)", "chain_id": \#(chain)}"# : ""
         let (value, fee) = Self.limits(on: network)
         let small = #""max_value": "\#(value) \#(symbol)", "max_fee": "\#(fee) \#(symbol)""#
-        let rest = network.family.readsDeployments ? #""allows": ["unread", "deploy"]"# : #""allows": ["unread"]"#
         text = """
             {
-              "format": "renclave/rules/v1",
-              "quorum_key": "\(Hex.encode(fingerprint))",
-              "namespace": \(JSONValue.string(manifest.manifest.namespace.name).line),
-              "version": \(RulesMemory(quorumKey: fingerprint, in: session).nextVersion(in: session)),
-              "valid_until": "\(end)",
+            \(Self.opening(for: manifest, in: session))
               "callers": [\(caller.line)],
               "assets": [\(coin)],
               "addresses": [],
               "rules": [
                 {"name": "small payments", \(subjects),
                  \(small)},
-                {"name": "anything else", \(subjects),
-                 \(rest), "approvals": \(manifest.manifestSet.threshold)}
+                \(Self.lastRule(subjects, on: network, for: manifest))
               ]
             }
 
             """
     }
 
+    /// The lines before `callers`.
+    static func opening(for manifest: CheckedManifest, in session: CommandSession) -> String {
+        let fingerprint = manifest.quorumKey.fingerprint
+        return """
+              "format": "\(format)",
+              "quorum_key": "\(Hex.encode(fingerprint))",
+              "namespace": \(JSONValue.string(manifest.manifest.namespace.name).line),
+              "version": \(RulesMemory(quorumKey: fingerprint, in: session).nextVersion(in: session)),
+              "valid_until": "\(day(after: days, in: session))",
+            """
+    }
+
+    /// A day such as `2027-06-30`, this many days from now.
+    package static func day(after days: Int, in session: CommandSession) -> String {
+        String(Moment(milliseconds: session.clock().milliseconds + Int64(days) * 86_400_000).text.prefix(10))
+    }
+
+    /// The rule by which members approve all else.
+    static func lastRule(_ subjects: String, on network: Network, for manifest: CheckedManifest) -> String {
+        let rest = network.family.readsDeployments ? #""allows": ["unread", "deploy"]"# : #""allows": ["unread"]"#
+        return """
+            {"name": "anything else", \(subjects),
+                 \(rest), "approvals": \(manifest.manifestSet.threshold)}
+            """
+    }
+
     /// Amounts for small payments, and a fee that a usual transaction stays below.
-    private static func limits(on network: Network) -> (value: String, fee: String) {
+    static func limits(on network: Network) -> (value: String, fee: String) {
         switch network.family {
         case .evm: ("0.1", "0.01")
         case .solana: ("1", "0.01")

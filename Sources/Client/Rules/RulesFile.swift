@@ -16,44 +16,40 @@ package struct RulesFile: Sendable {
     package let approvalsPath: String
 
     package init(_ path: String, in session: CommandSession) throws(CommandFailure) {
-        guard !MemberFiles.isStandardInput(path) else { throw .misuse("Name the file of the rules.") }
-        let bytes = try MemberFiles.read(path, "file of rules", in: session)
+        let bytes = try Self.bytes(of: path, in: session)
         rules = try CommandFailure.explaining { try SigningRules(bytes) }
         approvalsPath = "\(path).approvals"
     }
 
-    /// Refuses rules that no enclave of this quorum would accept, or that could not be met.
-    package func check(against manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) {
-        try CommandFailure.explaining {
-            try rules.requireValid(at: session.clock().milliseconds)
-            if let manifest {
-                try rules.require(
-                    quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
-            }
-        }
-        // The reader compares the approvals of the other rules with their lists.
-        let ofMembers = rules.rules.filter { $0.approvalTerms.names == nil }
-        if let count = manifest?.manifestSet.keys.count, let rule = ofMembers.first(where: { $0.approvals > count }) {
-            throw .failed(
-                "The rule \(rule.name.quoted) demands \(rule.approvals) approvals, but there are \(count) members.",
-                hint: "People without a share count only if the rule names them in \"approvers\".")
-        }
-    }
-
-    /// Refuses new rules also if their approvers do not fit the members. Rules that are approved already must still
-    /// load after a change of members.
-    package func checkDraft(against manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) {
-        try check(against: manifest, in: session)
-        if let manifest { try rules.requireApprovers(fitting: manifest.manifestSet) }
-    }
-
-    /// Says which rules permit more or less than they seem to, which share operations, and which can never decide.
+    /// Reads rules that are not approved yet.
     ///
-    /// - Returns: whether all can.
+    /// - Throws: all their mistakes at once.
+    package init(
+        draft path: String, under manifest: CheckedManifest?, in session: CommandSession
+    ) throws(CommandFailure) {
+        rules = try RulesMistakes.read(Self.bytes(of: path, in: session), under: manifest) {
+            $0.objectionsToEnd(in: session) + $0.objections(toDraftUnder: manifest)
+        }
+        approvalsPath = "\(path).approvals"
+    }
+
+    static func bytes(of path: String, in session: CommandSession) throws(CommandFailure) -> [UInt8] {
+        guard !MemberFiles.isStandardInput(path) else { throw .misuse("Name the file of the rules.") }
+        return try MemberFiles.read(path, "file of rules", in: session)
+    }
+
+    /// Refuses rules that no enclave of this quorum would accept, or that could not be met.
+    package func check(against manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+        try CommandFailure.requireNone(of: rules.objectionsToEnd(in: session) + rules.objections(under: manifest))
+    }
+
+    /// Writes the warnings and notes about the rules.
+    ///
+    /// - Returns: whether every rule can decide something.
     package func remarkOnOrder(to output: CommandOutput) -> Bool {
-        let review = rules.review(quote: \.quoted)
-        for remark in review.remarks { output.remark(remark) }
-        return review.areAllReachable
+        let remarks = rules.remarks
+        for remark in remarks.all { output.remark(remark) }
+        return remarks.areRulesReachable
     }
 
     /// Says so if the grant for the budgets needs more members than the rules do.
@@ -147,6 +143,13 @@ extension OperationApproval {
 }
 
 extension SigningRules {
+    /// Sentences on assets that differ from the known ones, on wallets that cannot sign, and on rules that permit more
+    /// or less than they seem to, share operations, or can never decide.
+    package var remarks: (all: [String], areRulesReachable: Bool) {
+        let review = review(quote: \.quoted)
+        return (assetRemarks + walletWarnings + review.remarks, review.areAllReachable)
+    }
+
     /// One approval of these very rules for each member who has given one.
     package func valid(_ approvals: [OperationApproval], under manifest: CheckedManifest) -> [OperationApproval] {
         manifest.valid(approvals, of: approvalMessage)

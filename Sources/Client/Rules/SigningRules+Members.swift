@@ -1,23 +1,64 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Quorum
 import Rules
 import TextFormats
 
 extension SigningRules {
-    /// Refuses what an enclave would silently leave out, or count under the wrong name.
-    func requireApprovers(fitting members: CheckedMembers) throws(CommandFailure) {
-        try CommandFailure.explaining { try Roster.requireOneNameForEachKey(members, approvers) }
-        for entry in approvers { try entry.require(fitting: members) }
+    /// One objection if the rules have ended, otherwise none.
+    func objectionsToEnd(in session: CommandSession) -> [CommandFailure] {
+        CommandFailure.of { try requireValid(at: session.clock().milliseconds) }
+    }
+
+    /// Why no enclave of this quorum would accept them, or why they could not be met.
+    func objections(under manifest: CheckedManifest) -> [CommandFailure] {
+        let foreign = CommandFailure.of {
+            try require(quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+        }
+        let count = manifest.manifestSet.keys.count
+        // The reader compares the approvals of the other rules with their lists.
+        let unmet = rules.filter { $0.approvalTerms.names == nil && $0.approvals > count }
+        return foreign
+            + unmet.map { rule in
+                .failed(
+                    "The rule \(rule.name.quoted) demands \(rule.approvals) approvals, but there are \(count) members.",
+                    hint: "People without a share count only if the rule names them in \"approvers\".")
+            }
+    }
+
+    /// The same, and what an enclave would silently leave out, or count under the wrong name. That speaks only against
+    /// new rules: approved ones must still load after a change of members.
+    func objections(toDraftUnder manifest: CheckedManifest?) -> [CommandFailure] {
+        guard let manifest else { return [] }
+        let members = manifest.manifestSet
+        var all = objections(under: manifest)
+        all += CommandFailure.of { try Roster.requireOneNameForEachKey(members, approvers) }
+        for entry in approvers { all += CommandFailure.of { try entry.require(fitting: members) } }
         let people = Roster(members, adding: approvers).people
+        let hint = "Add that person there, or choose from \(people.map(\.name.quoted).joined(separator: ", "))."
         for rule in rules {
-            let names = (rule.approvalTerms.names ?? []).sorted()
-            guard let unknown = names.first(where: { name in !people.contains { $0.isNamed(name) } }) else { continue }
-            throw .failed(
-                "The rule \(rule.name.quoted) names the approver \(unknown.quoted), who is neither a member nor in "
-                    + "\"approvers\" of the document.",
-                hint: "Add that person there, or choose from \(people.map(\.name.quoted).joined(separator: ", ")).")
+            for name in (rule.approvalTerms.names ?? []).sorted()
+            where !(people + approvers).contains(where: { $0.isNamed(name) }) {
+                all.append(
+                    .failed(
+                        "The rule \(rule.name.quoted) names the approver \(name.quoted), who is neither a member nor "
+                            + "in \"approvers\" of the document.", hint: hint))
+            }
+        }
+        return all
+    }
+}
+
+extension CommandFailure {
+    /// The failure of a check, or none.
+    fileprivate static func of(_ check: () throws -> Void) -> [CommandFailure] {
+        do {
+            try explaining(check)
+            return []
+        } catch {
+            return [error]
         }
     }
 }

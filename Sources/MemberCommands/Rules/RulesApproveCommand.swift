@@ -35,9 +35,9 @@ struct RulesApproveCommand: MemberCommand {
     var allowJump = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (file, manifest) = (try RulesFile(file, in: session), try own.manifest(in: session))
+        let manifest = try own.manifest(in: session)
+        let file = try RulesFile(draft: file, under: manifest, in: session)
         let (rules, memory) = (file.rules, RulesMemory(quorumKey: file.rules.quorumKey, in: session))
-        try file.checkDraft(against: manifest, in: session)
         if let manifest, let change = try file.changedLineEnds(under: manifest, in: session) {
             session.output.remark("Warning: \(change)")
         }
@@ -50,7 +50,7 @@ struct RulesApproveCommand: MemberCommand {
         }
         let head = comparisons.flatMap { Self.page($0.changes, since: $0.before) }
         let first = head.isEmpty ? ["You have seen no earlier version, so all of this is new."] : head
-        for line in first + [""] + LabelledLines(rules.words).lines { session.output.remark(line) }
+        for line in first + [""] + LabelledLines(rules.page).lines { session.output.remark(line) }
         _ = file.remarkOnOrder(to: session.output)
         file.remarkOnGrant(under: manifest, to: session.output)
         if comparisons.contains(where: { $0.changes.contains(where: \.permitsMore) }) {
@@ -98,10 +98,14 @@ struct RulesApproveCommand: MemberCommand {
         let status = before.isInForce ? "which is or was in force" : "the last that you approved"
         let version = "version \(before.rules.version), \(status)"
         guard !changes.isEmpty else { return ["Nothing changes against \(version)."] }
-        return ["Changes against \(version):"]
-            + changes.flatMap { change in
-                ["\(change.permitsMore ? "PERMITS MORE" : "            ")  \(change.text)"]
-                    + change.lines.map { "                \($0.label) \($0.text)" }
-            }
+        return ["Changes against \(version):"] + changes.flatMap(\.page)
+    }
+}
+
+extension RuleChange {
+    /// Its lines on a screen.
+    var page: [String] {
+        ["\(permitsMore ? "PERMITS MORE" : "            ")  \(text)"]
+            + lines.map { "                \($0.label) \($0.text)" }
     }
 }

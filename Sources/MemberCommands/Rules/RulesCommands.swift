@@ -17,7 +17,7 @@ import Wallets
 /// `renclave rules check`
 struct RulesCheckCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "check", abstract: "Find mistakes in rules, or see which rule would decide a request.",
+        commandName: "check", abstract: "Find all mistakes in rules, or see which rule would decide a request.",
         discussion:
             "It works offline. The exit status is 1 if a rule is unreachable, or if no rule permits the request.")
 
@@ -26,7 +26,8 @@ struct RulesCheckCommand: MemberCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "A body of POST /sign or /wallets/export. Name a sealed wallet by \"wallet_id\".", valueName: "request"),
+            "A body of POST /sign or /wallets/export. Name a sealed wallet by \"wallet_name\" or \"wallet_id\".",
+            valueName: "request"),
         completion: .file())
     var request: String?
 
@@ -36,16 +37,16 @@ struct RulesCheckCommand: MemberCommand {
     @OptionGroup var own: QuorumOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let file = try RulesFile(file, in: session)
-        try file.checkDraft(against: own.manifest(in: session), in: session)
+        let file = try RulesFile(draft: file, under: own.manifest(in: session), in: session)
         guard let request else {
-            try session.output.lines(LabelledLines(file.rules.words).lines)
+            try session.output.lines(LabelledLines(file.rules.page).lines)
             file.remarkOnGrant(under: try own.manifest(in: session), to: session.output)
             guard file.remarkOnOrder(to: session.output) else { return .failed }
             session.output.suggest("If this is right, members run: renclave rules approve \(self.file.shellWord)")
             return .done
         }
-        let node = try JSONNode(file: MemberFiles.read(request, "request", in: session), "request")
+        let body = try file.rules.resolvingWallet(in: MemberFiles.read(request, "request", in: session))
+        let node = try JSONNode(file: body, "request")
         var use = try CommandFailure.explaining { try WalletOperation(node).use }
         // Rules ask only whether the field is there.
         if try node.object()[WalletCalls.request.flexible.name] != nil { use.flexible = ("", .zero) }
@@ -166,7 +167,7 @@ struct RulesShowCommand: MemberCommand {
         }
         let rules = try CommandFailure.explaining { try SigningRules(Array(document.utf8)) }
         let valid = manifest.map { rules.valid(approvals, under: $0) } ?? approvals
-        let rows = rules.words + [("Approved by", valid.map(\.memberAlias).joined(separator: ", "))]
+        let rows = rules.page + [("Approved by", valid.map(\.memberAlias).joined(separator: ", "))]
         try json ? session.output.json(answer.json ?? "") : session.output.lines(LabelledLines(rows).lines)
         session.warnIfRulesEnd(at: rules.validUntil)
         guard let manifest else {

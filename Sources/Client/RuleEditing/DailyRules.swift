@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+package import Intent
+package import Networks
+package import Quorum
+import RuleAnalysis
+import Rules
+package import TextFormats
+
+/// The document that `renclave rules new --daily` writes: one asset within a budget, and approvals for all else.
+package struct DailyRules {
+    /// What the author asks for. Amounts are in whole units.
+    package struct Terms {
+        package let network: Network
+        /// nil outside the EVM.
+        package let chainID: UInt64?
+        package let daily: String
+        /// nil for the coin.
+        package var token: String?
+        /// For a token that the tool does not know.
+        package var contract: (address: String, decimals: Int)?
+        package var dailyFees: String?
+        /// nil for the derived wallets of the type `hot`.
+        package var wallet: Names.KnownWallet?
+        /// Each is `NAME=ADDRESS` or an address. With none, anyone is paid.
+        package var receivers: [String] = []
+
+        package init(daily: String, on network: Network, chainID: UInt64?) {
+            self.daily = daily
+            self.network = network
+            self.chainID = chainID
+        }
+    }
+
+    static let window = "24h"
+
+    private let terms: Terms
+    private let known: KnownChain?
+    private let coin: String
+    private let token: (symbol: String, contract: String, decimals: Int)?
+    /// With their symbols. The first one is for the payments.
+    private let limits: [(symbol: String, text: String)]
+    private let mostFee: String
+
+    package init(_ terms: Terms) throws(CommandFailure) {
+        let (network, known) = (terms.network, KnownChain.find(terms.network, chainID: terms.chainID))
+        if let own = terms.wallet?.onlyNetwork, own != network {
+            throw .failed("This wallet is an imported key for \(own.name), and cannot sign for \(network.name).")
+        }
+        let coin = known?.coin ?? network.coin.symbol
+        let token = try Self.token(in: terms, on: known, beside: coin)
+        func limit(_ amount: String, _ symbol: String) -> (symbol: String, text: String) {
+            (symbol, amount.hasSuffix(" \(symbol)") ? amount : "\(amount) \(symbol)")
+        }
+        if let token {
+            let usual = known?.fees.daily ?? (network.family.hasManyCoins ? KnownChain.usualFees.daily : nil)
+            guard let fees = terms.dailyFees ?? usual else {
+                throw .misuse("A token on \(network.name) needs --daily-fees, in \(coin).")
+            }
+            limits = [limit(terms.daily, token.symbol), limit(fees, coin)]
+        } else {
+            guard terms.dailyFees == nil else { throw .misuse("--daily already counts the fees of the coin.") }
+            limits = [limit(terms.daily, coin)]
+        }
+        mostFee = "\(known?.fees.each ?? FirstRules.limits(on: network).fee) \(coin)"
+        self.terms = terms
+        self.known = known
+        self.coin = coin
+        self.token = token
+    }
+
+    private static func token(
+        in terms: Terms, on known: KnownChain?, beside coin: String
+    ) throws(CommandFailure) -> (symbol: String, contract: String, decimals: Int)? {
+        guard let symbol = terms.token else { return nil }
+        if let contract = terms.contract { return (symbol, contract.address, contract.decimals) }
+        if symbol.uppercased() == coin { return nil }
+        if let listed = known?.token(symbol) { return (listed.symbol, listed.contract, listed.decimals) }
+        let others = known?.tokens.map(\.symbol) ?? []
+        throw .failed(
+            "The tool knows no token \(symbol.quoted) on this chain"
+                + (others.isEmpty ? "." : ", only \(others.joined(separator: " and "))."),
+            hint: "Take --contract ADDRESS and --decimals NUMBER from the token's issuer.")
+    }
+
+    static func budgetName(_ symbol: String, window: String = Self.window) -> String {
+        window == Self.window ? "daily \(symbol)" : "\(symbol) per \(window)"
+    }
+
+    // MARK: The document
+
+    /// The document, checked as the enclave would.
+    ///
+    /// - Parameter caller: the entry for `callers`.
+    package func text(
+        for manifest: CheckedManifest, caller: JSONValue, name: String, in session: CommandSession
+    ) throws(CommandFailure) -> String {
+        let subjects =
+            #""callers": ["\#(name)"], "#
+            + (terms.wallet.map { #""wallets": [\#(JSONValue.string($0.name).line)]"# } ?? #""seed_types": ["hot"]"#)
+            + #", "chain": "\#(terms.network.name)""# + (terms.chainID.map { #", "chain_ids": [\#($0)]"# } ?? "")
+        let lists = [("wallets", terms.wallet.map { [$0.json] } ?? []), ("assets", assets), ("addresses", addresses)]
+        let text = """
+            {
+            \(FirstRules.opening(for: manifest, in: session))
+            \(([("callers", [caller])] + lists + [("budgets", budgets)]).map(Self.list).joined(separator: "\n"))
+              "rules": [
+                {"name": "daily payments", \(subjects),
+                 \(conditions.spaced.dropFirst()),
+                \(FirstRules.lastRule(subjects, on: terms.network, for: manifest))
+              ]
+            }
+
+            """
+        do {
+            _ = try SigningRules(Array(text.utf8))
+        } catch {
+            throw inTermsOfOptions(error as? RequestError)
+        }
+        return text
+    }
+
+    private static func list(_ name: String, _ entries: [JSONValue]) -> String {
+        let lines = entries.map { "\n    \($0.spaced)" }.joined(separator: ",")
+        return "  \"\(name)\": [\(lines)\(entries.isEmpty ? "" : "\n  ")],"
+    }
+
+    private var assets: [JSONValue] {
+        func entry(_ symbol: String, contract: String? = nil, decimals: Int? = nil) -> JSONValue {
+            .fields([
+                "symbol": .string(symbol), "chain": .string(terms.network.name),
+                "chain_id": terms.chainID.map { .number($0) }, "contract": contract.map(JSONValue.string),
+                "decimals": decimals.map { .number($0) },
+            ])
+        }
+        let ofToken = token.map { [entry($0.symbol, contract: $0.contract, decimals: $0.decimals)] } ?? []
+        return ofToken + (terms.network.family.hasManyCoins ? [entry(coin)] : [])
+    }
+
+    private var receivers: [(name: String?, address: String)] {
+        terms.receivers.map { text in
+            guard let mark = text.lastIndex(of: "=") else { return (nil, text) }
+            return (String(text[..<mark]), String(text[mark...].dropFirst()))
+        }
+    }
+
+    private var addresses: [JSONValue] {
+        receivers.compactMap { name, address in name.map { .address(address, named: $0, on: terms.network) } }
+    }
+
+    private var budgets: [JSONValue] {
+        limits.map {
+            .fields([
+                "name": .string(Self.budgetName($0.symbol)), "limit": .string($0.text), "window": .string(Self.window),
+            ])
+        }
+    }
+
+    private var conditions: JSONValue {
+        let family = terms.network.family
+        let isCall = token != nil && family.tokens == .byMethod
+        return .fields([
+            "contract": token.map { .string($0.symbol) },
+            "method": isCall ? .string("transfer(address,uint256)") : nil,
+            "to": receivers.isEmpty ? nil : .array(receivers.map { .string($0.name ?? $0.address) }),
+            "max_fee": .string(mostFee), "also": family.hasCancellations ? .array([.string("cancel")]) : nil,
+            "budgets": .array(limits.map { .string(Self.budgetName($0.symbol)) }),
+        ])
+    }
+
+    /// The author has written options, not fields.
+    private func inTermsOfOptions(_ refusal: RequestError?) -> CommandFailure {
+        let options = [
+            ("budgets[0]", "--daily"), ("budgets[1]", "--daily-fees"), ("assets[0].symbol", "--token"),
+            ("assets[0].contract", "--contract"), ("assets[0].decimals", "--decimals"), ("addresses", "--to"),
+            ("rules[0].to", "--to"), ("wallets", "--wallet"),
+        ]
+        guard let refusal else { return .failed("These options give no valid rules.") }
+        guard let field = refusal.field, let option = options.first(where: { field.hasPrefix($0.0) })?.1 else {
+            return .failed(refusal.message, hint: refusal.hint)
+        }
+        return .misuse(refusal.message.replacing("The field \"\(field)\"", with: option), hint: refusal.hint)
+    }
+
+    // MARK: For the author
+
+    /// What the document permits, with every default that was chosen; labels and texts.
+    package func summary(caller: String, approvals: Int) -> [(String, String)] {
+        let chain = (known?.name ?? terms.network.name) + (terms.chainID.map { " (chain \($0))" } ?? "")
+        let fees = token == nil ? "included" : "up to \(limits[1].text) in any \(Self.window); --daily-fees sets this"
+        let listed = receivers.map { $0.name?.quoted ?? $0.address }.joined(separator: ", ")
+        return [
+            ("Chain", chain), ("Wallet", terms.wallet?.name ?? "every derived wallet of the type \"hot\""),
+            ("Limit", "\(caller) may pay up to \(limits[0].text) in any \(Self.window)"),
+            ("Receivers", receivers.isEmpty ? "ANYONE" : listed),
+            ("Fees", "\(fees); at most \(mostFee) for one transaction"),
+            ("All else", "needs the approvals of \(approvals) members, also a payment above the limit"),
+        ]
+    }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ABI
+import Chains
+import Contract
+package import Intent
+package import Networks
+import Quorum
+import RuleAnalysis
+import Rules
+package import TextFormats
+
+// MARK: Receivers
+
+extension RulesDraft {
+    /// Names an address, and lists it in rules.
+    ///
+    /// - Parameters:
+    ///   - network: nil for the only one of the rules' networks that has such addresses.
+    ///   - closesOpenRules: whether rules that pay anyone without approvals get a list too.
+    package mutating func addReceiver(
+        _ name: String, address: String, memo: String?, on network: Network?, to choice: Choice, closesOpenRules: Bool
+    ) throws(CommandFailure) {
+        let network = try self.network(of: address, given: network)
+        if let known = before.names.addresses.first(where: { $0.name == name && $0.network == network.name }) {
+            guard known.address == network.address(address), known.memo == memo.map({ Array($0.utf8) }) else {
+                throw .failed(
+                    "\(name.quoted) already stands for \(Payee(known.address, memo: known.memo)).",
+                    hint: "Choose another name, or remove that receiver.")
+            }
+        } else {
+            text.append(.address(address, named: name, memo: memo, on: network), to: "addresses")
+        }
+        let chosen = try places(choice) { rule in
+            rule.paysReceivers(on: network) && (rule.receivers.payees != nil || closesOpenRules && rule.approvals == 0)
+        }
+        try requireAlike(chosen.filter { before.rules[$0].receivers.payees != nil }, in: ["to"], choice)
+        if let other = chosen.first(where: { before.rules[$0].kind.network != network }) {
+            throw .failed("The rule \(names(of: [other])) is not for \(network.name).")
+        }
+        add(name, to: "to", of: chosen)
+        let open = openRules(on: network).filter { !chosen.contains($0) }
+        guard !open.isEmpty else { return }
+        remarks.append(
+            "Note: ANYONE can still be paid without approvals, under \(names(of: open)). "
+                + "To pay only listed receivers, run the command again with --only.")
+    }
+
+    /// The rules that pay anyone without approvals.
+    func openRules(on network: Network) -> [Int] {
+        before.rules.indices.filter { place in
+            let rule = before.rules[place]
+            return rule.paysReceivers(on: network) && rule.approvals == 0 && rule.receivers.payees == nil
+        }
+    }
+
+    private func network(of address: String, given: Network?) throws(CommandFailure) -> Network {
+        let used = Network.all.filter { network in before.rules.contains { $0.kind.network == network } }
+        let candidates = given.map { [$0] } ?? used
+        let fitting = candidates.filter { $0.address(address) != nil }
+        if fitting.count == 1 { return fitting[0] }
+        if candidates.count == 1 {
+            _ = try CommandFailure.explaining { try candidates[0].readAddress(address) }
+        }
+        throw .failed(
+            "The address fits \(fitting.isEmpty ? "none" : "several") of the chains in these rules.",
+            hint: "Name its chain with --chain.")
+    }
+}
+
+extension Rule {
+    /// Whether its `to` is about who is paid, and not about spenders, validators, code or called contracts.
+    fileprivate func paysReceivers(on network: Network) -> Bool {
+        guard kind.network == network, kind.handOver == nil, !kind.permitsUnread else { return false }
+        guard receivers.role != .calledContracts, !features.permitted.contains(.staking) else { return false }
+        if kind.transactions.signature?.canonical.hasPrefix("approve(") == true { return false }
+        if kind.allowed.contains(.sign(.transaction)) { return kind.transactions.isPayment }
+        return kind.typedData.hasLimits && (kind.isForSafe || kind.primaryType?.hasSuffix("WithAuthorization") == true)
+    }
+}
+
+extension Network {
+    /// nil unless the text is an address on this network.
+    func address(_ text: String) -> Address? { try? readAddress(text) }
+
+    fileprivate func readAddress(_ text: String) throws -> Address {
+        let node = try JSONNode(parsing: JSONValue.string(text).compact(), name: "address")
+        return try ChainAddresses().address(in: node, on: self)
+    }
+}
+
+extension JSONValue {
+    /// An entry of `addresses`.
+    static func address(_ address: String, named name: String, memo: String? = nil, on network: Network) -> JSONValue {
+        .fields([
+            "name": .string(name), "chain": .string(network.name), "address": .string(address),
+            "memo": memo.map(JSONValue.string),
+        ])
+    }
+}
+
+// MARK: Callers and approvers
+
+extension RulesDraft {
+    /// Lets a caller use rules. Those for exports must be named.
+    ///
+    /// - Parameter entry: for `callers`; nil if the document has it.
+    package mutating func addCaller(_ name: String, entry: JSONValue?, to choice: Choice) throws(CommandFailure) {
+        if let entry { text.append(entry, to: "callers") }
+        let chosen = try places(choice) { !$0.kind.allowed.contains(.export) }
+        try requireAlike(chosen, in: ["callers"], choice)
+        add(name, to: "callers", of: chosen)
+    }
+
+    /// Lets a person approve under rules. Only members approve exports and hand-overs.
+    ///
+    /// - Parameters:
+    ///   - entry: for `approvers`; nil for a member, or if the document has it.
+    ///   - passkeys: the new value of that field; nil to leave it.
+    package mutating func addApprover(
+        _ name: String, entry: JSONValue?, passkeys: Int?, to choice: Choice
+    ) throws(CommandFailure) {
+        if let entry { text.append(entry, to: "approvers") }
+        let chosen = try places(choice) { $0.approvals > 0 && $0.kind.allowed.isDisjoint(with: [.export, .delegate]) }
+        try requireAlike(chosen, in: ["approvers"], choice)
+        if chosen.isEmpty { remarks.append("Note: No rule counts the approvals of \(name.quoted) yet.") }
+        if let passkeys {
+            for place in chosen { text.set("passkeys", to: .number(passkeys), in: ["rules", .element(place)]) }
+        }
+        let withList = chosen.filter { before.rules[$0].approvalTerms.names != nil }
+        add(name, to: "approvers", of: withList)
+        let ofMembers = chosen.filter { !withList.contains($0) }
+        guard !ofMembers.isEmpty else { return }
+        guard let members = manifest?.manifestSet.people.map(\.0) else {
+            throw .misuse("The rules must then list the members too. Name your quorum file with --quorum.")
+        }
+        guard !members.contains(name) else { return }
+        for person in members + [name] { add(person, to: "approvers", of: ofMembers) }
+        remarks.append(
+            "Note: Today's members are now listed by name in \(names(of: ofMembers)). "
+                + "A later member counts there after: renclave rules add approver NAME")
+    }
+}
+
+// MARK: Wallets
+
+extension RulesDraft {
+    /// Names a wallet, and lists it in rules. One that a rule already covers gets no more, unless rules are named.
+    package mutating func addWallet(_ wallet: Names.KnownWallet, to choice: Choice) throws(CommandFailure) {
+        if let known = before.names.wallet(named: wallet.name) {
+            guard wallet.isSameWallet(as: known) else {
+                throw .failed("Another wallet has the name \(wallet.name).", hint: "Choose a name with --name.")
+            }
+        } else {
+            text.append(wallet.json, to: "wallets")
+        }
+        let covering = try places(.fitting) { $0.covers(wallet) }
+        guard choice != .fitting || covering.isEmpty else {
+            return remarks.append(
+                "Note: The wallet is already covered by \(names(of: covering)). For further rules, use --rule.")
+        }
+        let chosen = try places(choice) { rule in
+            let signsForChain = wallet.onlyNetwork == nil || wallet.onlyNetwork == rule.kind.network
+            return signsForChain && !rule.kind.allowed.contains(.export) && rule.descriptor.wallet == nil
+        }
+        try requireAlike(chosen, in: ["wallets", "seed_types"], choice)
+        if chosen.isEmpty, covering.isEmpty { remarks.append("Note: No rule lets this wallet sign yet.") }
+        add(wallet.name, to: "wallets", of: chosen)
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+package import Networks
+import Rules
+import TextFormats
+
+extension RulesDraft {
+    /// From where a name is removed.
+    package struct Removal: Sendable {
+        /// With named rules, the document keeps its own entry.
+        fileprivate let choice: Choice
+        /// Whether a rule goes with the last entry of its list. Otherwise that is refused.
+        fileprivate let removesRules: Bool
+
+        package init(from choice: Choice, removesRules: Bool) {
+            self.choice = choice
+            self.removesRules = removesRules
+        }
+    }
+
+    /// Removes a receiver by its name or its address, however a rule spells it.
+    ///
+    /// - Parameter network: nil for all.
+    package mutating func removeReceiver(
+        _ given: String, on network: Network?, _ removal: Removal
+    ) throws(CommandFailure) {
+        let (names, networks) = (before.names, network.map { [$0] } ?? Network.all)
+        func payee(_ text: String, on network: Network) -> Payee? {
+            let known = names.addresses.first { $0.name == text && $0.network == network.name }
+            return known.map { Payee($0.address, memo: $0.memo) } ?? network.address(text).map { Payee($0, memo: nil) }
+        }
+        // An address without a memo also stands for its entries with one.
+        func isMeant(_ text: String, on network: Network?) -> Bool {
+            guard let network, networks.contains(network) else { return false }
+            guard let meant = payee(given, on: network), let listed = payee(text, on: network) else {
+                return text == given
+            }
+            return listed == meant || network.address(given) == listed.address
+        }
+        try remove(from: "to", removal) { rule, text in isMeant(text, on: rule.kind.network) }
+        for (index, known) in names.addresses.enumerated().reversed()
+        where removal.choice == .fitting && isMeant(known.name, on: Network(named: known.network)) {
+            text.remove(["addresses", .element(index)])
+        }
+        try requireRemoved("receiver", given)
+        let open = networks.filter { payee(given, on: $0) != nil }.flatMap(openRules)
+        guard !open.isEmpty else { return }
+        remarks.append("Warning: The address can still be paid, because ANYONE can under \(self.names(of: open)).")
+    }
+
+    /// Removes a caller.
+    package mutating func removeCaller(_ name: String, _ removal: Removal) throws(CommandFailure) {
+        try remove(from: "callers", removal) { $1 == name }
+        if removal.choice == .fitting, let entry = text.entry(in: "callers", name) { text.remove(entry) }
+        try requireRemoved("caller", name)
+    }
+
+    /// Removes a person from the lists of approvers, with their key and passkey.
+    package mutating func removeApprover(_ name: String, _ removal: Removal) throws(CommandFailure) {
+        try remove(from: "approvers", removal) { $1 == name }
+        if removal.choice == .fitting, let entry = text.entry(in: "approvers", name) { text.remove(entry) }
+        try requireRemoved("approver", name)
+    }
+
+    /// Removes a wallet by its name or its id, however a rule spells it.
+    package mutating func removeWallet(_ given: String, _ removal: Removal) throws(CommandFailure) {
+        let known = before.names.wallets.first {
+            $0.name == given || $0.sealedID.map { $0 == Hex.decode(given) } == true
+        }
+        let identifier = known == nil ? Hex.decode(given) : known?.sealedID
+        try remove(from: "wallets", removal) { _, text in
+            text == known?.name || identifier != nil && Hex.decode(text) == identifier
+        }
+        if removal.choice == .fitting, let known, let entry = text.entry(in: "wallets", known.name) {
+            text.remove(entry)
+            if known.sealedID != nil {
+                remarks.append(
+                    "Warning: This document was a backup of the wallet \(known.name), and no longer is. Keep the "
+                        + "wallet's file or an earlier version of the rules: without one, its funds are lost.")
+            }
+        }
+        try requireRemoved("wallet", given)
+        guard case .derived(let origin) = known?.source else { return }
+        remarks.append("Note: It was the derived wallet --type \(origin.type.quoted) --data \(origin.data.quoted).")
+        let covering = try places(.fitting) { $0.wallets.seedTypes.contains(Array(origin.type.utf8)) }
+        guard !covering.isEmpty else { return }
+        remarks.append("Warning: It can still sign, because \"seed_types\" covers it in \(names(of: covering)).")
+    }
+
+    private func requireRemoved(_ kind: String, _ name: String) throws(CommandFailure) {
+        guard !isChanged else { return }
+        throw .failed("These rules list no \(kind) \(name.quoted).", hint: "renclave rules check FILE shows all names.")
+    }
+
+    /// Takes entries from a list in rules. A list is never dropped: without `to` or `approvers`, a rule permits more.
+    private mutating func remove(
+        from field: String, _ removal: Removal, where isMeant: (Rule, String) -> Bool
+    ) throws(CommandFailure) {
+        var emptied: [Int] = []
+        for place in try places(removal.choice, fitting: { _ in true }) {
+            let rule = before.rules[place]
+            let entries = list(field, of: place)
+            let meant = entries.indices.filter { isMeant(rule, entries[$0]) }
+            let path: JSONDraft.Path = ["rules", .element(place), .member(field)]
+            if meant.count < entries.count {
+                for index in meant.reversed() { text.remove(path + [.element(index)]) }
+            } else if field == "wallets", !rule.wallets.seedTypes.isEmpty, !entries.isEmpty {
+                // The exception: without this list, a rule has only the wallets of its seed types.
+                text.remove(path)
+            } else if !entries.isEmpty {
+                emptied.append(place)
+            }
+        }
+        guard emptied.isEmpty || removal.removesRules else {
+            throw .failed(
+                "This is the last entry of \"\(field)\" in \(names(of: emptied)). Nothing was written.",
+                hint: "Add another one first. To remove such rules too, use --with-rules.")
+        }
+        for place in emptied.reversed() { text.remove(["rules", .element(place)]) }
+    }
+}
+
+extension Names.KnownWallet {
+    /// nil for a derived wallet.
+    fileprivate var sealedID: [UInt8]? {
+        if case .sealed(_, let identifier) = source { identifier } else { nil }
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Glibc
+package import Quorum
+package import Rules
+import TextFormats
+
+/// A file of rules while a command changes it. Only ``write(_:in:)`` touches the file.
+package struct RulesDraft {
+    /// The rules that a change is for.
+    package enum Choice: Equatable, Sendable {
+        /// All that it fits.
+        case fitting
+        /// By their names. With none, only the document's own list changes.
+        case named([String])
+    }
+
+    /// As the file has them.
+    package let before: SigningRules
+    /// What the author should know of the change; whole sentences.
+    package internal(set) var remarks: [String] = []
+    let manifest: CheckedManifest?
+    var text: JSONDraft
+    private let path: String
+
+    /// Reads the file, which must be valid, but may have ended.
+    package init(_ path: String, under manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) {
+        before = try RulesMistakes.read(RulesFile.bytes(of: path, in: session), under: manifest) { _ in [] }
+        guard let text = JSONDraft(before.bytes) else { throw .failed("\(path) is not a JSON object.") }
+        self.text = text
+        self.path = path
+        self.manifest = manifest
+    }
+
+    /// Whether the text differs from the file's.
+    package var isChanged: Bool { text.bytes != before.bytes }
+
+    /// Lets the rules end at a day or a time.
+    package mutating func renew(until end: String) { text.set("valid_until", to: .string(end)) }
+
+    /// Raises the version, and checks the result.
+    package mutating func finish(in session: CommandSession) throws(CommandFailure) -> SigningRules {
+        let memory = RulesMemory(quorumKey: before.quorumKey, in: session)
+        if memory.highest > before.version {
+            remarks.append(
+                "Warning: You have seen version \(memory.highest), but \(path) had version \(before.version). "
+                    + "It may lack later changes; renclave rules approve shows them.")
+        }
+        text.set("version", to: .number(max(before.version + 1, memory.nextVersion(in: session))))
+        let old = before
+        let manifest = manifest
+        do {
+            return try RulesMistakes.read(text.bytes, under: manifest) { new in
+                // Rules that have ended can be put right before they are renewed.
+                let ending = new.validUntil == old.validUntil ? [] : new.objectionsToEnd(in: session)
+                return ending + new.objections(toDraftUnder: manifest)
+            }
+        } catch {
+            let outcome = CommandFailure.Detail(label: "note", text: "This would be the result. Nothing was written.")
+            throw .refused(error.sentence, details: error.details + [outcome])
+        }
+    }
+
+    /// Replaces the file in one step, unless it has changed since it was read.
+    package func write(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
+        let lock = try FileLock(directoryOf: path)
+        defer { lock.release() }
+        guard try RulesFile.bytes(of: path, in: session) == before.bytes else {
+            throw .failed("\(path) has changed meanwhile. Nothing was written.", hint: "Run the command again.")
+        }
+        var status = stat()
+        // The path is copied for the call, and the pointer to the structure is valid during it.
+        guard unsafe stat(path, &status) == 0 else { throw .system("\(path) cannot be read", errno) }
+        let bytes = rules.bytes
+        try StagedFile(bytes.span, for: path, mode: status.st_mode & 0o777).publish(replacing: true)
+    }
+}
+
+// MARK: The lists in rules
+
+extension RulesDraft {
+    /// The places of the chosen rules.
+    func places(_ choice: Choice, fitting fits: (Rule) -> Bool) throws(CommandFailure) -> [Int] {
+        let rules = before.rules
+        guard case .named(let names) = choice else { return rules.indices.filter { fits(rules[$0]) } }
+        if let unknown = names.first(where: { name in !rules.contains { $0.name == name } }) {
+            throw .failed(
+                "No rule has the name \(unknown.quoted).", hint: "The rules are \(self.names(of: rules.indices)).")
+        }
+        return rules.indices.filter { names.contains(rules[$0].name) }
+    }
+
+    /// Rules whose lists differ give different rights, so the author must say which of them are meant.
+    func requireAlike(_ places: [Int], in fields: [String], _ choice: Choice) throws(CommandFailure) {
+        let lists = Set(places.map { place in fields.map { Set(list($0, of: place)) } })
+        guard choice == .fitting, lists.count > 1 else { return }
+        throw .failed(
+            "The rules \(names(of: places)) differ in \"\(fields[0])\". Nothing was written.",
+            hint: "Choose with --rule NAME, which you can repeat.")
+    }
+
+    func names(of places: some Sequence<Int>) -> String {
+        places.map { before.rules[$0].name.quoted }.joined(separator: ", ")
+    }
+
+    func list(_ field: String, of place: Int) -> [String] {
+        text.strings(at: ["rules", .element(place), .member(field)])
+    }
+
+    /// Adds a name to a list of these rules, where it is missing.
+    mutating func add(_ name: String, to field: String, of places: [Int]) {
+        for place in places where !list(field, of: place).contains(name) {
+            text.append(.string(name), to: field, in: ["rules", .element(place)])
+        }
+    }
+}

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Intent
+import Networks
+import Primitives
+import Protocol
+import Quorum
+import Rules
+import TextFormats
+
+/// `renclave rules add …`
+struct RulesAddCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "add", abstract: "Add a receiver, a caller, a wallet or an approver to the rules.",
+        discussion: "Each raises the version, and shows the change. Members then approve and load the file.",
+        subcommands: [
+            RulesAddReceiverCommand.self, RulesAddCallerCommand.self, RulesAddWalletCommand.self,
+            RulesAddApproverCommand.self,
+        ])
+}
+
+/// `renclave rules add receiver`
+struct RulesAddReceiverCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "receiver", abstract: "Name an address, and add it to the rules that list their receivers.")
+
+    @Argument(help: "The name that screens show, and that renclave send takes.")
+    var name: String
+
+    @Argument(help: "The address.")
+    var address: String
+
+    @Option(help: ArgumentHelp("The memo or tag that each payment to it must carry.", valueName: "text"))
+    var memo: String?
+
+    @Option(help: "The chain. Every EVM chain is ethereum. (default: the one in the rules with such addresses)")
+    var chain: Network?
+
+    @Flag(help: "Give a list also to the rules that pay anyone without approvals.")
+    var only = false
+
+    @OptionGroup var rules: RuleChoiceOptions
+    @OptionGroup var edit: RulesEditOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        var draft = try edit.draft(in: session)
+        try draft.addReceiver(
+            name, address: address, memo: memo, on: chain, to: rules.choice, closesOpenRules: only)
+        return try edit.finish(draft, in: session)
+    }
+}
+
+/// `renclave rules add caller`
+struct RulesAddCallerCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "caller", abstract: "Add a caller, and let it use the rules.",
+        discussion: "Its key is NAME.pem, which is created if it is missing. A rule for exports needs --rule.")
+
+    @Argument(help: "The caller's name.")
+    var name: String
+
+    @Option(help: ArgumentHelp("Instead of NAME.pem: the key that renclave caller create printed.", valueName: "hex"))
+    var publicKey: String?
+
+    @OptionGroup var rules: RuleChoiceOptions
+    @OptionGroup var edit: RulesEditOptions
+
+    func validate() throws {
+        guard name.isPlainName else { throw ValidationError("The name must have \(String.plainNameRule).") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        var draft = try edit.draft(in: session)
+        if let known = draft.before.callers.first(where: { $0.name == name }) {
+            guard publicKey.map({ Hex.decode($0).flatMap { P256.uncompressed($0) } == known.point }) ?? true else {
+                throw CommandFailure.failed(
+                    "The caller \(name) already has another key.", hint: "Give a new key a new name.")
+            }
+            try draft.addCaller(name, entry: nil, to: rules.choice)
+            return try edit.finish(draft, in: session)
+        }
+        let key = publicKey == nil ? try CallerKeyFile(name, in: session) : nil
+        let given = JSONValue.fields(["name": .string(name), "public_key": publicKey.map(JSONValue.string)])
+        try draft.addCaller(name, entry: key?.entry ?? given, to: rules.choice)
+        return try edit.finish(draft, with: key, in: session)
+    }
+}
+
+/// `renclave rules add wallet`
+struct RulesAddWalletCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "wallet", abstract: "Name a wallet, and let the rules use it.",
+        discussion: "A wallet that a rule already covers only gets the name. A rule for exports needs --rule.")
+
+    @Argument(
+        help: ArgumentHelp("The sealed wallet, from wallet new or import.", valueName: "wallet"), completion: .file())
+    var wallet: String?
+
+    @Option(help: "Its name. (default: that of its file, without the ending)")
+    var name: String?
+
+    @Option(help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
+    var type: String?
+
+    @Option(help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
+    var data: String?
+
+    @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
+    var strength: SeedStrength?
+
+    @OptionGroup var rules: RuleChoiceOptions
+    @OptionGroup var edit: RulesEditOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let entry = try entry(in: session)
+        var draft = try edit.draft(in: session)
+        try draft.addWallet(entry, to: rules.choice)
+        return try edit.finish(draft, in: session)
+    }
+
+    private func entry(in session: CommandSession) throws(CommandFailure) -> Names.KnownWallet {
+        if let wallet, type == nil, data == nil, strength == nil {
+            return try Names.KnownWallet(file: wallet, name: name, in: session)
+        }
+        guard wallet == nil, let name, let type, let data else {
+            throw .misuse("Name either the file of a wallet, or a derived wallet with --name, --type and --data.")
+        }
+        let origin = WalletOrigin(type: type, data: data, strength: (strength ?? .bits256).rawValue)
+        return Names.KnownWallet(name, .derived(origin))
+    }
+}
+
+/// `renclave rules add approver`
+struct RulesAddApproverCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "approver", abstract: "Add a person whose approvals count under the rules with approvals.",
+        discussion: "A member needs no file. Only members approve exports and hand-overs.")
+
+    @Argument(help: "The person's name.")
+    var name: String
+
+    @Argument(
+        help: ArgumentHelp(
+            "Their public key, or the entry for their passkey from the console. (default: NAME.pub)", valueName: "key"),
+        completion: .file())
+    var key: String?
+
+    @Option(help: ArgumentHelp("Let this many approvals under those rules come from passkeys.", valueName: "number"))
+    var passkeys: Int?
+
+    @OptionGroup var rules: RuleChoiceOptions
+    @OptionGroup var edit: RulesEditOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        var draft = try edit.draft(in: session)
+        let members = try edit.own.manifest(in: session)?.manifestSet.people.map(\.0) ?? []
+        let hasEntry = draft.before.approvers.contains { $0.isNamed(name) }
+        guard !hasEntry || key == nil else {
+            throw CommandFailure.failed(
+                "The rules already have a key for \(name.quoted).",
+                hint: "Leave out the file, or remove that approver first.")
+        }
+        let needsEntry = key != nil || !hasEntry && !members.contains(name)
+        try draft.addApprover(name, entry: needsEntry ? entry(in: session) : nil, passkeys: passkeys, to: rules.choice)
+        return try edit.finish(draft, in: session)
+    }
+
+    private func entry(in session: CommandSession) throws -> JSONValue {
+        let bytes = try MemberFiles.read(key ?? "\(name).pub", "approver's key", in: session)
+        if PublicKeyFile.isOne(bytes.span) {
+            let key = try PublicKeyFile.key(in: bytes.span, "approver's key")
+            return .fields(["name": .string(name), "public_key": .hex(key.bytes)])
+        }
+        guard let entry = try? JSONValue(parsing: bytes), entry.member("name") == .string(name) else {
+            throw CommandFailure.failed(
+                "The file has neither a public key, nor an entry for \"approvers\" with the name \(name.quoted).",
+                hint: "That person runs renclave key generate NAME, and sends you NAME.pub.")
+        }
+        return entry
+    }
+}

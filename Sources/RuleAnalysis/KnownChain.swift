@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+package import Networks
+package import Rules
+
+/// A chain whose coin and stablecoins the tool knows. The enclave does not: it trusts only a document's `assets`.
+package struct KnownChain: Sendable {
+    /// A token, as its issuer lists it.
+    package struct Token: Sendable {
+        package let symbol: String
+        package let contract: String
+        /// The same for every token in the table.
+        package let decimals = 6
+    }
+
+    package let network: Network
+    /// nil outside the EVM.
+    package let chainID: UInt64?
+    /// The symbol of its coin.
+    package let coin: String
+    /// In whole coins: a fee that a usual payment of a token stays below, and a budget for the fees of a day.
+    package let fees: (each: String, daily: String)
+    package let tokens: [Token]
+
+    private init?(
+        _ name: String = "ethereum", id: UInt64? = nil, coin: String, fees: (String, String), usdc: String? = nil,
+        usdt: String? = nil
+    ) {
+        guard let network = Network(named: name) else { return nil }
+        self.network = network
+        chainID = id
+        self.coin = coin
+        self.fees = fees
+        tokens = [("USDC", usdc), ("USDT", usdt)].compactMap { symbol, contract in
+            contract.map { Token(symbol: symbol, contract: $0) }
+        }
+    }
+
+    /// The fees of Ethereum, which also serve for an EVM chain that is not in the table.
+    package static let usualFees = (each: "0.01", daily: "0.1")
+    private static let rollupFees = ("0.002", "0.02")
+
+    // USDC is from Circle's list: github.com/circlefin/skills, plugins/circle/skills/use-usdc/SKILL.md at 26dc09ea.
+    // USDT is from Tether's: github.com/tetherto/wdk-cli, wdk.tokens.json at f8794c96.
+    private static let rows: [KnownChain?] = [
+        KnownChain(
+            id: 1, coin: "ETH", fees: usualFees, usdc: "0xA0b86991c6218b36c1d19D4a2e9Eb0cE3606eB48",
+            usdt: "0xdAC17F958D2ee523a2206206994597C13D831ec7"),
+        KnownChain(id: 10, coin: "ETH", fees: rollupFees, usdc: "0x0b2C639c533813f4Aa9D7837CAf62653d097Ff85"),
+        KnownChain(id: 56, coin: "BNB", fees: ("0.005", "0.05")),
+        KnownChain(id: 137, coin: "POL", fees: ("1", "50"), usdc: "0x3c499c542cEF5E3811e1192ce70d8cC03d5c3359"),
+        KnownChain(id: 8453, coin: "ETH", fees: rollupFees, usdc: "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"),
+        KnownChain(id: 42161, coin: "ETH", fees: rollupFees, usdc: "0xaf88d065e77c8cC2239327C5EDb3A432268e5831"),
+        KnownChain(
+            id: 43114, coin: "AVAX", fees: ("0.05", "1"), usdc: "0xB97EF9Ef8734C71904D8002F8b6Bc66Dd9c48a6E",
+            usdt: "0x9702230A8Ea53601f5cD2dc00fDBc13d4dF4A8c7"),
+        KnownChain(id: 84532, coin: "ETH", fees: rollupFees, usdc: "0x036CbD53842c5426634e7929541eC2318f3dCF7e"),
+        KnownChain(
+            id: 11_155_111, coin: "ETH", fees: usualFees, usdc: "0x1c7D4B196Cb0C7B01d743Fbc6116a902379C7238",
+            usdt: "0xd077A400968890Eacc75cdc901F0356c943e4fDb"),
+        // The rent of a receiver's new token account, 0.00204 SOL, counts as a fee.
+        KnownChain(
+            "solana", coin: "SOL", fees: ("0.005", "0.1"), usdc: "EPjFWdd5AufqSSqeM2qN1xzybapC8G4wEGGkZwyTDt1v",
+            usdt: "Es9vMFrzaCERmJfrF4H2FYD4KCoNkY11McCe8BenwNYB"),
+        // A call's whole `fee_limit` counts.
+        KnownChain("tron", coin: "TRX", fees: ("160", "1600"), usdt: "TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t"),
+    ]
+
+    fileprivate static let all = rows.compactMap(\.self)
+
+    /// - Parameter chainID: nil outside the EVM.
+    package static func find(_ network: Network, chainID: UInt64?) -> KnownChain? {
+        all.first { $0.network == network && $0.chainID == chainID }
+    }
+
+    /// The token with a symbol, in any case.
+    package func token(_ symbol: String) -> Token? { tokens.first { $0.symbol == symbol.uppercased() } }
+
+    /// Such as `Base` or `solana`.
+    package var name: String { EVMChain.all.first { $0.identifier == chainID }?.name ?? network.name }
+}
+
+extension SigningRules {
+    /// Where `assets` differs from the table: whole sentences, each beginning with `Warning:` or `Note:`.
+    package var assetRemarks: [String] {
+        names.assets.compactMap { asset in
+            let network = Network(named: asset.network)
+            return network.flatMap { KnownChain.find($0, chainID: asset.chainID?.number?.asUInt64) }?.remark(on: asset)
+        }
+    }
+}
+
+extension KnownChain {
+    fileprivate func remark(on asset: Names.KnownAsset) -> String? {
+        let symbol = asset.symbol.uppercased()
+        let subject = "\(asset.symbol) on \(name)"
+        let isKnownToken = Self.all.contains { $0.token(symbol) != nil }
+        guard let contract = asset.contract?.description else {
+            guard symbol != coin, isKnownToken || Self.all.contains(where: { $0.coin == symbol }) else { return nil }
+            return "Warning: \(subject) has no contract, so it stands for the chain's coin, which is \(coin)."
+        }
+        if symbol == coin { return "Warning: \(subject) is the token \(contract) here, and NOT the chain's coin." }
+        if let listed = token(symbol), listed.contract != contract {
+            return "Warning: \(subject) has ANOTHER CONTRACT than its issuer lists: \(contract), "
+                + "not \(listed.contract)."
+        }
+        guard let listed = tokens.first(where: { $0.contract == contract }) else {
+            return isKnownToken ? "Note: The tool knows no \(subject). Check its contract and decimals yourself." : nil
+        }
+        if listed.decimals != asset.decimals {
+            return "Warning: \(subject) has OTHER DECIMALS than its issuer lists: \(asset.decimals), "
+                + "not \(listed.decimals). Every amount with this symbol is wrong."
+        }
+        guard isKnownToken, symbol != listed.symbol else { return nil }
+        return "Warning: \(subject) has the contract of \(listed.symbol)."
+    }
+}

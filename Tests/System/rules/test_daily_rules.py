@@ -1,0 +1,198 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""`rules new --daily` writes rules whose exposure is bounded, and under which payments are mined up to the limit."""
+
+import json
+import re
+
+import jsonschema
+import pytest
+from evm import DOLLAR, ETHER, compiled
+from evm_chain import unhex
+from geth_node import GethNode
+from instances import ROOT, wait_until
+from payer import ANN, BEN, call_data
+from signer_process import running_signer
+from tron_account import USDT, TronAccount
+
+SCHEMA = json.loads((ROOT / "docs/rules.schema.json").read_text())
+BASE, USDC = 8453, "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
+LOAD = ("for name in alice bob; do renclave rules approve rules.json --as $name --yes; done; "
+        "renclave rules load rules.json")
+
+
+def said(trial, command, code=0, url=""):
+    ran = trial.run(url, command, code)
+    return " ".join((ran.stdout + ran.stderr).split())
+
+
+def exposure(trial, file="rules.json"):
+    return json.loads(trial.run("", f"renclave rules exposure {file} --json").stdout)["callers"][0]
+
+
+def new_wallet(trial, instance, members):
+    """Write hot.wallet, under first rules that have only a caller. Return it as that caller uses it."""
+    members.load(instance)
+    trial.run(instance.url, "renclave wallet new hot.wallet --caller payouts.pem; rm rules.json*")
+    return members.caller(instance, wallet_name="hot")
+
+
+@pytest.fixture
+def base(monkeypatch):
+    """A node with the chain id of Base."""
+    for module in "evm_chain", "geth_pool", "geth_node":
+        monkeypatch.setattr(f"{module}.CHAIN_ID", BASE)
+    with GethNode().running() as node:
+        yield node
+
+
+def fund(node, address):
+    node.set_balance(address, 100 * ETHER)
+    with node.lock, node.chain.edited() as state:
+        state.set_code(unhex(USDC), node.chain.call(USDC, b"", code=unhex(compiled("token")["bytecode"])).output)
+        node.chain.call(USDC, call_data("mint(address,uint256)", address, 10**6 * DOLLAR), state=state).raise_if_error()
+
+
+def send(trial, instance, node, payment):
+    with node.mining(0.1):
+        return said(trial, f"renclave send {payment} --node {node.url} --wallet hot.wallet --caller payouts.pem --yes",
+                    url=instance.url)
+
+
+def signer_for(trial, instance, node):
+    return running_signer(trial, instance.url, "hot.wallet", "--caller", "payouts.pem", "--node", node.url)
+
+
+def forecasts(signer, *payments):
+    rows = [{"id": f"row {place}", "to": to, "amount": amount} for place, (to, amount) in enumerate(payments)]
+    return [row["forecast"] for row in signer.ask("payments/check", {"payments": rows})[1]["payments"]]
+
+
+def test_usdc_is_mined_up_to_the_limit_and_a_payment_can_be_cancelled(trial, instance, members, base):
+    wallet = new_wallet(trial, instance, members)
+    shown = said(trial, "renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet")
+    for words in ("Chain Base (chain 8453)", "Receivers ANYONE", "up to 0.02 ETH in any 24h", "approvals of 2 members",
+                  "renclave rules approve rules.json"):
+        assert words in shown
+    assert exposure(trial)["total"] == ('at most 0.02 ETH in any 24h ("daily ETH"), '
+                                        'plus 20000 USDC in any 24h ("daily USDC")')
+    assert "Warning" not in said(trial, LOAD, url=instance.url).replace("Warning: These rules permit MORE", "")
+    own = wallet.call("/derive-address", chain="ethereum")["address"]
+    fund(base, own)
+    assert "is mined" in send(trial, instance, base, f"19999 USDC --to {ANN} --id first")
+    with signer_for(trial, instance, base) as signer:
+        signer.ask("payments", {"id": "last", "to": BEN, "amount": "1 USDC"})
+        wait_until("it is sent", base.pooled)
+        assert forecasts(signer, (ANN, "0.000001 USDC"), (ANN, "1 ETH")) == ["approval_required"] * 2
+        signer.ask("payments/last/cancel", {})
+        wait_until("it is outbid", lambda: [each.to for each in base.pooled()] == [own.lower()])
+        base.mine()
+    assert [int.from_bytes(base.chain.call(USDC, call_data("balanceOf(address)", each)).output)
+            for each in (ANN, BEN)] == [19999 * DOLLAR, 0]
+
+
+def test_the_coin_is_mined_up_to_the_limit_with_its_fees_and_only_for_listed_receivers(trial, instance, members, base):
+    wallet = new_wallet(trial, instance, members)
+    trial.run(instance.url, f"renclave rules new --chain base --daily 2 --wallet hot.wallet --to Ann={ANN}; {LOAD}")
+    assert exposure(trial)["total"] == 'at most 2 ETH in any 24h ("daily ETH")'
+    base.set_balance(wallet.call("/derive-address", chain="ethereum")["address"], 100 * ETHER)
+    assert "is mined" in send(trial, instance, base, "1.99 ETH --to Ann --id first")
+    assert base.chain.balance(ANN) == 199 * ETHER // 100
+    with signer_for(trial, instance, base) as signer:
+        for to, amount, forecast in [("Ann", "0.001", "permitted"), ("Ann", "0.01", "approval_required"),
+                                     (BEN, "0.001", "approval_required")]:
+            assert forecasts(signer, (to, f"{amount} ETH")) == [forecast]
+
+
+def test_usdt_on_tron_is_signed_up_to_the_limit(trial, instance, members):
+    wallet, account = new_wallet(trial, instance, members), TronAccount()
+    trial.run(instance.url, f"renclave rules new --chain tron --token usdt --daily 500 --wallet hot.wallet; {LOAD}")
+    account.address = wallet.call("/derive-address", chain="tron")["address"]
+    wallet.call("/sign", chain="tron", transaction=account.payment(account.address, 500 * DOLLAR, USDT))
+    wallet.refuses("approval_required", "/sign", chain="tron", transaction=account.payment(USDT, 1, USDT))
+
+
+def test_the_page_runs(trial, instance, members):
+    new_wallet(trial, instance, members)
+    assert "30000 USDC" in trial.follow(instance.url, "docs/everyday-rules.md")
+    trial.run(instance.url, LOAD)
+    members.caller(instance, "refunds", wallet_name="hot").call("/derive-address", chain="ethereum")
+
+
+ROWS = re.findall(r"(?m)^\| `([a-z-]+)` \|([\d ]+)\| (\w+) \|([\w, ]+)\| (\S+) \| (\S+) \|$",
+                  (ROOT / "docs/everyday-rules.md").read_text())
+
+
+def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):
+    assert len(ROWS) == 11
+    for chain, chain_id, coin, tokens, fee, daily in ROWS:
+        for token in re.findall(r"\w+", tokens) or [coin]:
+            with subtests.test(chain=chain, token=token):
+                file = f"{chain}-{token}.json"
+                shown = said(ruled.trial, f"renclave rules new {file} --chain {chain} --token {token} --daily 7; "
+                                          f"renclave rules check {file}")
+                assert "Warning" not in shown and "knows no" not in shown and f"{fee} {coin} for one" in shown
+                document = json.loads((ruled.trial.folder / file).read_text())
+                jsonschema.validate(document, SCHEMA)
+                assert document["rules"][0].get("chain_ids", []) == [*map(int, chain_id.split())]
+                found = exposure(ruled.trial, file)
+                assert found["total"].startswith("at most") and f"7 {token} in any 24h" in found["total"]
+                assert token == coin or f"{daily} {coin} in any 24h" in found["total"]
+                assert chain == "tron" or all(each["request"] for each in found["requests"])
+
+
+@pytest.mark.parametrize("options,total", [
+    ("--chain solana", "7 SOL"), ("--chain tron", "7 TRX"), ("--chain bitcoin", "7 BTC"),
+    (f"--chain-id 1337 --token EUR --contract {ANN} --decimals 2 --daily-fees 3", "3 ETH")])
+def test_coins_and_other_tokens_get_bounded_rules_too(ruled, options, total):
+    ruled.trial.run("", f"rm -f other.json; renclave rules new other.json --daily 7 {options}")
+    assert exposure(ruled.trial, "other.json")["total"].startswith(f"at most {total} in any 24h")
+
+
+@pytest.mark.parametrize("options,code,words", [
+    ("--chain base --token USDT --daily 1", 1, 'no token "USDT" on this chain, only USDC'),
+    ("--chain base --token USDC --daily 20,000", 2, "--daily must not have a comma"),
+    ("--chain base --token USDC --daily 0.0000001", 2, "at most 6 digits"),
+    ("--chain base --daily 1 --to Ann=0x12", 2, "--to "), ("--chain base --token USDC", 2, "need --daily"),
+    ("--daily 1", 2, "needs --chain"), ("--chain base --chain-id 1 --daily 1", 2, "only for ethereum"),
+    ("--chain base --daily 1 --wallet payouts.pem", 1, "not a sealed wallet")])
+def test_wrong_options_are_named_and_nothing_is_written(ruled, options, code, words):
+    assert words in said(ruled.trial, f"renclave rules new never.json --caller never {options}", code)
+    assert not [*ruled.trial.folder.glob("never.*")]
+
+
+def test_without_the_options_for_a_limit_the_first_document_is_as_it_always_was(ruled):
+    ruled.trial.run("", "renclave rules new first.json")
+    text = (ruled.trial.folder / "first.json").read_text()
+    document = json.loads(text)
+    subjects = '"callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum", "chain_ids": [11155111]'
+    assert text == f"""{{
+  "format": "renclave/rules/v1",
+  "quorum_key": "{ruled.members.quorum_key}",
+  "namespace": "trial",
+  "version": 2,
+  "valid_until": "{document["valid_until"]}",
+  "callers": [{json.dumps(ruled.members.callers[0], separators=",:")}],
+  "assets": [{{"symbol": "ETH", "chain": "ethereum", "chain_id": 11155111}}],
+  "addresses": [],
+  "rules": [
+    {{"name": "small payments", {subjects},
+     "max_value": "0.1 ETH", "max_fee": "0.01 ETH"}},
+    {{"name": "anything else", {subjects},
+     "allows": ["unread", "deploy"], "approvals": 2}}
+  ]
+}}
+"""
+
+
+@pytest.mark.parametrize("change,words", [
+    ({"contract": ANN}, f"Warning: USDC on Base has ANOTHER CONTRACT than its issuer lists: {ANN}, not {USDC}"),
+    ({"symbol": "usdc", "contract": ANN}, "ANOTHER CONTRACT"), ({"decimals": 18}, "OTHER DECIMALS"),
+    ({"symbol": "USD", "decimals": 18}, "OTHER DECIMALS"), ({"symbol": "USDT"}, "has the contract of USDC"),
+    ({"symbol": "ETH"}, "NOT the chain's coin"), ({"contract": None, "decimals": None}, "stands for the chain's coin"),
+    ({"chain_id": 56}, "Note: The tool knows no USDC on BNB Smart Chain")])
+def test_members_are_warned_of_a_known_symbol_with_another_meaning(ruled, change, words):
+    asset = {"symbol": "USDC", "chain": "ethereum", "chain_id": BASE, "contract": USDC.lower(), "decimals": 6}
+    ruled.trial.write("assets.json", ruled.members.document(assets=[asset | change], version=2))
+    assert words in said(ruled.trial, "renclave rules check assets.json")
+    assert words in said(ruled.trial, "renclave rules approve assets.json --as carol", 2)
