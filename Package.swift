@@ -72,6 +72,7 @@ let package = Package(
         .systemLibrary(name: "CMalloc"),
         .target(name: "CTokenHash"),
         .target(name: "CRecovery", linkerSettings: [.linkedLibrary("secp256k1")]),
+        .target(name: "CKeystore", dependencies: ["CPrimitives"]),
         .target(name: "CConsolePage", exclude: ["Page"]),
 
         // MARK: What both processes share
@@ -267,6 +268,12 @@ let package = Package(
         .target(
             name: "MemberFormats", dependencies: ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
         .target(
+            name: "KeyImport",
+            dependencies: [
+                "CKeystore", "CSodium", "Chains", "Intent", "Networks", "Primitives", "SecretMemory", "TextFormats",
+                "Wallets",
+            ]),
+        .target(
             name: "Client",
             dependencies: [
                 "ABI", "Attestation", "AuditLog", "AuditReader", "CClock", "CLinux", "Chains", "Contract", "GatewayAPI",
@@ -323,7 +330,7 @@ let package = Package(
                 "Attestation", "AuditLog", "AuditReader", "CLinux", "Chains", "Client", "Console", "Contract",
                 "GatewayAPI", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
                 "Rules", "SecretMemory", "SeedWords", "Settings", "Signer", "StructuredLog", "TAPNetwork",
-                "TextFormats", "Wallets",
+                "TextFormats", "Wallets", "KeyImport",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
@@ -503,6 +510,9 @@ var fuzzTargets: [Target] = [
     .executableTarget(name: "FuzzProfile", dependencies: ["Client", "FuzzKit"]),
     .executableTarget(name: "FuzzRPC", dependencies: ["Chains", "Contract", "FuzzKit", "Signer"]),
     .executableTarget(name: "FuzzPaymentList", dependencies: ["FuzzKit", "Signer"]),
+    .executableTarget(
+        name: "FuzzKeyImport",
+        dependencies: ["FuzzKit", "Intent", "KeyImport", "Networks", "Quorum", "SecretMemory", "Wallets"]),
     .executableTarget(name: "FuzzShares", dependencies: ["FuzzKit", "Quorum", "SecretMemory"]),
     .executableTarget(
         name: "FuzzQuorumRequests",

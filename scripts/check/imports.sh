@@ -51,6 +51,7 @@ confined_modules=(
     'EmulatedAttestation renclave-enclave-dev renclave-host renclave-enclave'
     'GatewayAPI renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
     'MemberFormats renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
+    'KeyImport renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
 )
 
 # refuse <sentence> <findings>: reports a failure if there are findings.
@@ -80,10 +81,10 @@ foreign_imports() {
 }
 
 # foreign_headers <folder of the modules>: only the modules of the libraries for secrets may include their headers. The
-# implementation of CPrimitives uses libcrypto, but its public header must not expose it.
+# implementations of CPrimitives and CKeystore use libcrypto, but their public headers must not expose it.
 foreign_headers() {
     grep -rE --include='*.[ch]' '^\s*#\s*(include|import)\s*[<"](sodium|openssl|utf8proc)' "$1" |
-        grep -vE "^$1/((CSodium|CUTF8Proc)/|CPrimitives/[^/]*:.*openssl)"
+        grep -vE "^$1/((CSodium|CUTF8Proc)/|(CPrimitives|CKeystore)/[^/]*:.*openssl)"
 }
 
 # Prints the dependencies that would break the layers of docs/architecture.md.

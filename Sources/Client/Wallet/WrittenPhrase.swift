@@ -167,18 +167,26 @@ extension WrittenPhrase {
 extension WrittenPhrase {
     /// Reads a file, or standard input for `-`. Without either, it asks at the terminal.
     package init(from file: String?, in session: CommandSession) throws(CommandFailure) {
+        let written = try Self.text(from: file, in: session, isWhole: Self.isWhole)
+        self = try written.withBytes { written throws(CommandFailure) in try WrittenPhrase(written) }
+    }
+
+    /// What ``init(from:in:)`` reads, unchanged.
+    ///
+    /// - Parameter isWhole: whether the typed lines are complete.
+    package static func text(
+        from file: String?, in session: CommandSession, isWhole: (borrowing Span<UInt8>) -> Bool
+    ) throws(CommandFailure) -> SecretBytes {
         guard file != nil || session.input.isTerminal else {
             throw .misuse("Name the file that holds the phrase, or - for standard input.")
         }
-        let written: SecretBytes
         do {
             let origin = file.map { SecretOrigin($0) } ?? .terminal
-            written = try origin.read(
+            return try origin.read(
                 prompt: "Seed phrase (not shown; if it has several lines, end with an empty one): ",
-                isWhole: WrittenPhrase.isWhole, in: session)
+                isWhole: isWhole, in: session)
         } catch {
             throw error.failure(of: "The phrase")
         }
-        self = try written.withBytes { written throws(CommandFailure) in try WrittenPhrase(written) }
     }
 }

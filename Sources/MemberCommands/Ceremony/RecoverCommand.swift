@@ -3,8 +3,11 @@
 
 import ArgumentParser
 import Client
+import Intent
+import KeyImport
 import Protocol
 import Quorum
+import Rules
 import SecretMemory
 import SeedWords
 import TextFormats
@@ -14,7 +17,7 @@ import Wallets
 struct RecoverCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Get the phrase of a wallet from the members' keys, without any enclave.",
+        abstract: "Get the phrase or the key of a wallet from the members' keys, without any enclave.",
         discussion: """
             For the case that no enclave can be started any more. As many members as are needed meet at one machine \
             without a network, with their secret keys; or the owner of the recovery key comes alone. The quorum key \
@@ -22,6 +25,8 @@ struct RecoverCommand: MemberCommand {
 
             Name the file of a sealed wallet, or a derived wallet. Type, data and strength decide which one that is: \
             any difference, even a capital letter, gives another one. A wallet's passphrase is not part of its phrase.
+
+            If a wallet's file is lost, give its name, and with --rules any copy of the rules that names it.
             """
     )
 
@@ -34,6 +39,9 @@ struct RecoverCommand: MemberCommand {
     var key: [String]
 
     @OptionGroup var wallet: WalletNameOptions
+
+    @Option(help: ArgumentHelp("Find the wallet by its name in these rules.", valueName: "file"), completion: .file())
+    var rules: String?
 
     @Option(
         help: ArgumentHelp("The word list of a derived phrase. (default: english)", valueName: "language"))
@@ -54,19 +62,60 @@ struct RecoverCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([file, wallet.file, passphraseFile] + key)
         let quorum = try QuorumFile.read(file, in: session)
-        let sealed = try wallet.file.map { (path) throws(CommandFailure) in try WalletFile(path, in: session) }
+        let source = try source(under: quorum, in: session)
         let keys = try key.map { (name) throws(CommandFailure) in
             try KeyFile.read(name, passphraseFile: passphraseFile, in: session)
         }
         let pair = try quorum.quorumKey(from: keys)
+        let namespace = quorum.genesis.manifest.manifest.namespace.name
+        if let sealed = source.sealed, WalletSeal.network(ofKey: sealed) != nil {
+            guard language == nil else { throw CommandFailure.misuse("An imported key has no --language.") }
+            let key = try CommandFailure.explaining {
+                try WalletSeal(pair, namespaceName: namespace).openKey(sealed, memory: .guarded)
+            }
+            try PlainKey.checking(key).give(json: false, to: session.output)
+            return .done
+        }
         let phrase = try CommandFailure.explaining {
-            let recovery = try PhraseRecovery(pair, namespace: quorum.genesis.manifest.manifest.namespace.name)
-            guard let sealed else { return try recovery.phrase(of: wallet, in: language ?? .english, session.output) }
-            return try recovery.phrase(of: sealed, in: language, session.output)
+            let recovery = try PhraseRecovery(pair, namespace: namespace)
+            guard let sealed = source.sealed else {
+                return try recovery.phrase(of: source, in: language ?? .english, session.output)
+            }
+            return try recovery.phrase(of: sealed, identifier: source.expected, in: language, session.output)
         }
         session.output.remark("Anyone who reads these words can take the wallet:")
         try session.output.lines([phrase])
         return .done
+    }
+
+    private func source(under quorum: QuorumFile, in session: CommandSession) throws(CommandFailure) -> WalletSource {
+        if let rules { return try named(in: RulesFile(rules, in: session).rules, under: quorum) }
+        guard let path = wallet.file else {
+            return WalletSource(seedType: wallet.seedType, seedData: wallet.seedData, strength: wallet.strength)
+        }
+        let file = try WalletFile(path, in: session)
+        return WalletSource(sealed: file.sealed, expected: file.identifier)
+    }
+
+    /// The rules may have ended, and need no approvals: a changed sealed text does not open.
+    private func named(in rules: SigningRules, under quorum: QuorumFile) throws(CommandFailure) -> WalletSource {
+        let manifest = quorum.genesis.manifest
+        try CommandFailure.explaining {
+            try rules.require(quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+        }
+        guard let known = wallet.file.flatMap(rules.names.wallet(named:)) else {
+            let names = rules.names.wallets.map(\.name)
+            throw .failed(
+                "These rules have no wallet with this name.",
+                hint: names.isEmpty ? nil : "They have: \(names.joined(separator: ", "))")
+        }
+        switch known.source {
+        case .sealed(let text, let identifier):
+            return WalletSource(sealed: text, expected: identifier)
+        case .derived(let origin):
+            return WalletSource(
+                seedType: origin.type, seedData: origin.data, strength: SeedStrength(rawValue: origin.strength))
+        }
     }
 }
 
@@ -83,7 +132,7 @@ private struct PhraseRecovery {
         arena = try SecretArena()
     }
 
-    func phrase(of derived: WalletNameOptions, in language: SeedLanguage, _ output: CommandOutput) throws -> String {
+    func phrase(of derived: WalletSource, in language: SeedLanguage, _ output: CommandOutput) throws -> String {
         let seeds = try SeedDerivation(from: pair, namespaceName: namespace)
         let mnemonic = try Mnemonic(strength: derived.strength ?? .bits256, arena: arena) {
             secret throws(EnclaveError) in
@@ -97,8 +146,10 @@ private struct PhraseRecovery {
         return try text(of: mnemonic, in: language)
     }
 
-    func phrase(of wallet: WalletFile, in wanted: SeedLanguage?, _ output: CommandOutput) throws -> String {
-        try WalletSeal(pair, namespaceName: namespace).open(wallet.sealed, memory: .arena(arena)) { entropy, facts in
+    func phrase(
+        of sealed: String, identifier: [UInt8]?, in wanted: SeedLanguage?, _ output: CommandOutput
+    ) throws -> String {
+        try WalletSeal(pair, namespaceName: namespace).open(sealed, memory: .arena(arena)) { entropy, facts in
             guard wanted == nil || wanted == facts.language else {
                 throw CommandFailure.failed(
                     "This wallet's phrase is \(facts.language.rawValue). In another language it is another wallet.",
@@ -112,7 +163,7 @@ private struct PhraseRecovery {
             }
             let words = try mnemonic.phrase(in: library[facts.language], separator: [0x20], arena: arena)
             let plain = try WalletNames(phrase: words, passphrase: [], arena: arena)
-            if let identifier = wallet.identifier, identifier != plain.identifier {
+            if let identifier, identifier != plain.identifier {
                 output.remark("This wallet also needs its passphrase. The words alone open another wallet.")
             }
             return try text(of: mnemonic, in: facts.language)

@@ -73,7 +73,7 @@ struct SeedOpenCommand: MemberCommand {
             session.output.remark("From an enclave with your manifest, according to \(live.attestation.authority)")
         }
         let pair = try KeyFile.read(key, passphraseFile: passphraseFile, in: session)
-        try OpenedSeed(answer.open(with: pair)).give(json: json, showingEntropy: showEntropy, to: session.output)
+        try answer.give(openedWith: pair, json: json, showingEntropy: showEntropy, to: session.output)
         return .done
     }
 

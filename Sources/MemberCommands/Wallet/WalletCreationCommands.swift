@@ -4,6 +4,9 @@
 import ArgumentParser
 import Client
 import Contract
+import Intent
+import KeyImport
+import Networks
 import Primitives
 import Protocol
 import Quorum
@@ -42,8 +45,11 @@ struct WalletNewCommand: MemberCommand {
 /// `renclave wallet import`
 struct WalletImportCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "import", abstract: "Seal an existing seed phrase as a wallet.",
-        discussion: "The phrase is encrypted to the attested enclave, so the gateway cannot read it.")
+        commandName: "import", abstract: "Seal an existing seed phrase or private key as a wallet.",
+        discussion: """
+            It is encrypted to the attested enclave, so the gateway cannot read it. A phrase gives keys for all \
+            chains. A single key, from --key-file, keeps its address and signs only for --chain.
+            """)
 
     @OptionGroup var target: NewWalletOptions
 
@@ -52,46 +58,90 @@ struct WalletImportCommand: MemberCommand {
         completion: .file())
     var phraseFile: String?
 
+    @OptionGroup var single: KeyFileOptions
     @OptionGroup var format: AnswerFormatOptions
     @OptionGroup var access: WalletClientOptions
 
     func validate() throws {
         guard !access.insecureDevelopment else {
-            throw ValidationError("A phrase is sent only to a verified enclave. Name your quorum file with --quorum.")
+            let secret = single.keyFile == nil ? "phrase" : "key"
+            throw ValidationError(
+                "A \(secret) is sent only to a verified enclave. Name your quorum file with --quorum.")
+        }
+        guard single.keyFile != nil else { return }
+        guard phraseFile == nil, target.language == nil else {
+            throw ValidationError("--phrase-file and --language are for a phrase. Do not combine them with --key-file.")
+        }
+        guard target.passphrase.passphraseFile == nil, !target.passphrase.passphrasePrompt else {
+            throw ValidationError("A single key has no passphrase. For a keystore's password, use --password-file.")
         }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try MemberFiles.demandOneStandardInput([phraseFile, target.passphrase.passphraseFile])
+        try MemberFiles.demandOneStandardInput([
+            phraseFile, target.passphrase.passphraseFile, single.keyFile, single.passwordFile,
+        ])
         let source = WalletSource(passphrase: try target.prepare(in: session))
-        return try await access.withClient(in: session) { client in
-            let phrase = try CommandFailure.explaining {
-                try ImportedPhrase(WrittenPhrase(from: phraseFile, in: session), target.language, source.passphrase)
+        if let key = try single.read(in: session) {
+            return try await access.withClient(in: session) { client in
+                let created = try await create(source, client, field: WalletCalls.request.sealedKey) { live in
+                    try Self.envelope(of: key.textForEnclave(), to: live)
+                }
+                return try await target.save(created, of: key, client, json: format.json, in: session)
             }
-            var created = try await send(phrase, source, client)
-            for _ in 1..<WalletClient.attempts where GatewayRefusal(created.answer)?.reason == Reason.badPhrase.rawValue
-            {
-                created = try await send(phrase, source, client)
+        }
+        return try await access.withClient(in: session) { client in
+            let phrase = try readPhrase(with: source.passphrase, in: session)
+            let created = try await create(source, client, field: WalletCalls.request.sealedPhrase) { live in
+                try Self.envelope(of: phrase.json, to: live)
             }
             return try await target.save(
                 created, source.passphrase, client, expecting: phrase.names, json: format.json, in: session)
         }
     }
 
-    private func send(
-        _ phrase: ImportedPhrase, _ source: WalletSource, _ client: WalletClient
-    ) async throws -> WalletClient.Exchange {
-        guard let trust = client.trust else { throw CommandFailure.forged }
-        let live = try await trust.liveKey(from: client.gateway)
-        let envelope = try CommandFailure.explaining {
-            try phrase.json.withBytes {
-                try Envelope.seal($0, to: live.key, entropy: EntropySource(), memory: .guarded)
+    private func readPhrase(
+        with passphrase: RedactedText?, in session: CommandSession
+    ) throws(CommandFailure) -> ImportedPhrase {
+        let text = try WrittenPhrase.text(from: phraseFile, in: session) {
+            WrittenPhrase.isWhole($0) || WrittenKey.isKey($0)
+        }
+        return try CommandFailure.explaining {
+            try text.withBytes { text in
+                do {
+                    return try ImportedPhrase(WrittenPhrase(text), target.language, passphrase)
+                } catch  where WrittenKey.isKey(text) {
+                    throw CommandFailure.failed(
+                        "This is a private key, not a seed phrase. Nothing was sent.",
+                        hint: "Import it with --key-file FILE --chain CHAIN.")
+                }
             }
         }
-        return try await client.ask(.create, source) {
-            target.write(to: &$0)
-            $0.write(WalletCalls.request.sealedPhrase, Hex.encode(envelope))
+    }
+
+    /// Behind a load balancer, an envelope can reach another enclave than the one that it is for.
+    private func create(
+        _ source: WalletSource, _ client: WalletClient, field: Field<Maybe<Text>>,
+        envelope: (_ live: QuorumPublicKey) throws -> [UInt8]
+    ) async throws -> WalletClient.Exchange {
+        guard let trust = client.trust else { throw CommandFailure.forged }
+        func send() async throws -> WalletClient.Exchange {
+            let live = try await trust.liveKey(from: client.gateway)
+            let sealed = try CommandFailure.explaining { try envelope(live.key) }
+            return try await client.ask(.create, source) {
+                target.write(to: &$0)
+                $0.write(field, Hex.encode(sealed))
+            }
         }
+        var created = try await send()
+        for _ in 1..<WalletClient.attempts where GatewayRefusal(created.answer)?.reason == Reason.badPhrase.rawValue {
+            created = try await send()
+        }
+        return created
+    }
+
+    private static func envelope(of text: borrowing SecretBytes, to live: QuorumPublicKey) throws -> [UInt8] {
+        try text.withBytes { try Envelope.seal($0, to: live, entropy: EntropySource(), memory: .guarded) }
     }
 }
 
@@ -170,16 +220,50 @@ struct NewWalletOptions: ParsableArguments {
         guard try created[WalletCalls.answer.identifier] == names.identifier, expected ?? names == names else {
             throw CommandFailure.forged
         }
+        try write(sealed, names, of: nil, json: json, in: session)
+        return .done
+    }
+
+    /// Saves an imported key, once the enclave has proven that the sealed text has the key's address.
+    fileprivate func save(
+        _ created: WalletClient.Exchange, of key: PlainKey, _ client: WalletClient, json: Bool,
+        in session: CommandSession
+    ) async throws -> CommandStatus {
+        let sealed = try created[WalletCalls.answer.wallet]
+        try await client.check(sealed, of: created)
+        guard try created[WalletCalls.answer.identifier] == key.names.identifier else { throw CommandFailure.forged }
+        let opened = try await client.ask(.address, WalletSource(sealed: sealed, expected: key.names.identifier)) {
+            $0.write(WalletCalls.request.chain, key.network)
+        }
+        let address = try opened[WalletCalls.answer.address]
+        try await client.check(address, of: opened)
+        guard address == key.address.description else { throw CommandFailure.forged }
+        try write(sealed, key.names, of: key, json: json, in: session)
+        session.output.remark(
+            "Old copies of the key obey no rule. Once the wallet has paid, delete them, also from backups. If one "
+                + "may have leaked, move the money to a new wallet.")
+        return .done
+    }
+
+    private func write(
+        _ sealed: String, _ names: WalletNames, of key: PlainKey?, json: Bool, in session: CommandSession
+    ) throws {
         let (identifier, fingerprint) = (Hex.encode(names.identifier), Hex.encode(names.fingerprint))
         let line = JSONValue.fields([
             "wallet": .string(sealed), "wallet_id": .string(identifier), "fingerprint": .string(fingerprint),
-            "label": label.map(JSONValue.string),
+            "label": label.map(JSONValue.string), "chain": key.map { .string($0.network.name) },
+            "address": key.map { .string($0.address.description) },
         ]).line
         try FileBatch.write(
             Array("\(line)\n".utf8).span, to: file, mode: 0o600, force: false, remarkingOn: session.output)
-        let rows = [("Wallet", file), ("Wallet id", identifier), ("Fingerprint", fingerprint)]
-        try json ? session.output.json(line) : session.output.lines(LabelledLines(rows).lines)
+        var rows = LabelledLines([("Wallet", file), ("Wallet id", identifier)])
+        if let key {
+            rows.add("Chain", key.network.name)
+            rows.add("Address", key.address.description)
+        } else {
+            rows.add("Fingerprint", fingerprint)
+        }
+        try json ? session.output.json(line) : session.output.lines(rows.lines)
         session.output.remark("Back up \(file). The enclave keeps no copy of the wallet.")
-        return .done
     }
 }

@@ -4,18 +4,21 @@
 import ArgumentParser
 import Client
 import Contract
+import KeyImport
 import Primitives
 import Protocol
 import Quorum
+import SecretMemory
 import TextFormats
+import Wallets
 
 /// `renclave wallet export`
 struct WalletExportCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Get the seed phrase of a wallet, encrypted on its way.",
+        commandName: "export", abstract: "Get the seed phrase or the key of a wallet, encrypted on its way.",
         discussion: """
-            Without --recipient, the command shows the phrase. With it, the command prints the encrypted answer, which \
-            only that key's owner can read, with renclave wallet open.
+            Without --recipient, the command shows the phrase, or an imported key. With it, the command prints the \
+            encrypted answer, which only that key's owner can read, with renclave wallet open.
             """)
 
     @OptionGroup var wallet: WalletSourceOptions
@@ -56,8 +59,8 @@ struct WalletExportCommand: MemberCommand {
                 exchange.request.span, to: saveRequest, mode: 0o600, force: true, remarkingOn: session.output)
         }
         if recipient == nil {
-            try OpenedSeed(SealedAnswer(exchange.answer.body).open(with: own))
-                .give(json: format.json, showingEntropy: false, to: session.output)
+            try SealedAnswer(exchange.answer.body)
+                .give(openedWith: own, json: format.json, showingEntropy: false, to: session.output)
         } else {
             try session.output.json(exchange.answer.json ?? "")
         }
@@ -72,10 +75,22 @@ struct WalletExportCommand: MemberCommand {
 /// `renclave wallet open`
 struct WalletOpenCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "open", abstract: "Decrypt an exported phrase, and check that it is from the enclave.",
+        commandName: "open", abstract: "Decrypt an exported phrase or key, and check that it is from the enclave.",
         discussion: "FILE is the answer of renclave wallet export --recipient, or of POST /wallets/export.")
 
     @OptionGroup var opening: SeedOpenCommand
 
     func run(in session: CommandSession) async throws -> CommandStatus { try await opening.run(in: session) }
+}
+
+extension SealedAnswer {
+    /// Prints the phrase or the key in it.
+    func give(openedWith recipient: QuorumKeyPair, json: Bool, showingEntropy: Bool, to output: CommandOutput) throws {
+        let text = try open(with: recipient)
+        if let key = try CommandFailure.explaining({ try KeyText.read(text.span, memory: .guarded) }) {
+            try PlainKey.checking(key).give(json: json, to: output)
+        } else {
+            try OpenedSeed(text).give(json: json, showingEntropy: showingEntropy, to: output)
+        }
+    }
 }

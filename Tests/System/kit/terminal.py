@@ -11,7 +11,8 @@ import time
 
 from instances import PATIENCE, Failure, wait_until
 
-HIDDEN = "(not shown): ", "Repeat the passphrase: "  # the ends of questions whose answers are not shown
+# The ends of questions whose answers are not shown.
+HIDDEN = "(not shown): ", "Repeat the passphrase: ", "end with an empty one): "
 
 
 def run_at_terminal(command, environment, folder, answers=()):

@@ -37,7 +37,8 @@ def test_each_file_that_the_gateway_keeps_beside_its_audit_log_is_listed():
 
 def test_each_algorithm_from_libsodium_is_listed():
     names = {"auth_hmacsha512": "HMAC-SHA512", "hash_sha512": "SHA-512", "sign_ed25519": "Ed25519",
-             "core_ed25519": "Ed25519", "generichash_blake2b": "BLAKE2b", "pwhash_alg": "Argon2id"}
+             "core_ed25519": "Ed25519", "generichash_blake2b": "BLAKE2b", "pwhash_alg": "Argon2id",
+             "pwhash_scryptsalsa208sha256": "scrypt"}
     used = [names[each] for each in in_sources(r"\bcrypto_([a-z]+_[a-z0-9]+)\w*\(")]
     assert not missing(used, part("docs/security.md", "| `libsodium` |", "\n"))
 

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// Why a key cannot be imported. No case holds anything from the file.
+package enum KeyFault: Error, Equatable, Sendable {
+    // MARK: The file
+
+    case empty
+    case notUTF8
+    case unknownFormat
+    case brokenJSON
+    /// Such as a whole `.env` file, in which any value could be the key.
+    case severalValues
+    case phrase
+    case address
+    /// WIF, or an extended private key.
+    case bitcoinKey
+    case sealedWallet
+
+    // MARK: The key
+
+    /// Hexadecimal digits, but not 64.
+    case hexLength
+    /// A list, but not of 64 numbers from 0 to 255.
+    case keypairList
+    case outOfRange
+    case halvesDisagree
+    /// A hexadecimal key or a keystore, for Solana.
+    case notForSolana
+    /// A keypair, for another chain.
+    case onlyForSolana
+
+    // MARK: A keystore
+
+    case keystoreVersion
+    /// A field, by the standard's name for it, that is missing or invalid.
+    case keystoreField(String)
+    case keystoreAlgorithm
+    case tooMuchMemory
+    case tooMuchWork
+    case wrongPassword
+    case addressDisagrees
+
+    /// Memory could not be allocated or locked.
+    case noMemory
+}
+
+extension KeyFault {
+    /// What is wrong, and what to do next.
+    package var words: (sentence: String, hint: String) {
+        switch self {
+        case .empty: ("The key's file has no key.", Self.formats)
+        case .notUTF8: ("The key's file is not UTF-8 text.", Self.formats)
+        case .unknownFormat: ("The key's file is not in a known format.", Self.formats)
+        case .brokenJSON: ("The key's file begins as JSON, but is cut or damaged.", Self.useOriginal)
+        case .severalValues:
+            (
+                "The key's file has several values, or other text beside the key.",
+                "Pass only the key's line: grep '^PRIVATE_KEY=' .env | renclave wallet import FILE --key-file - …"
+            )
+        case .phrase: ("This is a seed phrase, not a key.", "Import it with --phrase-file, and without --chain.")
+        case .address: ("This looks like an address or a public key, not a private key.", Self.formats)
+        case .bitcoinKey: ("This is a Bitcoin key, which cannot be imported.", Self.sweeping)
+        case .sealedWallet: ("This is a sealed wallet, not a key.", "It needs no import: use its file as it is.")
+        case .hexLength: ("The key does not have 64 hexadecimal digits.", "Copy all of it, with any zeros in front.")
+        case .keypairList: ("The list does not have the 64 numbers, from 0 to 255, of a keypair.", Self.useOriginal)
+        case .outOfRange:
+            ("The key is out of range: it is zero, or not below the order of secp256k1.", "It may be a placeholder.")
+        case .halvesDisagree:
+            ("The keypair's halves disagree: the public key is not that of the secret.", Self.useOriginal)
+        case .notForSolana:
+            (
+                "A hexadecimal key or a keystore is for ethereum or tron, not for solana.",
+                "Change --chain, or give Solana's keypair: a list of 64 numbers, or base58."
+            )
+        case .onlyForSolana: ("This is a keypair for Solana.", "Import it with --chain solana.")
+        case .keystoreVersion: ("The keystore is not of version 3.", Self.exportKey)
+        case .keystoreField(let name): ("The keystore's field \"\(name)\" is missing or invalid.", Self.useOriginal)
+        case .keystoreAlgorithm:
+            ("The keystore does not use aes-128-ctr with scrypt or PBKDF2-HMAC-SHA256.", Self.exportKey)
+        case .tooMuchMemory:
+            ("The keystore demands more than \(KeyDerivation.mostMemoryBytes >> 30) GiB of memory.", Self.exportKey)
+        case .tooMuchWork: ("The keystore demands too much time: \(KeyDerivation.workLimits).", Self.exportKey)
+        case .wrongPassword:
+            (
+                "The password is wrong, or the keystore is damaged.",
+                "Spaces and quotation marks are part of a password. A line end after it is not."
+            )
+        case .addressDisagrees: ("The keystore's \"address\" is not the address of its key.", Self.useOriginal)
+        case .noMemory: ("There is not enough memory to read the key.", "Compare free -m and ulimit -l.")
+        }
+    }
+
+    /// How to move the money of a key that cannot be imported.
+    package static let sweeping =
+        "Sweep it: run renclave wallet new FILE and renclave wallet address FILE --chain CHAIN, then send all its "
+        + "coins to that address with your old wallet app."
+
+    private static let formats =
+        "--key-file takes 64 hexadecimal digits, a keystore of version 3, or Solana's keypair as a list or in base58. "
+        + "For a phrase, use --phrase-file."
+    private static let useOriginal = "Use the file as its program wrote it, or a backup."
+    private static let exportKey = "Export the key with the program that wrote the keystore, and import that."
+}

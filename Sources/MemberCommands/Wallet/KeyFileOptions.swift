@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Intent
+import KeyImport
+import Networks
+import SecretMemory
+import TextFormats
+import Wallets
+
+/// The single key that `wallet import` reads.
+struct KeyFileOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Import a single key from a file, or - for standard input: hexadecimal digits, a keystore, or Solana's "
+                + "keypair.", valueName: "file"), completion: .file())
+    var keyFile: String?
+
+    /// A text, so that the names of EVM chains get advice.
+    @Option(
+        help: "The only chain that the key signs for: ethereum (every EVM chain), tron or solana.",
+        completion: .list(Network.importable.map(\.name)))
+    var chain: String?
+
+    @Option(
+        help: ArgumentHelp("Read the keystore's password from a file. (default: ask)", valueName: "file"),
+        completion: .file())
+    var passwordFile: String?
+
+    func validate() throws {
+        guard keyFile != nil || chain == nil && passwordFile == nil else {
+            throw ValidationError("--chain and --password-file need --key-file. A phrase has keys for all chains.")
+        }
+    }
+
+    /// Reads and decrypts the key; nil without `--key-file`.
+    func read(in session: CommandSession) throws -> PlainKey? {
+        guard let keyFile else { return nil }
+        let network = try network()
+        let file = try MemberFiles.readSecret(keyFile, "key", in: session)
+        do {
+            let written = try file.withBytes { try WrittenKey.read($0) }
+            return try written.key(on: network) { try password(in: session) }
+        } catch let fault as KeyFault {
+            throw CommandFailure(fault)
+        }
+    }
+
+    private func network() throws(CommandFailure) -> Network {
+        let network = chain.flatMap { Network(named: $0) }
+        if let network, Network.importable.contains(network) { return network }
+        if let network { throw .failed("A single key for \(network) cannot be imported.", hint: KeyFault.sweeping) }
+        throw .misuse(
+            "Name the key's chain with --chain: ethereum, tron or solana.",
+            hint: "ethereum stands for every EVM chain, such as Base.")
+    }
+
+    /// It may be empty, as those of many keystores on servers are.
+    private func password(in session: CommandSession) throws(CommandFailure) -> SecretBytes {
+        guard passwordFile != nil || session.input.isTerminal else {
+            throw .misuse("This keystore needs its password.", hint: "Use --password-file FILE, or a terminal.")
+        }
+        let origin = passwordFile.map { SecretOrigin($0) } ?? .terminal
+        do throws(SecretInputError) {
+            do throws(SecretInputError) {
+                let given = try origin.read(prompt: "Password of the keystore (not shown): ", in: session)
+                return try given.withBytes { given throws(SecretInputError) in try Self.line(in: given) }
+            } catch .empty {
+                return try SecretBytes(locking: [UInt8]().span)
+            } catch {
+                throw error
+            }
+        } catch {
+            throw error.failure(of: "The password")
+        }
+    }
+
+    /// Empty lines may follow it, as geth permits.
+    private static func line(in given: borrowing Span<UInt8>) throws(SecretInputError) -> SecretBytes {
+        var end = given.count
+        while end > 0, "\r\n".utf8.contains(given[end - 1]) { end -= 1 }
+        let range = try PassphraseText.range(in: given.extracting(first: end))
+        return try SecretBytes(locking: given.extracting(range))
+    }
+}
+
+extension CommandFailure {
+    init(_ fault: KeyFault) {
+        self = .failed(fault.words.sentence, hint: fault.words.hint)
+    }
+}
+
+extension PlainKey {
+    /// A key from an export or a sealed wallet.
+    static func checking(_ key: ImportedKey) throws(CommandFailure) -> PlainKey {
+        do {
+            return try key.secret.withBytes { secret throws(KeyFault) in try PlainKey(copying: secret, on: key.network)
+            }
+        } catch {
+            throw CommandFailure(error)
+        }
+    }
+
+    /// Prints the key, or JSON with it. `wallet import --key-file` reads both.
+    func give(json isJSON: Bool, to output: CommandOutput) throws {
+        output.remark("Anyone who reads this key can take all that \(address) has on \(network):")
+        guard isJSON else { return try output.lines([revealed()]) }
+        let fields = JSONValue.fields([
+            "private_key": .string(revealed()), "chain": .string(network.name), "address": .string("\(address)"),
+        ])
+        try output.json(fields.line)
+    }
+}
