@@ -135,7 +135,7 @@ fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
 fmt: ## Format the Swift sources in place
 	@swift format -i -p -r $(SWIFT_SOURCES)
 
-lint: setup-to-test ## Check format, lengths, texts, scripts and imports, without a build
+lint: setup-to-test ## Check format, lengths, texts, scripts, Python's types and imports, without a build
 	@swift format lint -s -p -r $(SWIFT_SOURCES)
 	@scripts/check/format.sh
 	@scripts/check/scripts.sh

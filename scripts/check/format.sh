@@ -15,7 +15,7 @@ failures=0
 texts=(':!Tests/Vectors' ':!Package.resolved')
 sources=('*.swift' '*.[ch]' '*.sh' '*.py' '*.mjs' '*.lua' '*.modulemap' '.ci/*' Makefile '*Dockerfile*'
     'Sources/CConsolePage/Page/*' "${texts[@]}")
-visible=(':(glob)[A-Z]*.md' Makefile docs docker packaging scripts Sources Tests/System ':!*/Wordlists/*'
+visible=(':(glob)[A-Z]*.md' Makefile clients docs docker packaging scripts Sources Tests/System ':!*/Wordlists/*'
     ':!*/check/format.sh')
 
 # report <rule> [lines that break it]

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Lints all shell scripts with shellcheck and all Python with ruff, whose rules are in ruff.toml.
+# Lints all shell scripts with shellcheck and all Python with ruff, whose rules are in ruff.toml. Checks the types
+# of clients/python with mypy.
 #
 #   scripts/check/scripts.sh
 set -uo pipefail
@@ -15,4 +16,6 @@ mapfile -t python < <(printf '%s\n' "${files[@]}" | grep '\.py$')
 
 shellcheck -x -S warning -- "${shell[@]}" || exit 1
 .build/python/bin/ruff check --quiet -- "${python[@]}" || exit 1
+.build/python/bin/python -m mypy --no-error-summary --cache-dir .build/mypy \
+    --config-file clients/python/pyproject.toml clients/python/src || exit 1
 printf 'check-scripts: ok, %d shell scripts, %d Python files\n' "${#shell[@]}" "${#python[@]}"

@@ -9,7 +9,7 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
-from instances import PATIENCE, Failure, ask
+from instances import PATIENCE, ROOT, Failure, ask
 from wallet_trial import Trial
 
 
@@ -58,3 +58,15 @@ def running_signer(trial: Trial, gateway: str, *arguments: str, **settings: str)
                 process.wait(PATIENCE)
             except subprocess.TimeoutExpired:
                 process.kill()
+
+
+def run_with_client(trial: Trial, signer: Signer, arguments: str) -> str:
+    """Run Python as if clients/python were installed, for this signer. Return what it prints."""
+    return trial.run("", f"PYTHONPATH='{ROOT}/clients/python/src' RENCLAVE_SIGNER={signer.url} python -B {arguments}"
+                     ).stdout
+
+
+def run_example(trial: Trial, gateway: str, name: str) -> str:
+    """Run an example beside a signer for hot.wallet."""
+    with running_signer(trial, gateway, "hot.wallet") as signer:
+        return run_with_client(trial, signer, f"'{ROOT}/examples/{name}'")

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Pay and sign through a running `renclave signer`, which holds the caller's key and checks the enclave's proofs."""
+
+from .errors import (
+    ApprovalRequired,
+    ForgedAnswer,
+    IdConflict,
+    InsufficientFunds,
+    InvalidRequest,
+    NodeRefused,
+    NotAuthorized,
+    NotPermitted,
+    OperatorNeeded,
+    OutcomeUnknown,
+    OverBudget,
+    PaymentClosed,
+    Rejected,
+    RenclaveError,
+    SigningStopped,
+    StillPending,
+    Unavailable,
+    UnknownPayment,
+)
+from .results import Budget, Forecast, Payment, Signed
+from .signer import Signer
+
+__all__ = [
+    "ApprovalRequired", "Budget", "Forecast", "ForgedAnswer", "IdConflict", "InsufficientFunds", "InvalidRequest",
+    "NodeRefused", "NotAuthorized", "NotPermitted", "OperatorNeeded", "OutcomeUnknown", "OverBudget", "Payment",
+    "PaymentClosed", "Rejected", "RenclaveError", "Signed", "Signer", "SigningStopped", "StillPending", "Unavailable",
+    "UnknownPayment",
+]

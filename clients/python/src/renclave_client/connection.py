@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""HTTP to the signer. The URL's token can sign, so no message has it, and no proxy or redirect gets it."""
+
+import contextlib
+import http.client
+import json
+import urllib.parse
+from collections.abc import Mapping
+from typing import Any
+
+from .errors import Unavailable, refusal
+
+
+class Connection:
+    """Each call opens its own socket, so threads can share one."""
+
+    def __init__(self, url: str, timeout: float) -> None:
+        url = url.strip()
+        misuse = ValueError("The signer's URL must be the one that renclave signer printed: http://HOST:PORT/TOKEN/")
+        try:
+            parts = urllib.parse.urlsplit(url)
+            self._port = parts.port or (443 if parts.scheme == "https" else 80)
+        except ValueError:
+            raise misuse from None
+        is_plain = url.isascii() and url.isprintable() and not any(character in url for character in " @?#")
+        if parts.scheme not in ("http", "https") or not parts.hostname or not is_plain:
+            raise misuse
+        self._open = http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
+        self._host, self._path, self._timeout = parts.hostname, parts.path.rstrip("/"), timeout
+        self.origin = f"{parts.scheme}://{parts.netloc}"
+
+    def call(self, route: str, fields: Mapping[str, object] | None = None) -> dict[str, Any]:
+        """A GET, or with fields a POST. Fields that are None are left out."""
+        body = None
+        if fields is not None:
+            body = json.dumps({name: _for_json(value) for name, value in fields.items() if value is not None}).encode()
+        try:
+            with contextlib.closing(self._open(self._host, self._port, timeout=self._timeout)) as connection:
+                connection.request("GET" if body is None else "POST", f"{self._path}/{route}", body,
+                                   {"Content-Type": "application/json"})
+                response = connection.getresponse()
+                content = response.read()
+        except (OSError, http.client.HTTPException) as error:
+            cause = getattr(error, "strerror", None) or type(error).__name__
+            raise Unavailable(f"The signer at {self.origin} gave no response: {cause}.") from None
+        try:
+            answer = json.loads(content)
+        except ValueError:
+            answer = None
+        if isinstance(answer, dict) and response.status == 200:
+            return answer
+        if isinstance(answer, dict) and "reason" in answer:
+            raise refusal(answer)
+        raise Unavailable(f"The response from {self.origin}, with status {response.status}, is not a signer's.")
+
+
+def _for_json(value: object) -> object:
+    if isinstance(value, float):
+        raise TypeError("A float can lose digits of an amount. Use an int in the smallest unit, or a text.")
+    if isinstance(value, bytes):
+        return "0x" + bytes(value).hex()
+    if isinstance(value, Mapping):
+        return {name: _for_json(each) for name, each in value.items()}
+    if isinstance(value, list | tuple):
+        return [_for_json(each) for each in value]
+    return value

@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""An exception for each kind of refusal. Two reasons are of one kind if the caller does the same about them."""
+
+from collections.abc import Mapping
+from typing import Any, ClassVar
+
+
+class RenclaveError(Exception):
+    """A call has no result. A reason that this release does not know raises this class itself.
+
+    `details` has all fields of the refusal. They and the message can quote other people. `next_step` never does.
+    """
+
+    reasons: ClassVar[tuple[str, ...]] = ()
+    next_step: ClassVar[str] = "Tell the operator. If you ask for a payment again, use the same id."
+
+    def __init__(self, message: str, details: Mapping[str, Any] | None = None) -> None:
+        super().__init__(message)
+        self.message = message
+        self.details = dict(details or {})
+        self.reason: str | None = self.details.get("reason")
+        self.field: str | None = self.details.get("field")
+        self.hint: str | None = self.details.get("hint")
+
+    def __str__(self) -> str:
+        hint = f" ({self.hint})" if self.hint else ""
+        return f"{self.message}{hint} {self.next_step}"
+
+
+class InvalidRequest(RenclaveError):
+    """The request is malformed, or does not fit the wallet or the signer. `field` names the wrong field, if present."""
+
+    next_step = "Correct the request. For a payment, keep its id."
+    reasons = (
+        "bad_request", "invalid_json", "duplicate_key", "unknown_field", "missing_field", "wrong_type", "out_of_range",
+        "bad_encoding", "not_found", "method_not_allowed", "body_too_large", "headers_too_large",
+        "unsupported_media_type", "unknown_account", "unknown_chain", "bad_curve", "bad_path", "path_too_deep",
+        "path_not_hardened", "wrong_coin_type", "not_supported", "bad_transaction", "already_signed", "trailing_bytes",
+        "bad_chain_id", "bad_typed_data", "bad_wallet", "bad_phrase", "missing_utxo", "wrong_utxo", "foreign_key",
+        "bad_sighash", "message_is_transaction", "sealed_seed_required", "bad_approval", "unknown_member",
+        # The rest belongs to the calls of members and of other enclaves.
+        "bad_public_key", "duplicate_member", "no_manifest", "no_genesis", "manifest_not_approved",
+        "namespace_mismatch", "bad_share", "share_still_encrypted", "sealed_share_required", "key_mismatch",
+        "bad_commitments", "bad_manifest", "pivot_mismatch", "measurement_mismatch", "not_enough_approvals",
+        "manifest_mismatch", "lower_nonce", "other_quorum_key", "other_namespace", "other_manifest_set",
+        "share_set_changed", "bad_attestation", "untrusted_attestation", "expired_attestation", "stale_attestation",
+        "bad_nonce", "not_a_setup_document", "debug_enclave", "bad_signature", "bad_ciphertext", "bad_rules",
+        "unknown_request", "request_closed", "other_run", "grant_used", "grant_ended", "grant_in_force",
+        "handover_used", "handover_late", "handover_for_other_run", "unlisted_machine", "other_level", "own_machine",
+    )
+
+
+class NotAuthorized(RenclaveError):
+    """The signer does not take the token in the URL, or the gateway or the enclave does not take the signer's."""
+
+    next_step = "Ask the operator to check the signer's URL, its token and its caller. For a payment, keep its id."
+    reasons = ("token_required", "bad_token", "wrong_role", "caller_required", "bad_caller", "bad_origin")
+
+
+class NotPermitted(RenclaveError):
+    """No rule permits it."""
+
+    next_step = "Do not repeat it, split it or try other terms. Tell a person: only the members can change the rules."
+    reasons = ("not_permitted",)
+
+
+class OverBudget(RenclaveError):
+    """A budget has too little left. `retry_after_ms` is None if its whole limit is too little, or if not known."""
+
+    next_step = "Wait until the budget has enough, then ask again; for a payment, with the same id. Or tell a person."
+    reasons = ("over_budget",)
+
+    def __init__(self, message: str, details: Mapping[str, Any] | None = None) -> None:
+        super().__init__(message, details)
+        self.budget: str | None = self.details.get("budget")
+        self.left: str | None = self.details.get("left")
+        self.retry_after_ms: int | None = self.details.get("retry_after_ms")
+
+
+class ApprovalRequired(RenclaveError):
+    """People must approve it first. `request` is its id in the inbox."""
+
+    next_step = "Ask a person to approve it in the inbox. Then send the same request again."
+    reasons = ("approval_required",)
+
+    def __init__(self, message: str, details: Mapping[str, Any] | None = None) -> None:
+        super().__init__(message, details)
+        self.request: str | None = self.details.get("request")
+
+
+class Rejected(RenclaveError):
+    """An approver has rejected it, or it has waited too long for approvals."""
+
+    next_step = "Do not ask again, unless a person tells you to. Then keep the id of a payment, and change its note."
+    reasons = ("rejected",)
+
+
+class SigningStopped(RenclaveError):
+    """The enclave is locked or frozen, or lacks valid rules or the grant for their budgets."""
+
+    next_step = "Tell a person: the members must act. Afterwards, ask again; for a payment, with the same id."
+    reasons = ("frozen", "no_grant", "rules_required", "rules_expired", "older_rules", "wrong_state")
+
+
+class InsufficientFunds(RenclaveError):
+    """The wallet cannot pay the amount and the fee."""
+
+    next_step = "Ask a person to fund the wallet. Then ask again with the same id."
+    reasons = ("insufficient_funds",)
+
+
+class NodeRefused(RenclaveError):
+    """The node expects the transaction to fail, as when the wallet has too few tokens."""
+
+    next_step = "Check the balance. If it is short, ask a person to fund the wallet. Then ask again with the same id."
+    reasons = ("node_refused",)
+
+
+class IdConflict(RenclaveError):
+    """The id belongs to a payment with another sender, receiver or amount."""
+
+    next_step = "Look up the payment with this id. Use a new id only if you mean to make a second payment."
+    reasons = ("id_conflict",)
+
+
+class PaymentClosed(RenclaveError):
+    """The payment has ended: it is `failed`, `cancelled` or `replaced`."""
+
+    next_step = "It is never paid under this id. Find out why it ended. If it is still owed, use a new id."
+    reasons = ("payment_closed",)
+
+
+class UnknownPayment(RenclaveError):
+    """The signer's journal has no such payment."""
+
+    next_step = "Check the id. If a call to pay got no response, repeat that call with the same id."
+    reasons = ("unknown_payment",)
+
+
+class OutcomeUnknown(RenclaveError):
+    """The payment may be made. This is no `Unavailable`, so that code which gives up on that does not pay elsewhere."""
+
+    next_step = (
+        "It may be paid, so never pay it under a new id or in another way. Look up its state, or repeat the call "
+        "with the same id, which is safe. If the outcome stays unknown, tell the operator."
+    )
+    reasons: ClassVar[tuple[str, ...]] = ("outcome_unknown",)
+
+
+class StillPending(OutcomeUnknown):
+    """The time of `wait` is over, and the payment can still be mined."""
+
+    next_step = "It can still be paid, so never pay it under a new id or in another way. Wait for it again."
+    reasons = ()
+
+
+class OperatorNeeded(RenclaveError):
+    """The signer's journal needs attention, or a server has failed."""
+
+    reasons = ("needs_confirmation", "address_in_use", "journal_required", "journal_unavailable", "internal")
+
+
+class ForgedAnswer(RenclaveError):
+    """The gateway's response is not the enclave's."""
+
+    next_step = "Stop, and tell the operator: this gateway cannot be trusted. Do not pay under a new id."
+    reasons = ("forged_answer",)
+
+
+class Unavailable(RenclaveError):
+    """The signer, the gateway, the enclave or the node is busy or away."""
+
+    next_step = "Wait a few seconds, then ask again; for a payment, with the same id. If it lasts, tell the operator."
+    reasons = (
+        "gateway_unavailable", "node_unavailable", "nonce_pending", "busy", "rate_limited", "request_timeout",
+        "enclave_unavailable", "enclave_timeout", "audit_unavailable", "entropy_failed", "out_of_secure_memory",
+        "clock_went_back", "state_unwritable", "floor_unknown",
+    )
+
+
+KINDS = {reason: kind for kind in RenclaveError.__subclasses__() for reason in kind.reasons}
+
+
+def refusal(body: Mapping[str, Any]) -> RenclaveError:
+    """The exception for the body of a refusal."""
+    return KINDS.get(str(body.get("reason")), RenclaveError)(str(body.get("error", "It is refused.")), body)
