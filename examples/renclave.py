@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A client of renclave's wallet calls, for the other examples in Python. Needs cryptography."""
+"""Make wallet calls at the gateway as a caller, without a signer. Needs cryptography."""
 
 import base64
 import functools

@@ -1,19 +1,18 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Spend a made-up coin of the test network: python send_bitcoin.py WALLET.
+"""Spend a made-up coin of the test network: python send_bitcoin.py
 
-Needs embit and cryptography.
+Needs embit and clients/python. Set RENCLAVE_SIGNER to the URL of a running signer.
 """
-
-import sys
 
 from embit.descriptor import Descriptor
 from embit.psbt import PSBT, DerivationPath
 from embit.script import Script
 from embit.transaction import Transaction, TransactionInput, TransactionOutput
-from renclave import call
+from renclave_client import Signer
 
-account = call("/derive-account", sys.argv[1], chain="bitcoin_testnet")
+signer = Signer()
+account = signer.call("derive-account", chain="bitcoin_testnet")
 receiving, change = (Descriptor.from_string(account[name]).derive(0) for name in ("descriptor", "change_descriptor"))
 friend = Script.from_address("tb1qw508d6qejxtdg4y5r3zarvary0c5xw7kxpjzsx")
 
@@ -26,5 +25,5 @@ psbt.inputs[0].non_witness_utxo = paid
 for scope, key in (psbt.inputs[0], receiving.keys[0]), (psbt.outputs[1], change.keys[0]):
     scope.bip32_derivations[key.get_public_key()] = DerivationPath(key.fingerprint, key.derivation)
 
-signed = call("/sign", sys.argv[1], chain="bitcoin_testnet", transaction=psbt.to_string())
-print(signed["signed_transaction"])  # for sendrawtransaction
+signed = signer.sign("bitcoin_testnet", transaction=psbt.to_string())
+print(signed.signed_transaction)  # for sendrawtransaction

@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Have a payment of ATOM signed: python send_cosmos.py WALLET.
+"""Have a payment of ATOM signed: python send_cosmos.py
 
-Needs cosmpy and cryptography, but no node.
+Needs cosmpy and clients/python, but no node. Set RENCLAVE_SIGNER to the URL of a running signer.
 """
 
 import base64
-import sys
 
 from cosmpy.aerial.tx import SigningCfg, Transaction, TxFee
 from cosmpy.crypto.keypairs import PublicKey
 from cosmpy.protos.cosmos.bank.v1beta1.tx_pb2 import MsgSend
 from cosmpy.protos.cosmos.tx.v1beta1.tx_pb2 import SignDoc, TxRaw
-from renclave import call
+from renclave_client import Signer
 
 friend = "cosmos19rl4cm2hmr8afy4kldpxz3fka4jguq0auqdal4"
-own: dict[str, str] = call("/derive-address", sys.argv[1], chain="cosmos")
+signer = Signer()
+own: dict[str, str] = signer.call("derive-address", chain="cosmos")
 key = PublicKey(bytes.fromhex(own["public_key"]))
 account_number, sequence = 4711, 7  # with a node: LedgerClient.query_account
 
@@ -24,7 +24,7 @@ parts = Transaction().add_message(payment).seal(
     SigningCfg.direct(key, sequence), TxFee("5000uatom", gas_limit=200_000), memo="invoice 7").complete().tx
 document = SignDoc(body_bytes=parts.body.SerializeToString(), auth_info_bytes=parts.auth_info.SerializeToString(),
                    chain_id="cosmoshub-4", account_number=account_number).SerializeToString()
-signed = call("/sign", sys.argv[1], chain="cosmos", transaction=base64.b64encode(document).decode())
-raw = TxRaw.FromString(base64.b64decode(signed["signed_transaction"]))  # tx_bytes of POST /cosmos/tx/v1beta1/txs
+signed = signer.sign("cosmos", transaction=base64.b64encode(document).decode())
+raw = TxRaw.FromString(base64.b64decode(signed.signed_transaction))  # tx_bytes of POST /cosmos/tx/v1beta1/txs
 assert key.verify(document, raw.signatures[0])
-print(f"{signed['transaction_id']} pays {friend}")
+print(f"{signed.transaction_id} pays {friend}")

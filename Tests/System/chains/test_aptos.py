@@ -17,8 +17,8 @@ from chain_trial import (
     refuses,
     refuses_every_part,
     replaced,
-    run_example,
 )
+from signer_process import run_example
 
 APTOS = AptosAccount()
 FRIEND, APT = APTOS.stranger(random.Random(0)), "0x1::aptos_coin::AptosCoin"
@@ -203,4 +203,4 @@ def test_a_transaction_that_is_cut_anywhere_is_refused(wallet):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free, "send_aptos.py")
+    assert "pays" in run_example(free.trial, free.instance.url, "send_aptos.py")

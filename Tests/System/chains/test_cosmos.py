@@ -15,7 +15,6 @@ from chain_trial import (
     number,
     refuses,
     replaced,
-    run_example,
     to_base64,
     words,
 )
@@ -32,6 +31,7 @@ from cosmpy.protos.cosmwasm.wasm.v1 import tx_pb2 as wasm
 from cosmpy.protos.ibc.applications.transfer.v1 import tx_pb2 as ibc
 from google.protobuf import descriptor_pool, message_factory
 from google.protobuf.any_pb2 import Any
+from signer_process import run_example
 
 COSMOS, OSMOSIS = CosmosAccount(), CosmosAccount("osmosis")
 FRIEND = COSMOS.stranger(random.Random(0))
@@ -220,4 +220,4 @@ def test_bad_input_is_refused_by_name(wallet, name):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free, "send_cosmos.py")
+    assert "pays" in run_example(free.trial, free.instance.url, "send_cosmos.py")

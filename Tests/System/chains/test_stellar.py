@@ -19,10 +19,10 @@ from chain_trial import (
     refuses,
     refuses_every_part,
     replaced,
-    run_example,
     to_base64,
     words,
 )
+from signer_process import run_example
 from stellar_account import ISSUER, XLM, StellarAccount, units
 from stellar_sdk import scval, xdr
 
@@ -253,4 +253,4 @@ def test_a_transaction_that_is_cut_anywhere_is_refused(wallet):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free, "send_stellar.py")
+    assert "pays" in run_example(free.trial, free.instance.url, "send_stellar.py")

@@ -15,11 +15,11 @@ from chain_trial import (
     refuses,
     refuses_every_part,
     replaced,
-    run_example,
     to_base64,
 )
 from pysui.sui.sui_bcs import bcs
 from pysui.sui.sui_common.txn_transaction_builder import ProgrammableTransactionBuilder as Builder
+from signer_process import run_example
 from sui_account import GAS, SuiAccount, move_call, owned, pay, pure, reference, shared
 
 SUI = SuiAccount()
@@ -210,4 +210,4 @@ def test_a_transaction_that_is_cut_anywhere_is_refused(wallet):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free, "send_sui.py")
+    assert "pays" in run_example(free.trial, free.instance.url, "send_sui.py")

@@ -14,9 +14,9 @@ from chain_trial import (
     number,
     refuses,
     replaced,
-    run_example,
     words,
 )
+from signer_process import run_example
 from tron_account import MESSAGES, USDT, Transaction, TronAccount, call_data
 from tronpy.abi import trx_abi
 from tronpy.keys import Signature, keccak256, to_base58check_address, to_raw_address
@@ -220,4 +220,4 @@ def test_a_message_is_signed_as_tronweb_signs_it(wallet, message):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free, "send_tron.py")
+    assert "pays" in run_example(free.trial, free.instance.url, "send_tron.py")

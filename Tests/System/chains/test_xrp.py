@@ -19,9 +19,9 @@ from chain_trial import (
     number,
     refuses,
     replaced,
-    run_example,
     words,
 )
+from signer_process import run_example
 from xrp_account import ISSUER, XRPAccount, issued
 from xrpl.core import binarycodec
 
@@ -282,4 +282,4 @@ def test_bad_input_is_refused_by_name(wallet, name):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free, "send_xrp.py")
+    assert "pays" in run_example(free.trial, free.instance.url, "send_xrp.py")

@@ -18,7 +18,6 @@ import dataclasses
 import random
 
 from embit import bip32, bip39
-from instances import ROOT
 from run_length import TRANSACTIONS
 from solders.keypair import Keypair
 
@@ -123,7 +122,3 @@ def refuses_every_part(wallet, account, content, encode):
 def replaced(content, old, new):
     assert content.count(old) == 1
     return content.replace(old, new)
-
-
-def run_example(shared, name):
-    return shared.trial.run(shared.instance.url, f"python -B '{ROOT}/examples/{name}' hot.wallet").stdout

@@ -81,11 +81,13 @@ def test_the_change_of_a_bitcoin_payment_does_not_count(wallet):
 
 
 @pytest.mark.parametrize("command", [
-    "examples/call.sh /sign request.json", "python -B examples/send_sol.py hot.wallet"])
+    "examples/call.sh /sign request.json",
+    """PYTHONPATH=examples:clients/python/src python -B -c 'import renclave, renclave_client
+assert renclave.call("/derive-address", "hot.wallet", chain="solana")["address"]'"""], ids=["curl", "Python"])
 def test_the_examples_sign_their_calls(trial, instance, members, wallet, command):
     trial.write("request.json", wallet.source | payment())
     trial.run(instance.url, f"""export RENCLAVE_CALLER=payouts.pem RENCLAVE_QUORUM_KEY={members.quorum_key}
-        ln -s '{ROOT}/examples'; {command}""")
+        ln -s '{ROOT}/examples' '{ROOT}/clients' .; {command}""")
 
 
 def test_rules_go_with_the_key_and_a_fleet_takes_the_newest(trial, instance, members):

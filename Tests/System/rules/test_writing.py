@@ -248,9 +248,3 @@ def test_a_usual_mistake_is_called_by_its_name(ruled, rule, fields, says):
 
 def test_the_help_names_the_default_chain(ruled):
     assert "default: ethereum" in " ".join(ruled.trial.run("", "renclave rules new --help").stdout.split())
-
-
-def test_each_example_that_uses_the_client_names_the_library_that_the_client_needs():
-    texts = [path.read_text() for path in (ROOT / "examples").glob("send_*.py")]
-    users = [text for text in texts if "from renclave import" in text]
-    assert users and all(re.search("Needs .*cryptography", text) for text in users)

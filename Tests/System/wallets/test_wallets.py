@@ -17,8 +17,9 @@ from embit import bip39
 from embit.descriptor import Descriptor, checksum
 from eth_account import Account
 from eth_keys import keys
-from instances import ROOT, ask
+from instances import ask
 from run_length import TRANSACTIONS
+from signer_process import run_example
 from solders.pubkey import Pubkey
 from solders.signature import Signature
 from wallet_trial import Wallet
@@ -183,7 +184,7 @@ def test_the_commands_of_the_page_on_wallets_and_the_examples_work(trial, instan
     trial.follow(instance.url, "docs/wallets.md")
     for example in "send_sol.py", "send_bitcoin.py":
         with subtests.test(example):
-            assert trial.run(instance.url, f"python -B '{ROOT}/examples/{example}' hot.wallet").stdout
+            assert run_example(trial, instance.url, example)
 
 
 @contextlib.contextmanager
