@@ -73,6 +73,7 @@ let package = Package(
         .target(name: "CTokenHash"),
         .target(name: "CRecovery", linkerSettings: [.linkedLibrary("secp256k1")]),
         .target(name: "CKeystore", dependencies: ["CPrimitives"]),
+        .target(name: "CPKCS11"),
         .target(name: "CConsolePage", exclude: ["Page"]),
 
         // MARK: What both processes share
@@ -279,7 +280,7 @@ let package = Package(
                 "ABI", "Attestation", "AuditLog", "AuditReader", "CClock", "CLinux", "Chains", "Contract", "GatewayAPI",
                 "HTTPClient", "Intent", "MachineCreation", "MachineIdentity", "MemberFormats", "Networks", "Primitives",
                 "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
-                "Wallets",
+                "Wallets", "CPKCS11",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),

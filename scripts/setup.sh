@@ -29,6 +29,7 @@ libssl-dev|-|SHA-2, HMAC and PBKDF2 in the enclave (libcrypto)
 libsecp256k1-dev|-|keys and signatures of Bitcoin and Ethereum
 libutf8proc-dev|-|Unicode normalisation of seed phrases and passphrases
 libsqlite3-dev|-|the journal of payments in the signer
+libp11-kit-dev|-|the header of PKCS#11, for keys on hardware tokens
 curl|curl|sends the first requests of the README
 jq|jq|reads their answers
 '
@@ -51,6 +52,8 @@ systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 man-db|man|checks the manual pages
+softhsm2|softhsm2-util|is the hardware token of a member in the tests
+opensc|pkcs11-tool|creates and lists keys on that token
 litecoind|litecoind|accepts the spends of Litecoin in a test
 chromium|chromium|shows the console in its tests
 chromium-driver|chromedriver|controls that browser

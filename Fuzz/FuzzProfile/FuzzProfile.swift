@@ -5,8 +5,8 @@ import FuzzKit
 
 @testable import Client
 
-/// Reads a file as an invitation, a peer's card and a profile. What is read can be written again, and keeps its tokens
-/// safe.
+/// Reads a file as an invitation, a peer's card, a pointer to a hardware token and a profile. What is read can be
+/// written again, and keeps its tokens safe.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = unsafe FuzzInput(start, count)
@@ -15,6 +15,11 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     if let card = PeerCard.decode(bytes) {
         precondition(PeerCard.decode(card.text)?.text == card.text, "a peer is read as another")
         precondition(!card.address.gateway.text.contains { $0 == "," || $0.isWhitespace }, "more than one peer")
+    }
+    if let key = try? TokenKeyFile.read(bytes.span) {
+        let text = key.text
+        precondition((try? TokenKeyFile.read(text.span)) == key, "a key on a token is read as another")
+        precondition(key.module.utf8.first == UInt8(ascii: "/"), "a module that the system would search for")
     }
     guard let profile = try? Profile(named: "treasury", bytes) else { return 0 }
     precondition((try? Profile(named: "treasury", profile.text)) == profile, "a profile is read as another")

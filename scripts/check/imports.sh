@@ -38,9 +38,11 @@ gateway_symbols+='|6Crypto|4X509|9SeedWords|7Wallets|6Chains|5Rules|8AuditLog|13
 gateway_symbols+='|^(secp256k1|renclave_k256)_'
 # Nor may it contain the console's page: the server of that page can have anything approved.
 gateway_symbols+='|^renclave_console_'
-# Symbols that must not be in an enclave: network code.
+# Nor code that loads the module of a token.
+gateway_symbols+='|^renclave_pkcs11_'
+# Symbols that must not be in an enclave: network code, and code for tokens.
 enclave_symbols='^\$s[0-9]+_?(NIO|HTTPClient|HostGateway|TAPNetwork)'
-enclave_symbols+='|^renclave_network_|^_?(CNIO|c_nio_|catmc_)'
+enclave_symbols+='|^renclave_(network|pkcs11)_|^_?(CNIO|c_nio_|catmc_)'
 # Modules that belong to a level or a program: the module, an executable that has it, and all that must not have it.
 confined_modules=(
     'RuleAnalysis renclave renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server'
@@ -181,7 +183,7 @@ check_symbols() {
         [[ $(wc -l <"$work/$name") -gt 1000 ]] || refuse "there are no readable symbols in" "$name"
     done
     refuse "the gateway contains code of the enclave" "$(grep -P "$gateway_symbols" "$work/renclave-host")"
-    refuse "an enclave contains network code" "$(cd "$work" && grep -P "$enclave_symbols" "${enclaves[@]}")"
+    refuse "an enclave contains code for networks or tokens" "$(cd "$work" && grep -P "$enclave_symbols" "${enclaves[@]}")"
 }
 
 # linked_packages <executable>: the packages whose modules are linked into it, from the linker's list of files.

@@ -16,8 +16,8 @@ extension OwnKey {
     ) throws(CommandFailure) -> [OwnKey] {
         let names = Directory.files(in: directory).filter { $0.hasSuffix(".secret") }
         let ownNames = members.set.members.map { "\($0.alias).secret" }
-        var keys: [Int: QuorumKeyPair] = [:]
-        func read(_ name: String) throws(CommandFailure) -> QuorumKeyPair {
+        var keys: [Int: MemberKey] = [:]
+        func read(_ name: String) throws(CommandFailure) -> MemberKey {
             try KeyFile.read(Directory.path(of: name, in: directory), passphraseFile: passphraseFile, in: session)
         }
         for (index, name) in ownNames.enumerated() where keys.count < members.threshold {

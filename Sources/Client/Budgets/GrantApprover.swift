@@ -49,8 +49,7 @@ package struct GrantApprover: Sendable {
             return .notNeeded
         }
         let terms = GrantTerms(grant: grant, kind, rulesVersion: rulesVersion, validUntil: end)
-        return .approved(
-            try TextPurpose.grant.sign(terms.text, as: member.alias, with: member.pair, for: manifest.quorumKey), terms)
+        return .approved(try member.sign(terms.text, as: .grant, for: manifest.quorumKey), terms)
     }
 
     private enum Choice {

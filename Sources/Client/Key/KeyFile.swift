@@ -7,7 +7,7 @@ package import Quorum
 package import SecretMemory
 
 /// A member's secret key in a file: 64 hexadecimal characters as QuorumOS writes them, or the same seed encrypted with
-/// a passphrase.
+/// a passphrase. A ``TokenKeyFile`` may take its place.
 package enum KeyFile {
     /// Reads the key.
     ///
@@ -18,14 +18,33 @@ package enum KeyFile {
         _ name: String,
         passphraseFile: String?,
         in session: CommandSession
-    ) throws(CommandFailure) -> QuorumKeyPair {
+    ) throws(CommandFailure) -> MemberKey {
         let text = try MemberFiles.readSecret(name, "secret key", in: session)
-        return try read(text, passphraseFile: passphraseFile, in: session)
+        if let file = try text.withBytes(TokenKeyFile.read) { return .token(try TokenKey(file, in: session)) }
+        return .file(try seed(in: text, passphraseFile: passphraseFile, in: session))
     }
 
-    /// Reads the key from the text of a file.
-    package static func read(
-        _ text: borrowing SecretBytes,
+    /// Reads a key that must be in the file itself.
+    package static func readSeed(
+        _ name: String, passphraseFile: String?, in session: CommandSession
+    ) throws(CommandFailure) -> QuorumKeyPair {
+        let text = try MemberFiles.readSecret(name, "secret key", in: session)
+        if let file = try text.withBytes(TokenKeyFile.read) {
+            throw .failed(
+                "This key is on the token \(file.token), not in the file.",
+                hint: "To change a token's PIN, use its maker's tool.")
+        }
+        return try seed(in: text, passphraseFile: passphraseFile, in: session)
+    }
+
+    /// Where the key of a file is on a token; nil for any other file.
+    package static func onToken(_ path: String, in session: CommandSession) -> TokenKeyFile? {
+        try? MemberFiles.readSecret(path, "secret key", warning: false, in: session).withBytes(TokenKeyFile.read)
+    }
+
+    /// Reads the key from the text of a file that holds its seed.
+    package static func seed(
+        in text: borrowing SecretBytes,
         passphraseFile: String?,
         in session: CommandSession
     ) throws(CommandFailure) -> QuorumKeyPair {

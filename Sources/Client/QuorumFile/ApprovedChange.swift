@@ -38,9 +38,7 @@ package struct ApprovedChange: Equatable, Sendable {
             present.members(as: $0).keys.contains(member.pair.publicKey)
         }
         return try roles.map { (role) throws(CommandFailure) in
-            let signature = try CommandFailure.making("approval") { () throws(QuorumError) in
-                try member.pair.sign(change.message(as: role))
-            }
+            let signature = try member.pair.sign(change.message(as: role))
             return ChangeMembersRequest.Approval(role: role.number, memberAlias: member.alias, signature: signature)
         }
     }

@@ -15,12 +15,10 @@ package struct DrillAnswer: Equatable, Sendable {
     package let signature: [UInt8]
 
     /// - Parameter shareHash: SHA-512 of the opened share, which the genesis names.
-    package init(alias: String, at moment: Moment, shareHash: [UInt8], by pair: QuorumKeyPair) throws(CommandFailure) {
+    package init(alias: String, at moment: Moment, shareHash: [UInt8], by pair: MemberKey) throws(CommandFailure) {
         self.alias = alias
         self.moment = moment
-        signature = try CommandFailure.making("answer") { () throws(QuorumError) in
-            try pair.sign(Self.message(shareHash, moment))
-        }
+        signature = try pair.sign(Self.message(shareHash, moment))
     }
 
     /// Whether the owner of this share signed the answer for it.

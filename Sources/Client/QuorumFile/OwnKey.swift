@@ -8,25 +8,30 @@ package import Rules
 /// A member or an approver, and their secret key.
 package struct OwnKey: Sendable {
     package let alias: String
-    package let pair: QuorumKeyPair
+    package let pair: MemberKey
 
-    package init(alias: String, pair: QuorumKeyPair) {
+    package init(alias: String, pair: MemberKey) {
         self.alias = alias
         self.pair = pair
     }
 
     /// Approves a manifest.
     package func approval(of manifest: CheckedManifest) throws(CommandFailure) -> Approval {
-        try CommandFailure.making("approval") { () throws(QuorumError) in
-            try Approval(of: manifest.hash, alias: alias, key: pair)
-        }
+        Approval(
+            signature: try pair.sign(manifest.hash), member: QuorumMember(alias: alias, publicKey: pair.publicKey.bytes)
+        )
     }
 
     /// Approves rules or an operation, by the message that stands for them.
     package func approval(of message: [UInt8]) throws(CommandFailure) -> OperationApproval {
-        OperationApproval(
-            memberAlias: alias,
-            signature: try CommandFailure.making("approval") { () throws(QuorumError) in try pair.sign(message) })
+        OperationApproval(memberAlias: alias, signature: try pair.sign(message))
+    }
+
+    /// Signs a grant or a freeze.
+    func sign(
+        _ text: [UInt8], as purpose: TextPurpose, for quorumKey: QuorumPublicKey
+    ) throws(CommandFailure) -> SignedText {
+        SignedText(text, signature: try pair.sign(purpose.message(text, quorumKey)), member: alias)
     }
 }
 
@@ -94,7 +99,7 @@ extension OwnKeyChoices {
         return try requireOwner(owner, of: pair)
     }
 
-    private func requireOwner(_ owner: String, of pair: QuorumKeyPair) throws(CommandFailure) -> OwnKey {
+    private func requireOwner(_ owner: String, of pair: MemberKey) throws(CommandFailure) -> OwnKey {
         guard alias.map({ $0 == owner }) ?? true else {
             throw .failed("This is the key of \(owner.quoted), not of \((alias ?? "").quoted).")
         }

@@ -124,7 +124,7 @@ package struct FleetFreeze: Sendable {
     }
 
     private func sign(_ order: FreezeOrder, as member: OwnKey) throws -> SignedText {
-        try TextPurpose.freeze.sign(order.text, as: member.alias, with: member.pair, for: manifest.quorumKey)
+        try member.sign(order.text, as: .freeze, for: manifest.quorumKey)
     }
 
     private func ask<Value: Sendable>(

@@ -48,7 +48,7 @@ package struct ApprovalCollection: Sendable {
     }
 
     /// Approves with a member's key.
-    package mutating func sign(with pair: QuorumKeyPair) throws(CommandFailure) {
+    package mutating func sign(with pair: MemberKey) throws(CommandFailure) {
         guard let operation, let manifest else { return }
         guard let member = manifest.manifestSet.keys.firstIndex(of: pair.publicKey) else {
             throw .failed("A key of --member-key does not belong to a member of the manifest set.")

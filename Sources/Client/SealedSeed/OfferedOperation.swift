@@ -71,7 +71,7 @@ package struct OfferedOperation: Equatable, Sendable {
     }
 
     /// Signs the operation.
-    package func approve(as alias: String, with pair: QuorumKeyPair) throws(CommandFailure) -> OperationApproval {
+    package func approve(as alias: String, with pair: MemberKey) throws(CommandFailure) -> OperationApproval {
         try OwnKey(alias: alias, pair: pair).approval(of: message)
     }
 

@@ -57,7 +57,7 @@ package struct OperationFolder: Sendable {
                 hint: "Remove it, and run the command in a directory of your own.")
         }
         return Content(
-            recipient: try KeyFile.read(keyPath, passphraseFile: nil, in: session),
+            recipient: try KeyFile.readSeed(keyPath, passphraseFile: nil, in: session),
             operation: try OfferedOperation(MemberFiles.read(operationPath, "operation", in: session)))
     }
 

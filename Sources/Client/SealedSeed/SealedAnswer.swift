@@ -58,15 +58,12 @@ package struct SealedAnswer: Sendable {
     /// Decrypts the answer.
     ///
     /// - Returns: the JSON that the call answers in the clear.
-    package func open(with recipient: QuorumKeyPair) throws(CommandFailure) -> [UInt8] {
-        do {
-            let text = try recipient.open(envelope, memory: .guarded)
-            return text.withBytes { text in text.indices.map { text[$0] } }
-        } catch .cannotDecrypt {
-            throw .failed("The answer is encrypted to a different key.", hint: "Use the secret half of \"recipient\".")
-        } catch {
-            throw .failed("The answer cannot be decrypted: \(error.words).")
+    package func open(with recipient: MemberKey) throws(CommandFailure) -> [UInt8] {
+        let text = try recipient.open(envelope) { error in
+            guard error == .cannotDecrypt else { return .failed("The answer cannot be decrypted: \(error.words).") }
+            return .failed("The answer is encrypted to a different key.", hint: "Use the secret half of \"recipient\".")
         }
+        return text.withBytes { text in text.indices.map { text[$0] } }
     }
 }
 

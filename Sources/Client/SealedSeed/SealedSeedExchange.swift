@@ -68,7 +68,7 @@ package struct SealedSeedExchange: Sendable {
         let sealed = try SealedAnswer(answer.body)
         if let trust { try sealed.check(request: body, liveKey: await trust.liveKey(from: client).key) }
 
-        let opened = try OpenedSeed(sealed.open(with: recipient))
+        let opened = try OpenedSeed(sealed.open(with: .file(recipient)))
         guard opened.seed.answers(seed) else { throw answer.notUnderstood(from: client.address) }
         return .opened(opened)
     }

@@ -20,6 +20,8 @@ package struct CommandSession: Sendable {
     package let clock: @Sendable () -> Moment
     /// The TAP interfaces of this machine.
     package let tap: any TAPControl
+    /// The hardware tokens that hold members' keys.
+    package let tokens: HardwareTokens
 
     /// Creates a session that uses the system's clock and network.
     package init(
@@ -39,7 +41,8 @@ package struct CommandSession: Sendable {
         output: CommandOutput,
         timeLimit: Duration,
         clock: @escaping @Sendable () -> Moment,
-        tap: any TAPControl = TAPDevice()
+        tap: any TAPControl = TAPDevice(),
+        tokens: HardwareTokens = HardwareTokens()
     ) {
         self.environment = environment
         self.input = input
@@ -47,5 +50,6 @@ package struct CommandSession: Sendable {
         self.timeLimit = timeLimit
         self.clock = clock
         self.tap = tap
+        self.tokens = tokens
     }
 }

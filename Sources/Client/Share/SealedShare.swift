@@ -31,28 +31,26 @@ package struct SealedShare: Sendable {
     /// Decrypts the share and compares it with the expectation.
     ///
     /// - Returns: 33 bytes.
-    package func open(with key: QuorumKeyPair) throws(CommandFailure) -> SecretBytes {
+    package func open(with key: MemberKey) throws(CommandFailure) -> SecretBytes {
         let share = try plain(with: key)
         let flaw: CommandFailure? = share.withBytes { self.flaw(in: $0) }
         if let flaw { throw flaw }
         return share
     }
 
-    private func plain(with key: QuorumKeyPair) throws(CommandFailure) -> SecretBytes {
+    private func plain(with key: MemberKey) throws(CommandFailure) -> SecretBytes {
         guard envelope.count == Self.byteCount, Envelope.looksLikeEnvelope(envelope.span) else {
             throw .failed("This is not an encrypted share. It must be an envelope of \(Self.byteCount) bytes.")
         }
-        do {
-            return try key.open(envelope, memory: .guarded)
-        } catch .cannotDecrypt {
-            throw .failed(
-                "The share is encrypted for another key, or was changed.",
-                hint: "The fingerprint of your key is \(Hex.encode(key.publicKey.fingerprint))."
-            )
-        } catch .badEnvelopePoint {
-            throw .failed("The share is damaged: the sender's key in it is invalid.")
-        } catch {
-            throw error.failure(writing: "share")
+        return try key.open(envelope) { error in
+            switch error {
+            case .cannotDecrypt:
+                .failed(
+                    "The share is encrypted for another key, or was changed.",
+                    hint: "The fingerprint of your key is \(Hex.encode(key.publicKey.fingerprint)).")
+            case .badEnvelopePoint: .failed("The share is damaged: the sender's key in it is invalid.")
+            default: error.failure(writing: "share")
+            }
         }
     }
 

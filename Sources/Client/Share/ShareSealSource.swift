@@ -8,10 +8,10 @@ package import SecretMemory
 /// Reads a member's share, so that it can be sealed for an enclave.
 package struct ShareSealSource: Sendable {
     package let alias: String
-    package let pair: QuorumKeyPair
+    package let pair: MemberKey
     package let manifest: CheckedManifest
 
-    package init(alias: String, pair: QuorumKeyPair, manifest: CheckedManifest) {
+    package init(alias: String, pair: MemberKey, manifest: CheckedManifest) {
         self.alias = alias
         self.pair = pair
         self.manifest = manifest

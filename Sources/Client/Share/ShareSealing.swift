@@ -33,25 +33,20 @@ package struct ShareSealing: Sendable {
     package init(
         _ share: borrowing SecretBytes,
         alias: String,
-        pair: QuorumKeyPair,
+        pair: MemberKey,
         ephemeralKey: QuorumPublicKey,
         manifest: CheckedManifest,
         in session: CommandSession
     ) throws(CommandFailure) {
         let version = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).lowestAllowed(in: session)
-        let envelope: [UInt8]
-        let signature: [UInt8]
-        do {
-            envelope = try share.withBytes { (share) throws(QuorumError) in
+        let envelope = try CommandFailure.making("sealed share") { () throws(QuorumError) in
+            try share.withBytes { (share) throws(QuorumError) in
                 try Envelope.seal(share, to: ephemeralKey, entropy: EntropySource(), memory: .guarded)
             }
-            signature = try pair.sign(
-                ShareApproval.message(
-                    manifestHash: manifest.hash, ephemeralKey: ephemeralKey, sealedShare: envelope,
-                    rulesVersion: version))
-        } catch {
-            throw error.failure(writing: "sealed share")
         }
+        let signature = try pair.sign(
+            ShareApproval.message(
+                manifestHash: manifest.hash, ephemeralKey: ephemeralKey, sealedShare: envelope, rulesVersion: version))
         self.init(
             alias: alias, envelope: envelope,
             signature: ApprovalOfShare(signature: signature, rulesVersion: version).bytes)

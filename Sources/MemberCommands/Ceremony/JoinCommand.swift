@@ -17,6 +17,9 @@ struct JoinCommand: MemberCommand {
             run the command again, it shows the same key.
 
             With --invitation, later commands know the gateway's address, its certificate and your token.
+
+            With --pkcs11, the key stays on a hardware token. Commands ask for its PIN, or read it from the file that \
+            RENCLAVE_PIN_FILE names. No key on the token is overwritten.
             """
     )
 
@@ -41,6 +44,8 @@ struct JoinCommand: MemberCommand {
     @Flag(help: "Save the secret key without a passphrase.")
     var noPassphrase = false
 
+    @OptionGroup var hardware: TokenOptions
+
     @Flag(help: "Create another key, to replace yours in a change of members. The old one stays until you retire it.")
     var renew = false
 
@@ -60,6 +65,9 @@ struct JoinCommand: MemberCommand {
         guard passphraseFile == nil || !noPassphrase else {
             throw ValidationError("Use either --passphrase-file or --no-passphrase, not both.")
         }
+        guard hardware.module == nil || (passphraseFile == nil && !noPassphrase) else {
+            throw ValidationError("A key on a token has no passphrase. Type its PIN, or set RENCLAVE_PIN_FILE.")
+        }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -76,6 +84,11 @@ struct JoinCommand: MemberCommand {
                 "You joined \(quorum.quoted) before, but your secret key \(secretPath) is missing.",
                 hint: "Put your copy there. Without any copy, the others must replace you: renclave ceremony members")
         }
+        let onToken = KeyFile.onToken(secretPath, in: session)
+        guard hardware.module == nil || onToken != nil else {
+            throw CommandFailure.failed(
+                "You joined \(quorum.quoted) before, with a key in a file.", hint: "To move to the token, add --renew.")
+        }
         let key = try PublicKeyFile.read(keptPath, "public key", in: session)
         let publicPath = "\(name).pub"
         if renew || !MemberFiles.exists(publicPath) {
@@ -91,7 +104,7 @@ struct JoinCommand: MemberCommand {
             let profile = try Profiles(in: session).change(quorum) { $0.add(invitation) }
             session.remarkOnKept(invitation, in: profile)
         }
-        try say(key, secretPath, publicPath, to: session.output)
+        try say(key, onToken, secretPath, publicPath, to: session.output)
         return .done
     }
 
@@ -119,6 +132,9 @@ struct JoinCommand: MemberCommand {
     private func createKey(
         _ secretPath: String, _ publicPath: String, _ folder: String, in session: CommandSession
     ) throws(CommandFailure) {
+        if let file = try hardware.enroll(label: "renclave \(quorum)", in: session) {
+            return try keep(file, secretPath, publicPath, folder, in: session)
+        }
         let passphrase = try NewSecretOptions.memberPassphrase(
             file: passphraseFile, isRefused: noPassphrase, in: session)
         let batch = FileBatch(force: false, remarkingOn: session.output)
@@ -126,8 +142,26 @@ struct JoinCommand: MemberCommand {
         _ = try batch.publishNewKey(secretPath: secretPath, publicPath: publicPath, passphrase: passphrase)
     }
 
+    private func keep(
+        _ file: TokenKeyFile, _ secretPath: String, _ publicPath: String, _ folder: String, in session: CommandSession
+    ) throws(CommandFailure) {
+        let earlier = Directory.files(in: folder).filter { $0.hasSuffix(".pub") }.compactMap {
+            try? PublicKeyFile.read(Directory.path(of: $0, in: folder), "public key", in: session)
+        }
+        let points = [file.publicKey.encryptionPoint, file.publicKey.signingPoint]
+        guard !earlier.contains(where: { points.contains($0.encryptionPoint) || points.contains($0.signingPoint) })
+        else { throw .failed("You joined \(quorum.quoted) with one of these keys before.", hint: "Use two new keys.") }
+        let batch = FileBatch(force: false, remarkingOn: session.output)
+        try batch.makeDirectory(folder)
+        try batch.stage(file.text.span, for: secretPath, mode: 0o600)
+        // Last, because it says that there is a key.
+        try batch.stage(PublicKeyFile.text(of: file.publicKey).span, for: publicPath, mode: 0o644)
+        try batch.publish()
+    }
+
     private func say(
-        _ key: QuorumPublicKey, _ secretPath: String, _ publicPath: String, to output: CommandOutput
+        _ key: QuorumPublicKey, _ onToken: TokenKeyFile?, _ secretPath: String, _ publicPath: String,
+        to output: CommandOutput
     ) throws {
         let words = try SpokenWords(of: key)
         guard !json else {
@@ -140,10 +174,14 @@ struct JoinCommand: MemberCommand {
         }
         var rows = LabelledLines()
         rows.add("Secret key", secretPath)
+        if let onToken { rows.add("On the token", onToken.token.description) }
         rows.add("Public key", publicPath)
         rows.add("Words", words.text)
         try output.lines(rows.lines)
         output.remark("Send \(publicPath) to the person who starts the ceremony, and read the words to them.")
-        output.remark("Keep a copy of the secret key and its passphrase. If either is lost, so is your share.")
+        output.remark(
+            onToken == nil
+                ? "Keep a copy of the secret key and its passphrase. If either is lost, so is your share."
+                : "Keep a copy of the file, which points to the token. If the token is lost, so is your share.")
     }
 }

@@ -180,13 +180,16 @@ private struct PhraseRecovery {
 
 extension QuorumFile {
     /// Opens the quorum key with the recovery key, or with the shares of enough members.
-    fileprivate func quorumKey(from keys: [QuorumKeyPair]) throws(CommandFailure) -> QuorumKeyPair {
+    fileprivate func quorumKey(from keys: [MemberKey]) throws(CommandFailure) -> QuorumKeyPair {
+        let damaged = CommandFailure.failed(
+            "The keys do not open the quorum key.", hint: "The file may be damaged. Use another member's copy.")
         let pair: QuorumKeyPair
         do {
             if let recoveryKey = genesis.recoveryKey, let wrapped = genesis.record.wrappedQuorumKey,
                 let owner = keys.first(where: { $0.publicKey.bytes == recoveryKey })
             {
-                pair = try owner.open(wrapped, memory: .guarded).withBytes { seed throws(QuorumError) in
+                let seed = try owner.open(wrapped) { _ in damaged }
+                pair = try seed.withBytes { seed throws(QuorumError) in
                     try QuorumKeyPair(seed: seed)
                 }
             } else {
@@ -195,8 +198,7 @@ extension QuorumFile {
         } catch let failure as CommandFailure {
             throw failure
         } catch {
-            throw .failed(
-                "The keys do not open the quorum key.", hint: "The file may be damaged. Use another member's copy.")
+            throw damaged
         }
         guard pair.publicKey == genesis.manifest.quorumKey else {
             throw .failed("The keys open another quorum key than the one in the file. Do not use it.")
@@ -204,7 +206,7 @@ extension QuorumFile {
         return pair
     }
 
-    private func combined(_ keys: [QuorumKeyPair]) throws -> QuorumKeyPair {
+    private func combined(_ keys: [MemberKey]) throws -> QuorumKeyPair {
         // Keys of members who have left still open the shares of their time.
         let found = splits.reversed().map { split in
             (

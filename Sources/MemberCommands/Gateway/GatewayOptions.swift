@@ -59,7 +59,7 @@ extension CommandSession {
         guard let url = Self.gatewayOptions(in: command)?.url else { return self }
         return CommandSession(
             environment: { [environment] name in name == GatewayAddress.variable ? url : environment(name) },
-            input: input, output: output, timeLimit: timeLimit, clock: clock, tap: tap)
+            input: input, output: output, timeLimit: timeLimit, clock: clock, tap: tap, tokens: tokens)
     }
 
     private static func gatewayOptions(in value: Any) -> GatewayOptions? {

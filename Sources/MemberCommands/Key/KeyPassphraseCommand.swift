@@ -51,7 +51,7 @@ struct KeyPassphraseCommand: MemberCommand {
             throw CommandFailure.misuse(
                 "There is no terminal to type a new passphrase.", hint: "Add --new-passphrase-file, or --remove.")
         }
-        let pair = try KeyFile.read(file, passphraseFile: passphraseFile, in: session)
+        let pair = try KeyFile.readSeed(file, passphraseFile: passphraseFile, in: session)
         let passphrase = try NewSecretOptions.memberPassphrase(
             file: newPassphraseFile, isRefused: remove, in: session)
         try KeyFile.text(of: pair, passphrase: passphrase).withBytes { text throws(CommandFailure) in

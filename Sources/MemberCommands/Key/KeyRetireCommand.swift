@@ -14,7 +14,7 @@ struct KeyRetireCommand: MemberCommand {
         discussion: """
             After a change of members, old shares stay valid as long as the keys that open them exist. The command \
             checks that your present key opens your present share before it destroys the old ones on this machine. \
-            Destroy all other copies yourself.
+            Destroy all other copies yourself, and old keys on a hardware token too.
             """
     )
 
@@ -45,6 +45,7 @@ struct KeyRetireCommand: MemberCommand {
             try quorum.checkShare(of: OwnKey(alias: alias, pair: pair))
             session.output.remark("The present key of \(alias.quoted) opens its share.")
         }
+        let onTokens = old.compactMap { KeyFile.onToken($0.path, in: session) }
         for entry in old { session.output.remark("Old key: \(entry.path)") }
         try Confirmation.ask("Destroy \(old.count == 1 ? "this key" : "these keys")?", isGiven: yes, in: session)
         for entry in old {
@@ -52,7 +53,10 @@ struct KeyRetireCommand: MemberCommand {
             guard unsafe unlink(entry.path) == 0 else { throw CommandFailure.system("\(entry.path) stays", errno) }
             unsafe unlink("\(entry.path.dropLast(".secret".count)).pub")
         }
-        try session.output.lines(["Destroyed: \(old.count) old \(old.count == 1 ? "key" : "keys")"])
+        let count = old.count - onTokens.count
+        try session.output.lines(
+            ["Destroyed: \(count) old \(count == 1 ? "key" : "keys")"]
+                + onTokens.map { "Delete with its maker's tool: the keys \($0.ids) on the token \($0.token)" })
         return .done
     }
 }

@@ -82,9 +82,10 @@ struct KeyShowCommand: MemberCommand {
 
     private func publicKey(from file: String, in session: CommandSession) throws(CommandFailure) -> QuorumPublicKey {
         let text = try MemberFiles.readSecret(file, "key", warning: false, in: session)
+        if let onToken = try text.withBytes(TokenKeyFile.read) { return onToken.publicKey }
         let isPublic = text.withBytes { PublicKeyFile.isOne($0) }
         guard isPublic else {
-            let pair = try KeyFile.read(text, passphraseFile: passphraseFile, in: session)
+            let pair = try KeyFile.seed(in: text, passphraseFile: passphraseFile, in: session)
             MemberFiles.warnIfOpenToOthers(file, "secret key", in: session)
             return pair.publicKey
         }

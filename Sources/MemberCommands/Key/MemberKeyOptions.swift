@@ -29,7 +29,7 @@ struct MemberKeyOptions: ParsableArguments {
         for members: CheckedMembers,
         _ role: String,
         in session: CommandSession
-    ) throws(CommandFailure) -> QuorumKeyPair {
+    ) throws(CommandFailure) -> MemberKey {
         guard let index = members.index(ofAlias: alias) else {
             throw .failed("There is no \(alias.quoted) in the \(role) of this manifest.")
         }

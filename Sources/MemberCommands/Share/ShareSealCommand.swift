@@ -130,7 +130,7 @@ struct ShareSealCommand: MemberCommand {
     }
 
     private func seal(
-        with pair: QuorumKeyPair,
+        with pair: MemberKey,
         _ manifest: CheckedManifest,
         _ enclave: EnclaveKey,
         in session: CommandSession

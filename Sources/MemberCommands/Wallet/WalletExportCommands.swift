@@ -60,7 +60,7 @@ struct WalletExportCommand: MemberCommand {
         }
         if recipient == nil {
             try SealedAnswer(exchange.answer.body)
-                .give(openedWith: own, json: format.json, showingEntropy: false, to: session.output)
+                .give(openedWith: .file(own), json: format.json, showingEntropy: false, to: session.output)
         } else {
             try session.output.json(exchange.answer.json ?? "")
         }
@@ -85,7 +85,7 @@ struct WalletOpenCommand: MemberCommand {
 
 extension SealedAnswer {
     /// Prints the phrase or the key in it.
-    func give(openedWith recipient: QuorumKeyPair, json: Bool, showingEntropy: Bool, to output: CommandOutput) throws {
+    func give(openedWith recipient: MemberKey, json: Bool, showingEntropy: Bool, to output: CommandOutput) throws {
         let text = try open(with: recipient)
         if let key = try CommandFailure.explaining({ try KeyText.read(text.span, memory: .guarded) }) {
             try PlainKey.checking(key).give(json: json, to: output)

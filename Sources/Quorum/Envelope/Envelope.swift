@@ -62,13 +62,43 @@ package enum Envelope {
         receiver: [UInt8],
         memory: SecretSupply
     ) throws(QuorumError) -> SecretBytes {
-        let parts = try layout.parts(of: envelope)
-        let sender = Array(parts.fixed.dropFirst(AES256GCM.nonceBytes))
+        try open(envelope, receiver: receiver, memory: memory) { agreement throws(QuorumError) in
+            try agreement.cipherKey(scalar: scalar, point: agreement.sender, memory: memory)
+        }
+    }
+
+    /// Decrypts an envelope for a receiver whose scalar is elsewhere, such as on a hardware token.
+    ///
+    /// - Parameter shared: the x-coordinate of the product of that scalar and ``sender(of:)``.
+    package static func open(
+        _ envelope: [UInt8], shared: borrowing Span<UInt8>, receiver: [UInt8], memory: SecretSupply
+    ) throws(QuorumError) -> SecretBytes {
+        try open(envelope, receiver: receiver, memory: memory) { agreement throws(QuorumError) in
+            try agreement.cipherKey(shared: shared, memory: memory)
+        }
+    }
+
+    /// The sender's ephemeral point, which is on the curve.
+    ///
+    /// - Throws: ``QuorumError/malformedEnvelope``, ``QuorumError/badEnvelopePoint``.
+    package static func sender(of envelope: [UInt8]) throws(QuorumError) -> [UInt8] {
+        let sender = Array(try layout.parts(of: envelope).fixed.dropFirst(AES256GCM.nonceBytes))
         guard P256.isPoint(sender) else { throw .badEnvelopePoint }
+        return sender
+    }
+
+    private static func open(
+        _ envelope: [UInt8],
+        receiver: [UInt8],
+        memory: SecretSupply,
+        cipherKey: (EnvelopeAgreement) throws(QuorumError) -> SecretBytes
+    ) throws(QuorumError) -> SecretBytes {
+        let sender = try sender(of: envelope)
+        let parts = try layout.parts(of: envelope)
         // Without a complete tag, decryption can only fail, so do not derive a key.
         guard parts.ciphertext.count >= AES256GCM.tagBytes else { throw .cannotDecrypt }
         let agreement = EnvelopeAgreement(sender: sender, receiver: receiver)
-        let key = try agreement.cipherKey(scalar: scalar, point: sender, memory: memory)
+        let key = try cipherKey(agreement)
         return try key.withBytes { key throws(QuorumError) in
             try EnvelopeCipher.open(
                 parts.ciphertext,

@@ -35,6 +35,23 @@ struct EnvelopeAgreement {
         memory: SecretSupply
     ) throws(QuorumError) -> SecretBytes {
         let preimage = try preimage(scalar: scalar, point: point, memory: memory)
+        return try Self.cipherKey(of: preimage, memory: memory)
+    }
+
+    /// The same key from Z.
+    func cipherKey(shared: borrowing Span<UInt8>, memory: SecretSupply) throws(QuorumError) -> SecretBytes {
+        let points = sender + receiver
+        var preimage = try memory.secret(points.count + shared.count)
+        preimage.withMutableBytes { span in
+            span.copy(points.span, at: 0)
+            span.copy(shared, at: points.count)
+        }
+        return try Self.cipherKey(of: preimage, memory: memory)
+    }
+
+    private static func cipherKey(
+        of preimage: borrowing SecretBytes, memory: SecretSupply
+    ) throws(QuorumError) -> SecretBytes {
         var key = try Self.authenticator(of: preimage, memory: memory)
         key.truncate(to: AES256GCM.keyBytes)
         return key

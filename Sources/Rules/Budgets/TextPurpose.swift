@@ -13,7 +13,8 @@ package enum TextPurpose: String, Sendable {
     case status = "renclave/run-status/v1"
     case handover = "renclave/handover/v1"
 
-    private func message(_ text: [UInt8], _ quorumKey: QuorumPublicKey) -> [UInt8] {
+    /// The bytes that are signed for a text.
+    package func message(_ text: [UInt8], _ quorumKey: QuorumPublicKey) -> [UInt8] {
         Array(rawValue.utf8) + [0] + quorumKey.fingerprint + text
     }
 

@@ -20,7 +20,7 @@ struct QuorumFileTests {
     }
 
     private func member(_ alias: String) throws -> OwnKey {
-        OwnKey(alias: alias, pair: try TrialQuorum.pair(alias))
+        OwnKey(alias: alias, pair: .file(try TrialQuorum.pair(alias)))
     }
 
     @Test("a file is read as it was written, with approvals and answers to drills")

@@ -350,7 +350,7 @@ struct ShareDecryptTests {
         for copy in changed {
             #expect(throws: CommandFailure.self) {
                 let record = try GenesisRecord(reading: copy.encoded())
-                _ = try record.share(ofAlias: "bob", key: pair.publicKey).open(with: pair)
+                _ = try record.share(ofAlias: "bob", key: pair.publicKey).open(with: .file(pair))
             }
         }
     }

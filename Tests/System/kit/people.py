@@ -20,7 +20,7 @@ FILE = "treasury.quorum"
 class Person:
     def __init__(self, name, folder):
         self.name, self.home = name, folder / name
-        self.file = self.home / FILE
+        self.file, self.environment = self.home / FILE, {}
         self.key = self.home / f".local/share/renclave/treasury/{name}.secret"
         if not self.home.exists():
             self.home.mkdir()
@@ -33,8 +33,8 @@ class Person:
         """Run the tool, which must end with this code; with any if it is None."""
         url = instance.url if instance else "http://127.0.0.1:1"
         ran = subprocess.run([find_executables() / "renclave", *map(str, arguments)], cwd=self.home, text=True,
-                             env=ENVIRONMENT | {"HOME": str(self.home), "RENCLAVE_URL": url}, capture_output=True,
-                             stdin=subprocess.DEVNULL, check=False)
+                             env=ENVIRONMENT | {"HOME": str(self.home), "RENCLAVE_URL": url, **self.environment},
+                             capture_output=True, stdin=subprocess.DEVNULL, check=False)
         assert code in (None, ran.returncode), f"{self.name}: {arguments}: {ran.returncode}\n{ran.stdout}{ran.stderr}"
         return ran
 
