@@ -183,7 +183,7 @@ check_symbols() {
         [[ $(wc -l <"$work/$name") -gt 1000 ]] || refuse "there are no readable symbols in" "$name"
     done
     refuse "the gateway contains code of the enclave" "$(grep -P "$gateway_symbols" "$work/renclave-host")"
-    refuse "an enclave contains code for networks or tokens" "$(cd "$work" && grep -P "$enclave_symbols" "${enclaves[@]}")"
+    refuse "an enclave contains network or token code" "$(cd "$work" && grep -P "$enclave_symbols" "${enclaves[@]}")"
 }
 
 # linked_packages <executable>: the packages whose modules are linked into it, from the linker's list of files.

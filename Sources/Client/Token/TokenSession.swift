@@ -108,9 +108,8 @@ struct TokenSession {
     private func key(_ id: [UInt8], isPrivate: Bool) throws(CommandFailure) -> UInt {
         let keys = try find(id, isPrivate: isPrivate)
         guard let key = keys.first, keys.count == 1 else {
-            throw .failed(
-                "The token \(name) has \(keys.isEmpty ? "no" : "more than one") \(isPrivate ? "private" : "public") key "
-                    + "with the ID \(Hex.encode(id)).")
+            let (number, kind) = (keys.isEmpty ? "no" : "more than one", isPrivate ? "private" : "public")
+            throw .failed("The token \(name) has \(number) \(kind) key with the ID \(Hex.encode(id)).")
         }
         return key
     }
