@@ -122,7 +122,7 @@ def test_a_batch_and_its_requests_take_names(firm):
 def test_without_a_caller_only_the_first_address_of_a_name_is_given(firm):
     anyone = Wallet(firm.instance, wallet_name="hot", chain="ethereum")
     assert anyone.call("/wallets/address")["address"] == address(firm, wallet_name="hot")
-    anyone.refuses("bad_caller", "/derive-address")
+    anyone.refuses("caller_required", "/derive-address")
     anyone.refuses("older_rules", "/wallets/address", rules_hash="00" * 32)
     for more in {"path": "m/44'/60'/0'/0/1"}, {"count": 2}, {"seed_type": "hot"}:
         anyone.refuses("unknown_field", "/wallets/address", **more)
@@ -189,7 +189,7 @@ def test_a_file_wins_over_a_name_and_a_mistyped_one_is_not_sent(firm, gateway):
     assert "no such wallet file" in errors and "The rules name hot, fees, old, sol, spare." in errors
     assert "hto" not in errors + repr(gateway.bodies)
     gateway.bodies.clear()
-    assert "does not exist" in firm.run("wallet address hot.walet --chain ethereum", 1, gateway.url).stderr
+    assert "No such file" in firm.run("wallet address hot.walet --chain ethereum", 1, gateway.url).stderr
     assert not gateway.bodies
 
 
