@@ -36,7 +36,9 @@ package struct DailyRules {
 
     static let window = "24h"
 
-    private let terms: Terms
+    let terms: Terms
+    /// Set in a document that has other rules. It makes the names of the new rule and its budgets their own.
+    private let label: String?
     private let known: KnownChain?
     private let coin: String
     private let token: (symbol: String, contract: String, decimals: Int)?
@@ -44,7 +46,8 @@ package struct DailyRules {
     private let limits: [(symbol: String, text: String)]
     private let mostFee: String
 
-    package init(_ terms: Terms) throws(CommandFailure) {
+    /// - Parameter label: for the names of the budgets, such as `agent on Base`; nil in a new document.
+    package init(_ terms: Terms, label: String? = nil) throws(CommandFailure) {
         let (network, known) = (terms.network, KnownChain.find(terms.network, chainID: terms.chainID))
         if let own = terms.wallet?.onlyNetwork, own != network {
             throw .failed("This wallet is an imported key for \(own.name), and cannot sign for \(network.name).")
@@ -66,6 +69,7 @@ package struct DailyRules {
         }
         mostFee = "\(known?.fees.each ?? FirstRules.limits(on: network).fee) \(coin)"
         self.terms = terms
+        self.label = label
         self.known = known
         self.coin = coin
         self.token = token
@@ -89,6 +93,11 @@ package struct DailyRules {
         window == Self.window ? "daily \(symbol)" : "\(symbol) per \(window)"
     }
 
+    private func budgetName(_ symbol: String) -> String {
+        guard let label else { return Self.budgetName(symbol) }
+        return symbol == limits[0].symbol ? label : "\(label), fees"
+    }
+
     // MARK: The document
 
     /// The document, checked as the enclave would.
@@ -97,10 +106,7 @@ package struct DailyRules {
     package func text(
         for manifest: CheckedManifest, caller: JSONValue, name: String, in session: CommandSession
     ) throws(CommandFailure) -> String {
-        let subjects =
-            #""callers": ["\#(name)"], "#
-            + (terms.wallet.map { #""wallets": [\#(JSONValue.string($0.name).line)]"# } ?? #""seed_types": ["hot"]"#)
-            + #", "chain": "\#(terms.network.name)""# + (terms.chainID.map { #", "chain_ids": [\#($0)]"# } ?? "")
+        let subjects = String(JSONValue.object(subjects(caller: name)).spaced.dropFirst().dropLast())
         let lists = [("wallets", terms.wallet.map { [$0.json] } ?? []), ("assets", assets), ("addresses", addresses)]
         let text = """
             {
@@ -108,7 +114,7 @@ package struct DailyRules {
             \(([("callers", [caller])] + lists + [("budgets", budgets)]).map(Self.list).joined(separator: "\n"))
               "rules": [
                 {"name": "daily payments", \(subjects),
-                 \(conditions.spaced.dropFirst()),
+                 \(JSONValue.object(conditions).spaced.dropFirst()),
                 \(FirstRules.lastRule(subjects, on: terms.network, for: manifest))
               ]
             }
@@ -122,12 +128,25 @@ package struct DailyRules {
         return text
     }
 
+    /// Whom and what both rules are for.
+    func subjects(caller: String) -> [JSONMember] {
+        Self.members([
+            ("callers", .array([.string(caller)])), ("wallets", terms.wallet.map { .array([.string($0.name)]) }),
+            ("seed_types", terms.wallet == nil ? .array([.string("hot")]) : nil),
+            ("chain", .string(terms.network.name)), ("chain_ids", terms.chainID.map { .array([.number($0)]) }),
+        ])
+    }
+
+    private static func members(_ fields: [(name: String, value: JSONValue?)]) -> [JSONMember] {
+        fields.compactMap { field in field.value.map { JSONMember(name: field.name, value: $0) } }
+    }
+
     private static func list(_ name: String, _ entries: [JSONValue]) -> String {
         let lines = entries.map { "\n    \($0.spaced)" }.joined(separator: ",")
         return "  \"\(name)\": [\(lines)\(entries.isEmpty ? "" : "\n  ")],"
     }
 
-    private var assets: [JSONValue] {
+    var assets: [JSONValue] {
         func entry(_ symbol: String, contract: String? = nil, decimals: Int? = nil) -> JSONValue {
             .fields([
                 "symbol": .string(symbol), "chain": .string(terms.network.name),
@@ -146,28 +165,33 @@ package struct DailyRules {
         }
     }
 
-    private var addresses: [JSONValue] {
+    var addresses: [JSONValue] {
         receivers.compactMap { name, address in name.map { .address(address, named: $0, on: terms.network) } }
     }
 
-    private var budgets: [JSONValue] {
+    var budgets: [JSONValue] {
         limits.map {
             .fields([
-                "name": .string(Self.budgetName($0.symbol)), "limit": .string($0.text), "window": .string(Self.window),
+                "name": .string(budgetName($0.symbol)), "limit": .string($0.text), "window": .string(Self.window),
             ])
         }
     }
 
-    private var conditions: JSONValue {
+    var conditions: [JSONMember] {
         let family = terms.network.family
         let isCall = token != nil && family.tokens == .byMethod
-        return .fields([
-            "contract": token.map { .string($0.symbol) },
-            "method": isCall ? .string("transfer(address,uint256)") : nil,
-            "to": receivers.isEmpty ? nil : .array(receivers.map { .string($0.name ?? $0.address) }),
-            "max_fee": .string(mostFee), "also": family.hasCancellations ? .array([.string("cancel")]) : nil,
-            "budgets": .array(limits.map { .string(Self.budgetName($0.symbol)) }),
+        return Self.members([
+            ("contract", token.map { .string($0.symbol) }),
+            ("method", isCall ? .string("transfer(address,uint256)") : nil),
+            ("to", receivers.isEmpty ? nil : .array(receivers.map { .string($0.name ?? $0.address) })),
+            ("max_fee", .string(mostFee)), ("also", family.hasCancellations ? .array([.string("cancel")]) : nil),
+            ("budgets", .array(limits.map { .string(budgetName($0.symbol)) })),
         ])
+    }
+
+    /// The asset and the chain, such as `USDC on Base`.
+    package var subject: String {
+        "\(limits[0].symbol) on \(known?.name ?? terms.chainID.map { "chain \($0)" } ?? terms.network.name)"
     }
 
     /// The author has written options, not fields.

@@ -98,6 +98,12 @@ struct JSONDraft {
         add(element.spaced, to: list)
     }
 
+    /// Puts a value before an element of a list, if that is present. It is set off as that element is.
+    mutating func insert(_ element: JSONValue, before path: Path) {
+        guard let start = value(at: path)?.range.lowerBound else { return }
+        bytes.insert(contentsOf: Array(element.spaced.utf8) + separator(before: start), at: start)
+    }
+
     /// Removes a member or an element, if present.
     mutating func remove(_ path: Path) {
         guard let container = value(at: Array(path.dropLast())) else { return }
@@ -125,9 +131,13 @@ struct JSONDraft {
         guard let last = items(of: container).last else {
             return bytes.replaceSubrange(container.range.dropFirst().dropLast(), with: text.utf8)
         }
-        let gap = Array(bytes[..<last.start].reversed().prefix { SavedText.isWhiteSpace($0) }.reversed())
-        let separator = [UInt8(ascii: ",")] + (gap.isEmpty ? [UInt8(ascii: " ")] : gap)
-        bytes.insert(contentsOf: separator + Array(text.utf8), at: last.end)
+        bytes.insert(contentsOf: separator(before: last.start) + Array(text.utf8), at: last.end)
+    }
+
+    /// A comma, and the layout before an item.
+    private func separator(before start: Int) -> [UInt8] {
+        let gap = Array(bytes[..<start].reversed().prefix { SavedText.isWhiteSpace($0) }.reversed())
+        return [UInt8(ascii: ",")] + (gap.isEmpty ? [UInt8(ascii: " ")] : gap)
     }
 }
 

@@ -60,6 +60,11 @@ extension RulesDraft {
         let candidates = given.map { [$0] } ?? used
         let fitting = candidates.filter { $0.address(address) != nil }
         if fitting.count == 1 { return fitting[0] }
+        if given == nil, let other = Network.all.first(where: { !used.contains($0) && $0.address(address) != nil }) {
+            throw .failed(
+                "The address fits none of the chains in these rules, but \(other.name).",
+                hint: "If that is its chain, add --chain \(other.name).")
+        }
         if candidates.count == 1 {
             _ = try CommandFailure.explaining { try candidates[0].readAddress(address) }
         }
@@ -148,13 +153,7 @@ extension RulesDraft {
 extension RulesDraft {
     /// Names a wallet, and lists it in rules. One that a rule already covers gets no more, unless rules are named.
     package mutating func addWallet(_ wallet: Names.KnownWallet, to choice: Choice) throws(CommandFailure) {
-        if let known = before.names.wallet(named: wallet.name) {
-            guard wallet.isSameWallet(as: known) else {
-                throw .failed("Another wallet has the name \(wallet.name).", hint: "Choose a name with --name.")
-            }
-        } else {
-            text.append(wallet.json, to: "wallets")
-        }
+        try addEntry(of: wallet)
         let covering = try places(.fitting) { $0.covers(wallet) }
         guard choice != .fitting || covering.isEmpty else {
             return remarks.append(
@@ -165,7 +164,22 @@ extension RulesDraft {
             return signsForChain && !rule.kind.allowed.contains(.export) && rule.descriptor.wallet == nil
         }
         try requireAlike(chosen, in: ["wallets", "seed_types"], choice)
-        if chosen.isEmpty, covering.isEmpty { remarks.append("Note: No rule lets this wallet sign yet.") }
+        if chosen.isEmpty, covering.isEmpty {
+            remarks.append(
+                "Note: No rule lets this wallet sign yet. To add one: "
+                    + "renclave rules add limit --wallet \(wallet.name) --chain CHAIN --daily AMOUNT")
+        }
         add(wallet.name, to: "wallets", of: chosen)
+    }
+
+    /// Gives a wallet its name, unless the document has done so.
+    mutating func addEntry(of wallet: Names.KnownWallet) throws(CommandFailure) {
+        if let known = before.names.wallet(named: wallet.name) {
+            guard wallet.isSameWallet(as: known) else {
+                throw .failed("Another wallet has the name \(wallet.name).", hint: "Choose a name with --name.")
+            }
+        } else {
+            text.append(wallet.json, to: "wallets")
+        }
     }
 }

@@ -25,6 +25,12 @@ extension RulesDraft {
         text.set("limit", to: limit, in: entry)
         if let window { text.set("window", to: .string(window), in: entry) }
         add(budget.name, to: "budgets", of: try places(choice) { _ in false })
+        let counted = before.rules.filter { $0.budgets.contains { $0.name == budget.name } }
+        if budget.assets.allSatisfy({ $0.contract == nil }), !counted.isEmpty,
+            counted.allSatisfy({ $0.kind.transactions.isForTokens && $0.coins.limit == .nothing })
+        {
+            remarks.append("Note: This budget counts only fees. To pay \(symbol): renclave rules add limit")
+        }
     }
 
     private func budget(_ symbol: String, window: String?, name: String?) throws(CommandFailure) -> Budget? {
@@ -50,7 +56,8 @@ extension RulesDraft {
         guard !chosen.isEmpty else {
             throw .failed(
                 "No rule pays \(symbol.quoted) without approvals, so a budget would limit nothing.",
-                hint: "Write the symbol as \"assets\" has it, or name a rule with --rule.")
+                hint: "Write the symbol as \"assets\" has it, or name a rule with --rule. "
+                    + "To pay another asset: renclave rules add limit")
         }
         let name = name ?? DailyRules.budgetName(symbol, window: window)
         text.append(.fields(["name": .string(name), "limit": limit, "window": .string(window)]), to: "budgets")

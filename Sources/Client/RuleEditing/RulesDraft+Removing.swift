@@ -3,6 +3,7 @@
 
 import Intent
 package import Networks
+import Quorum
 import Rules
 import TextFormats
 
@@ -39,12 +40,21 @@ extension RulesDraft {
             }
             return listed == meant || network.address(given) == listed.address
         }
+        let mentioning = before.rules.indices.filter { place in
+            let texts = list("arguments", of: place) + list("contract", of: place)
+            return texts.contains { isMeant($0, on: before.rules[place].kind.network) }
+        }
         try remove(from: "to", removal) { rule, text in isMeant(text, on: rule.kind.network) }
         for (index, known) in names.addresses.enumerated().reversed()
         where removal.choice == .fitting && isMeant(known.name, on: Network(named: known.network)) {
             text.remove(["addresses", .element(index)])
         }
         try requireRemoved("receiver", given)
+        if !mentioning.isEmpty {
+            remarks.append(
+                "Warning: The address can still be paid or called, because \"arguments\" or \"contract\" has it in "
+                    + "\(self.names(of: mentioning)). Remove it there with an editor.")
+        }
         let open = networks.filter { payee(given, on: $0) != nil }.flatMap(openRules)
         guard !open.isEmpty else { return }
         remarks.append("Warning: The address can still be paid, because ANYONE can under \(self.names(of: open)).")
@@ -57,10 +67,24 @@ extension RulesDraft {
         try requireRemoved("caller", name)
     }
 
+    /// Removes a budget. A rule keeps at least one, so no command turns a limit into none.
+    package mutating func removeBudget(_ name: String, _ removal: Removal) throws(CommandFailure) {
+        try remove(from: "budgets", removal) { $1 == name }
+        if removal.choice == .fitting, let entry = text.entry(in: "budgets", name) { text.remove(entry) }
+        try requireRemoved("budget", name)
+    }
+
     /// Removes a person from the lists of approvers, with their key and passkey.
     package mutating func removeApprover(_ name: String, _ removal: Removal) throws(CommandFailure) {
         try remove(from: "approvers", removal) { $1 == name }
         if removal.choice == .fitting, let entry = text.entry(in: "approvers", name) { text.remove(entry) }
+        guard isChanged || manifest?.manifestSet.people.contains(where: { $0.0 == name }) != true else {
+            throw .failed(
+                "\(name.quoted) is a member, and counts in every rule that has no list of approvers.",
+                hint:
+                    "After renclave rules add approver NAME, those rules have a list, from which you can remove members."
+            )
+        }
         try requireRemoved("approver", name)
     }
 

@@ -69,11 +69,15 @@ package struct FirstRules {
 
     /// The rule by which members approve all else.
     static func lastRule(_ subjects: String, on network: Network, for manifest: CheckedManifest) -> String {
-        let rest = network.family.readsDeployments ? #""allows": ["unread", "deploy"]"# : #""allows": ["unread"]"#
-        return """
-            {"name": "anything else", \(subjects),
-                 \(rest), "approvals": \(manifest.manifestSet.threshold)}
-            """
+        """
+        {"name": "anything else", \(subjects),
+             "allows": \(anyTransaction(on: network).spaced), "approvals": \(manifest.manifestSet.threshold)}
+        """
+    }
+
+    /// The value of `allows` in that rule.
+    static func anyTransaction(on network: Network) -> JSONValue {
+        .array((network.family.readsDeployments ? ["unread", "deploy"] : ["unread"]).map(JSONValue.string))
     }
 
     /// Amounts for small payments, and a fee that a usual transaction stays below.

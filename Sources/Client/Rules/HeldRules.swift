@@ -4,6 +4,7 @@
 import Contract
 package import Quorum
 package import Rules
+import TextFormats
 
 /// Why the rules that a gateway reports cannot be used.
 package enum HeldRulesFlaw: Error {
@@ -51,6 +52,8 @@ extension GatewayClient {
         } catch {
             throw CommandFailure(error)
         }
+        // Otherwise one instance that never gets new rules could prove a name's earlier wallet for ever.
+        try CommandFailure.explaining { try rules.requireValid(at: Moment.now.milliseconds) }
         guard let manifest else { return rules }
         let version = Int64(clamping: rules.version)
         let runs = try await runs(of: manifest.quorumKey)

@@ -5,6 +5,7 @@ import Contract
 import Intent
 package import Networks
 import Protocol
+import RuleAnalysis
 package import Rules
 import TextFormats
 import Wallets
@@ -23,11 +24,12 @@ extension SigningRules {
     /// nil if no wallet has this name.
     package func wallet(named name: String) -> WalletSource? { names.wallet(named: name).map(source(of:)) }
 
-    /// The chains of the rules that are for a wallet, in their order. An imported key has its own chain.
+    /// The chains of the rules that are for a named wallet, in their order. An imported key has its own chain.
     package func networks(of wallet: WalletSource) -> [Network] {
         if let network = wallet.networkOfKey { return [network] }
+        guard let name = wallet.name, let known = names.wallet(named: name.text) else { return [] }
         var networks: [Network] = []
-        for rule in rules where rule.wallets.include(wallet) {
+        for rule in rules where rule.covers(known) {
             if let network = rule.kind.network, !networks.contains(network) { networks.append(network) }
         }
         return networks
@@ -43,13 +45,6 @@ extension SigningRules {
             }
         source.name = WalletName(text: wallet.name, rulesHash: hash)
         return source
-    }
-}
-
-extension NamedWallets {
-    fileprivate func include(_ wallet: WalletSource) -> Bool {
-        guard let origin = wallet.origin else { return wallet.expected.map(identifiers.contains) ?? false }
-        return origins.contains(origin) || seedTypes.contains(Array(origin.type.utf8))
     }
 }
 

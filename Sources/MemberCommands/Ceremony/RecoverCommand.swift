@@ -73,7 +73,11 @@ struct RecoverCommand: MemberCommand {
             let key = try CommandFailure.explaining {
                 try WalletSeal(pair, namespaceName: namespace).openKey(sealed, memory: .guarded)
             }
-            try PlainKey.checking(key).give(json: false, to: session.output)
+            let plain = try PlainKey.checking(key)
+            guard source.expected == nil || source.expected == plain.names.identifier else {
+                throw CommandFailure.otherID
+            }
+            try plain.give(json: false, to: session.output)
             return .done
         }
         let phrase = try CommandFailure.explaining {
@@ -81,7 +85,7 @@ struct RecoverCommand: MemberCommand {
             guard let sealed = source.sealed else {
                 return try recovery.phrase(of: source, in: language ?? .english, session.output)
             }
-            return try recovery.phrase(of: sealed, identifier: source.expected, in: language, session.output)
+            return try recovery.phrase(of: sealed, source: source, in: language, session.output)
         }
         session.output.remark("Anyone who reads these words can take the wallet:")
         try session.output.lines([phrase])
@@ -93,6 +97,9 @@ struct RecoverCommand: MemberCommand {
         guard let path = wallet.file else {
             return WalletSource(seedType: wallet.seedType, seedData: wallet.seedData, strength: wallet.strength)
         }
+        guard MemberFiles.exists(path) || !Names.KnownWallet.isName(path) || path == "-" else {
+            throw .failed("There is no file with this name.", hint: "For a wallet's name, add --rules FILE.")
+        }
         let file = try WalletFile(path, in: session)
         return WalletSource(sealed: file.sealed, expected: file.identifier)
     }
@@ -103,20 +110,19 @@ struct RecoverCommand: MemberCommand {
         try CommandFailure.explaining {
             try rules.require(quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
         }
-        guard let known = wallet.file.flatMap(rules.names.wallet(named:)) else {
+        guard let source = wallet.file.flatMap(rules.wallet(named:)) else {
             let names = rules.names.wallets.map(\.name)
             throw .failed(
                 "These rules have no wallet with this name.",
                 hint: names.isEmpty ? nil : "They have: \(names.joined(separator: ", "))")
         }
-        switch known.source {
-        case .sealed(let text, let identifier):
-            return WalletSource(sealed: text, expected: identifier)
-        case .derived(let origin):
-            return WalletSource(
-                seedType: origin.type, seedData: origin.data, strength: SeedStrength(rawValue: origin.strength))
-        }
+        return source
     }
+}
+
+extension CommandFailure {
+    fileprivate static let otherID = Self.failed(
+        "The sealed wallet is another one than its wallet_id says.", hint: "The file was changed. Use another copy.")
 }
 
 /// Gives the phrases of wallets, as an enclave with this quorum key does.
@@ -147,7 +153,7 @@ private struct PhraseRecovery {
     }
 
     func phrase(
-        of sealed: String, identifier: [UInt8]?, in wanted: SeedLanguage?, _ output: CommandOutput
+        of sealed: String, source: WalletSource, in wanted: SeedLanguage?, _ output: CommandOutput
     ) throws -> String {
         try WalletSeal(pair, namespaceName: namespace).open(sealed, memory: .arena(arena)) { entropy, facts in
             guard wanted == nil || wanted == facts.language else {
@@ -163,7 +169,9 @@ private struct PhraseRecovery {
             }
             let words = try mnemonic.phrase(in: library[facts.language], separator: [0x20], arena: arena)
             let plain = try WalletNames(phrase: words, passphrase: [], arena: arena)
-            if let identifier, identifier != plain.identifier {
+            if let identifier = source.expected, identifier != plain.identifier {
+                // A wallet with a name has no passphrase.
+                guard source.name == nil else { throw CommandFailure.otherID }
                 output.remark("This wallet also needs its passphrase. The words alone open another wallet.")
             }
             return try text(of: mnemonic, in: facts.language)

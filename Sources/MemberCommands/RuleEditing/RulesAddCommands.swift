@@ -14,11 +14,11 @@ import TextFormats
 /// `renclave rules add …`
 struct RulesAddCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "Add a receiver, a caller, a wallet or an approver to the rules.",
+        commandName: "add", abstract: "Add a receiver, a caller, a wallet, an approver or a limit to the rules.",
         discussion: "Each raises the version, and shows the change. Members then approve and load the file.",
         subcommands: [
             RulesAddReceiverCommand.self, RulesAddCallerCommand.self, RulesAddWalletCommand.self,
-            RulesAddApproverCommand.self,
+            RulesAddApproverCommand.self, RulesAddLimitCommand.self,
         ])
 }
 
@@ -70,6 +70,7 @@ struct RulesAddCallerCommand: MemberCommand {
 
     func validate() throws {
         guard name.isPlainName else { throw ValidationError("The name must have \(String.plainNameRule).") }
+        guard !name.hasSuffix(".pem") else { throw ValidationError("Give the caller's name, without .pem.") }
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -180,5 +181,33 @@ struct RulesAddApproverCommand: MemberCommand {
                 hint: "That person runs renclave key generate NAME, and sends you NAME.pub.")
         }
         return entry
+    }
+}
+
+/// `renclave rules add limit`
+struct RulesAddLimitCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "limit", abstract: "Let a caller pay an asset, within a daily budget of its own.",
+        discussion: """
+            It takes the options of rules new, and --wallet also takes a name. For example: \
+            renclave rules add limit --caller agent --chain base --token USDC --daily 100 --wallet hot
+            """)
+
+    @Option(help: "The name of the rule and of its budget. (default: such as \"agent pays USDC on Base\")")
+    var name: String?
+
+    @OptionGroup var limit: DailyLimitOptions
+    @OptionGroup var edit: RulesEditOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        var draft = try edit.draft(in: session)
+        guard let terms = try limit.terms(among: draft.before.names, in: session) else {
+            throw CommandFailure.misuse("Give the limit with --daily AMOUNT, and its chain with --chain.")
+        }
+        let name = try name ?? "\(limit.caller) pays \(DailyRules(terms).subject)"
+        let isKnown = draft.before.callers.contains { $0.name == limit.caller }
+        let key = isKnown ? nil : try CallerKeyFile(limit.caller, in: session)
+        try draft.addLimit(DailyRules(terms, label: name), named: name, caller: limit.caller, entry: key?.entry)
+        return try edit.finish(draft, with: key, in: session)
     }
 }

@@ -8,11 +8,12 @@ import Networks
 /// `renclave rules remove`
 struct RulesRemoveCommand: MemberCommand {
     enum Kind: String, CaseIterable, ExpressibleByArgument {
-        case receiver, caller, wallet, approver
+        case receiver, caller, wallet, approver, budget
     }
 
     static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "Remove a receiver, a caller, a wallet or an approver from the rules.",
+        commandName: "remove",
+        abstract: "Remove a receiver, a caller, a wallet, an approver or a budget from the rules.",
         discussion: "It raises the version, and shows the change. Members then approve and load the file.")
 
     @Argument(help: "What to remove.")
@@ -44,6 +45,7 @@ struct RulesRemoveCommand: MemberCommand {
         case .caller: try draft.removeCaller(name, removal)
         case .wallet: try draft.removeWallet(name, removal)
         case .approver: try draft.removeApprover(name, removal)
+        case .budget: try draft.removeBudget(name, removal)
         }
         return try edit.finish(draft, in: session)
     }

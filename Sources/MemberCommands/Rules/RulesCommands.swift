@@ -56,11 +56,16 @@ struct RulesCheckCommand: MemberCommand {
                 hint: "Remove \"passphrase\", and put that id into \"wallet_id\". renclave wallet account "
                     + "--wallet-id any shows it.")
         }
+        if let passphrase = try node.object()[WalletCalls.source.passphrase.name] {
+            use.hasPassphrase = try CommandFailure.explaining { try !passphrase.utf8().isEmpty }
+        }
         var (rows, isPermitted) = (file.rules.screen(of: use, isWhole: true), false)
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
             let deciding = file.rules.rule(for: use, by: name)
             let verdict = deciding.map { rule in
-                guard rule.approvals == 0 else { return "permitted with \(rule.approvals) approvals" }
+                guard rule.approvals == 0 else {
+                    return "permitted with \(rule.approvals) \(rule.approvals == 1 ? "approval" : "approvals")"
+                }
                 return rule.budgets.isEmpty ? "permitted" : "permitted while its budgets have enough left"
             }
             rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))

@@ -39,6 +39,11 @@ struct KeyFileOptions: ParsableArguments {
     func read(in session: CommandSession) throws -> PlainKey? {
         guard let keyFile else { return nil }
         let network = try network()
+        guard MemberFiles.exists(keyFile) || Hex.decode(keyFile)?.count != ImportedKey.byteCount else {
+            throw CommandFailure.misuse(
+                "--key-file takes a file, or - for standard input, and not the key itself.",
+                hint: "Your shell may have saved this key in its history. Remove it there.")
+        }
         let file = try MemberFiles.readSecret(keyFile, "key", in: session)
         do {
             let written = try file.withBytes { try WrittenKey.read($0) }

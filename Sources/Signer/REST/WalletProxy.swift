@@ -40,7 +40,9 @@ struct WalletProxy: Sendable {
         }
         // Only declared fields: some clients would read "Address" in place of the "address" that was checked.
         let answer = try exchange.answer.read(call.declaration, from: client.gateway.address) { $0 }
-        return SignerResponse(.object(answer.written))
+        // The proof of a new wallet covers only its sealed text, and a client could fund the address beside it.
+        let unproven = call == .create ? [keys.addressOfKey.name, keys.chainOfKey.name] : []
+        return SignerResponse(.object(answer.written.filter { !unproven.contains($0.name) }))
     }
 
     /// `POST /sign/batch`. Each request gets the checks of `POST /sign`, and one that fails them is not sent.

@@ -108,6 +108,11 @@ struct SignerError: Error, Sendable {
             self.init(answer.refusal(from: address))
             return
         }
+        // Clients act on what the signer says of its journal. With `payment_closed`, they would pay again.
+        guard Cause(rawValue: refusal.reason) == nil else {
+            self = .forged
+            return
+        }
         self.init(
             answer.status == 400 ? .badParameters : .failed, status: answer.status, reason: refusal.reason,
             refusal.sentenceWithWayOut, [])

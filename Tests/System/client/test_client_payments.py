@@ -138,3 +138,10 @@ def test_a_named_wallet_pays_and_signs_in_place_of_the_first(firm, folder, stack
     assert fees.sign("ethereum", transaction=transaction).address == fees.address()
     with pytest.raises(client.InvalidRequest):
         client.Signer(payer.signer.url, wallet="other").pay("0.5 ETH", to=ANN, id="b")
+
+
+def test_a_gateway_that_keeps_the_signature_cannot_say_that_the_payment_is_closed(payer, signer):
+    payer.gateway.on_signature = lambda _: (409, "payment_closed")
+    with pytest.raises((client.ForgedAnswer, client.OutcomeUnknown)):
+        signer.pay("1 USDC", to=ANN, id="kept")
+    assert payer.payment("kept").get("reason") != "payment_closed"

@@ -196,3 +196,23 @@ def test_members_are_warned_of_a_known_symbol_with_another_meaning(ruled, change
     ruled.trial.write("assets.json", ruled.members.document(assets=[asset | change], version=2))
     assert words in said(ruled.trial, "renclave rules check assets.json")
     assert words in said(ruled.trial, "renclave rules approve assets.json --as carol", 2)
+
+
+def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance, members, base):
+    wallet = new_wallet(trial, instance, members)
+    trial.run(instance.url, "renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet")
+    assert "counts only fees" in said(trial, "renclave rules budget 0.03 ETH")
+    add = "renclave rules add limit --wallet hot"
+    assert 'stands before "anything else"' in said(trial, f"{add} --chain base --daily 1")
+    assert "agent.pem" in said(trial, f"{add} --caller agent --chain base --token USDC --daily 100")
+    trial.run("", f"{add}.wallet --chain solana --token USDC --daily 7")
+    assert "already exists" in trial.run("", f"{add} --chain base --daily 2", 1).stderr
+    assert "no limit" not in exposure(trial)["total"]
+    trial.run(instance.url, LOAD)
+    fund(base, wallet.call("/derive-address", chain="ethereum")["address"])
+    assert "is mined" in send(trial, instance, base, f"0.01 ETH --to {ANN} --id coin")
+    with running_signer(trial, instance.url, "hot", "--caller", "agent.pem", "--node", base.url) as agent:
+        assert forecasts(agent, (ANN, "100 USDC"), (ANN, "1 USDC")) == ["permitted", "approval_required"]
+        assert forecasts(agent, (ANN, "0.001 ETH")) == ["approval_required"]
+    with signer_for(trial, instance, base) as signer:
+        assert forecasts(signer, (ANN, "20000 USDC"), (ANN, "1 ETH")) == ["permitted", "approval_required"]

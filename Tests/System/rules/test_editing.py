@@ -101,6 +101,22 @@ def test_removing_a_receiver_says_what_can_still_reach_it(desk):
     assert "can still be paid" in shown and 'PERMITS MORE The rule "small" reads the same' in shown
 
 
+def test_removing_a_receiver_warns_of_an_argument_that_still_has_it(desk):
+    granting = {name: value for name, value in DOLLARS.items() if name != "max_amount"} | {
+        "method": "grant(address who)", "arguments": {"who": {"in": [ANN]}}}
+    desk.write(granting, addresses=NAMED)
+    assert 'has it in "dollars"' in desk.edits("remove receiver Ann")
+
+
+def test_a_budget_goes_unless_it_is_the_last_of_a_rule(desk):
+    desk.write(COINS)
+    desk.edits("budget 1 ETH")
+    desk.edits("budget 5 ETH --window 7d")
+    desk.edits("remove budget 'ETH per 7d'")
+    assert "last entry" in desk.leaves("remove budget 'daily ETH'")
+    assert desk.lists("budgets") == [["daily ETH"]]
+
+
 def test_a_caller_comes_with_its_key_and_goes(desk):
     export = {"name": "export", "callers": ["payouts"], "seed_types": ["hot"], "allows": ["export"],
               "recipients": [desk.trial.public_key("alice")], "approvals": 2}

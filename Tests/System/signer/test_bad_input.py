@@ -98,6 +98,12 @@ def test_an_answer_without_its_proof_is_refused(signer, gateway, route, fields, 
     assert (status, answer["reason"]) == (502, "forged_answer")
 
 
+def test_an_address_beside_a_new_wallet_is_not_passed_on(signer, gateway):
+    gateway.changes["/wallets"] = lambda answer: answer | {"address": STRANGER.address, "chain": "ethereum"}
+    status, answer = signer.ask("wallets", {})
+    assert status == 200 and "address" not in answer
+
+
 def test_a_field_that_the_gateway_adds_is_dropped(signer, gateway):
     gateway.changes["/derive-address"] = lambda answer: answer | {"Address": STRANGER.address}
     status, answer = signer.ask("derive-address", {"chain": "ethereum"})

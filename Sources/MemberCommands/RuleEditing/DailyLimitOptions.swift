@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Intent
+import Networks
+import Rules
+import TextFormats
+
+/// Who may pay what on which chain, for `rules new` and `rules add limit`.
+struct DailyLimitOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("The caller. Its key is NAME.pem, which is created if it is missing.", valueName: "name"))
+    var caller = "payouts"
+
+    @Option(help: "The chain. Any other EVM chain is ethereum with --chain-id. (default: ethereum)")
+    var chain: ChainWord?
+
+    @Option(
+        help: ArgumentHelp(
+            "The EVM chain. (default: 1 with --daily, otherwise \(FirstRules.sepolia), the test network Sepolia)",
+            valueName: "number"))
+    var chainId: UInt64?
+
+    @Option(help: ArgumentHelp("The most in any 24 hours, in whole coins or tokens.", valueName: "amount"))
+    var daily: String?
+
+    @Option(help: ArgumentHelp("The token, such as USDC or USDT. (default: the chain's coin)", valueName: "symbol"))
+    var token: String?
+
+    @Option(help: ArgumentHelp("For a token that the tool does not know: its contract.", valueName: "address"))
+    var contract: String?
+
+    @Option(help: ArgumentHelp("Its decimals.", valueName: "number"))
+    var decimals: Int?
+
+    @Option(help: ArgumentHelp("With a token: the most for fees in any 24 hours, in coins.", valueName: "amount"))
+    var dailyFees: String?
+
+    @Option(
+        help: ArgumentHelp("The sealed wallet. (default: the derived ones of the type hot)", valueName: "file"),
+        completion: .file())
+    var wallet: String?
+
+    @Option(help: ArgumentHelp("A receiver. Repeat it for more. (default: anyone)", valueName: "name=address"))
+    var to: [String] = []
+
+    var network: Network { chain?.network ?? FirstRules.usualNetwork }
+    var namedChainID: UInt64? { chainId ?? chain?.chainID }
+
+    func validate() throws {
+        guard caller.isPlainName else { throw ValidationError("--caller must have \(String.plainNameRule).") }
+        guard chainId == nil || network.family.hasManyCoins && chain?.chainID == nil else {
+            throw ValidationError("--chain-id is only for ethereum.")
+        }
+        guard daily == nil || chain != nil || chainId != nil else {
+            throw ValidationError("--daily needs --chain, such as base, ethereum, solana or tron.")
+        }
+        guard daily != nil || [token, contract, dailyFees, wallet, to.first].allSatisfy({ $0 == nil }) else {
+            throw ValidationError("--token, --contract, --daily-fees, --wallet and --to need --daily.")
+        }
+        guard (contract == nil) == (decimals == nil), contract == nil || token != nil else {
+            throw ValidationError("--contract and --decimals need each other, and --token.")
+        }
+    }
+
+    /// nil without `--daily`.
+    ///
+    /// - Parameter names: those of the document, in which `--wallet` can be a name.
+    func terms(among names: Names, in session: CommandSession) throws -> DailyRules.Terms? {
+        guard let daily else { return nil }
+        let mainChain: UInt64? = network.family.hasManyCoins ? 1 : nil
+        var terms = DailyRules.Terms(daily: daily, on: network, chainID: namedChainID ?? mainChain)
+        terms.token = token
+        if let contract, let decimals { terms.contract = (contract, decimals) }
+        terms.dailyFees = dailyFees
+        terms.wallet = try wallet.map { word in
+            if !MemberFiles.exists(word), let known = names.wallet(named: word) { return known }
+            let ofFile = try Names.KnownWallet(file: word, name: nil, in: session)
+            return names.wallets.first(where: ofFile.isSameWallet) ?? ofFile
+        }
+        terms.receivers = to
+        return terms
+    }
+}
+
+/// A network, or a common EVM chain by its own word.
+struct ChainWord: ExpressibleByArgument {
+    let network: Network
+    /// nil for the name of a network, also for `ethereum`.
+    let chainID: UInt64?
+
+    init?(argument: String) {
+        if let network = Network(named: argument) {
+            self.network = network
+            chainID = nil
+        } else {
+            guard let chain = EVMChain.all.first(where: { $0.word == argument }) else { return nil }
+            network = FirstRules.usualNetwork
+            chainID = chain.identifier
+        }
+    }
+
+    static var allValueStrings: [String] {
+        Network.all.map(\.name) + EVMChain.all.map(\.word).filter { Network(named: $0) == nil }
+    }
+}
