@@ -26,8 +26,10 @@ struct DailyLimitOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The most in any 24 hours, in whole coins or tokens.", valueName: "amount"))
     var daily: String?
 
-    @Option(help: ArgumentHelp("The token, such as USDC or USDT. (default: the chain's coin)", valueName: "symbol"))
-    var token: String?
+    @Option(
+        name: .customLong("token"),
+        help: ArgumentHelp("The token, such as USDC or USDT. (default: the chain's coin)", valueName: "symbol"))
+    var tokens: [String] = []
 
     @Option(help: ArgumentHelp("For a token that the tool does not know: its contract.", valueName: "address"))
     var contract: String?
@@ -39,17 +41,24 @@ struct DailyLimitOptions: ParsableArguments {
     var dailyFees: String?
 
     @Option(
+        name: .customLong("wallet"),
         help: ArgumentHelp("The sealed wallet. (default: the derived ones of the type hot)", valueName: "file"),
         completion: .file())
-    var wallet: String?
+    var wallets: [String] = []
 
     @Option(help: ArgumentHelp("A receiver. Repeat it for more. (default: anyone)", valueName: "name=address"))
     var to: [String] = []
 
+    private var token: String? { tokens.first }
+    private var wallet: String? { wallets.first }
     var network: Network { chain?.network ?? FirstRules.usualNetwork }
     var namedChainID: UInt64? { chainId ?? chain?.chainID }
 
     func validate() throws {
+        // The parser would take the last one, and the limit would be for another asset than was meant.
+        guard tokens.count <= 1, wallets.count <= 1 else {
+            throw ValidationError("Give one --token and one --wallet. renclave rules add limit adds another.")
+        }
         guard caller.isPlainName else { throw ValidationError("--caller must have \(String.plainNameRule).") }
         guard chainId == nil || network.family.hasManyCoins && chain?.chainID == nil else {
             throw ValidationError("--chain-id is only for ethereum.")

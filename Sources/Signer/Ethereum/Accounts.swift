@@ -21,6 +21,8 @@ struct Accounts: Sendable {
         let path: DerivationPath?
         /// The place of its wallet among the signer's.
         let walletPlace: Int
+        /// The name under which the signer asks for its signatures.
+        let caller: String?
         let turns = Turns()
     }
 
@@ -62,7 +64,8 @@ struct Accounts: Sendable {
                 guard let address = try? EthereumAddress(Hex.decode(text) ?? []) else { throw CommandFailure.forged }
                 guard !all.contains(where: { $0.address == address }) else { continue }
                 let path = wallet.isImportedKey ? nil : path
-                all.append(Account(address: address, wallet: wallet, path: path, walletPlace: place))
+                all.append(
+                    Account(address: address, wallet: wallet, path: path, walletPlace: place, caller: options.caller))
             }
         }
         self.all = all

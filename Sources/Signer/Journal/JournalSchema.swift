@@ -3,7 +3,7 @@
 
 /// The tables of the journal. The types with the same names explain their columns.
 enum JournalSchema {
-    private static let version: Int64 = 1
+    private static let version: Int64 = 2
     /// "rncl".
     private static let application: Int64 = 0x726E_636C
 
@@ -20,7 +20,7 @@ enum JournalSchema {
             receiver TEXT, name TEXT, amount TEXT, fields BLOB, names_nonce INTEGER NOT NULL, max_fee TEXT,
             goes_on INTEGER NOT NULL, state TEXT NOT NULL, reason TEXT, explanation TEXT, request TEXT,
             asked BLOB NOT NULL, nonce INTEGER NOT NULL, first_hash BLOB, twin TEXT, was_dropped INTEGER NOT NULL,
-            created_ms INTEGER NOT NULL, since_ms INTEGER NOT NULL);
+            created_ms INTEGER NOT NULL, since_ms INTEGER NOT NULL, caller TEXT);
         CREATE INDEX payments_by_state ON payments (state, number);
         CREATE INDEX payments_without_id ON payments (sender, effect, state) WHERE id IS NULL;
         CREATE INDEX twins ON payments (sender, effect) WHERE twin IS NOT NULL;
@@ -48,22 +48,39 @@ enum JournalSchema {
                 """)
     }
 
-    /// Refuses other files and other versions, and changes neither.
-    static func requireOwn(_ database: Database) throws(JournalFault) {
+    /// Refuses other files and newer versions, and changes neither.
+    ///
+    /// - Returns: the file's version.
+    @discardableResult
+    static func requireOwn(_ database: Database) throws(JournalFault) -> Int64 {
         guard try database.run("PRAGMA application_id").first?.columns["application_id"] == .integer(application)
         else { throw .damaged("it is empty, or not a journal of renclave") }
         let found: Int64? = try database.run("PRAGMA user_version").first?["user_version"]
-        guard let found, found >= version else { throw .damaged("it has no version") }
-        guard found == version else { throw .newer(version: found) }
+        guard let found, found >= 1 else { throw .damaged("it has no version") }
+        guard found <= version else { throw .newer(version: found) }
+        return found
     }
 
     /// Reads the whole file. An index that lacks an id would let that id be paid again.
     static func prepareToSend(_ database: Database) throws(JournalFault) {
-        try requireOwn(database)
+        let found = try requireOwn(database)
         guard try database.run("PRAGMA integrity_check(1)").first?.columns["integrity_check"] == .text("ok") else {
             throw .damaged("SQLite's integrity check fails")
         }
         // With a write-ahead log, a copy of the one file would lack the newest payments.
         try database.execute(script: "PRAGMA journal_mode = TRUNCATE; PRAGMA synchronous = FULL")
+        if found < version { try migrate(database) }
+    }
+
+    /// Version 1 lacks the caller. Another signer may have added it since the version was read.
+    private static func migrate(_ database: Database) throws(JournalFault) {
+        do {
+            try database.transaction(writes: true) {
+                guard try requireOwn(database) == 1 else { return }
+                try database.execute(script: "ALTER TABLE payments ADD COLUMN caller TEXT; PRAGMA user_version = 2")
+            }
+        } catch {
+            throw error as? JournalFault ?? .damaged("it cannot be brought to version \(version)")
+        }
     }
 }

@@ -56,6 +56,8 @@ struct Payment: NumberedRecord {
     var maxFee: String?
     /// Whether the signer asks again by itself while it waits.
     var goesOn = false
+    /// Of the signer that a client last asked for it. nil without one, and in a journal of version 1.
+    var caller: String?
     var state = PaymentState.waiting
     /// Why ``asked`` is not signed.
     var reason: String?
@@ -74,6 +76,11 @@ struct Payment: NumberedRecord {
     var since: Moment
 
     var isSigned: Bool { firstHash != nil }
+
+    /// Whether a signer with this caller asks again by itself. Another caller can have wider rules and budgets, so it
+    /// would pay what the payment's own caller may not.
+    func goesOn(with caller: String?) -> Bool { goesOn && (self.caller == nil || self.caller == caller) }
+
     /// The last one that it was asked with. It holds that nonce only if it is signed.
     var nonce: Int64 { Int64(clamping: asked.nonce.low) }
 
@@ -92,7 +99,7 @@ struct Payment: NumberedRecord {
             "receiver": receiver, "name": name, "amount": amount, "fields": fields, "names_nonce": namesNonce,
             "max_fee": maxFee, "goes_on": goesOn, "state": state, "reason": reason, "explanation": explanation,
             "request": request, "asked": asked, "nonce": nonce, "first_hash": firstHash, "twin": twin,
-            "was_dropped": wasDropped, "since_ms": since,
+            "was_dropped": wasDropped, "since_ms": since, "caller": caller,
         ]
     }
 }
@@ -106,6 +113,7 @@ extension Payment {
             goesOn: row["goes_on"], state: row["state"], reason: row["reason"], explanation: row["explanation"],
             request: row["request"], asked: row["asked"], firstHash: row["first_hash"], twin: row["twin"],
             wasDropped: row["was_dropped"], since: row["since_ms"])
+        if row.columns["caller"] != nil { caller = try row["caller"] }
     }
 }
 

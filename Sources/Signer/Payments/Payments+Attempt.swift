@@ -53,7 +53,7 @@ extension Payments {
             }
             var payment = try await earlierPayment(for: order)
             if let hash = payment?.firstHash { return hash }
-            try Self.requireOpen(payment, asking)
+            try Self.requireOpen(payment, for: order, asking)
             do {
                 return try await pay(order, as: &payment, quote.get(), &asking)
             } catch {
@@ -102,8 +102,8 @@ extension Payments {
         throw SignerError(.failed, .requestTimeout, "The client stopped waiting, so its transaction was not sent.")
     }
 
-    private static func requireOpen(_ payment: Payment?, _ asking: Asking) throws {
-        if asking.resumes, payment?.goesOn != true {
+    private static func requireOpen(_ payment: Payment?, for order: PaymentOrder, _ asking: Asking) throws {
+        if asking.resumes, payment?.goesOn(with: order.account.caller) != true {
             throw SignerError(.paymentClosed, "The payment has stopped waiting.")
         }
         if let payment, payment.state == .outcomeUnknown { throw mayBeMade(payment) }
@@ -232,7 +232,8 @@ extension Payment {
         // Another note would put a second request beside the one that waits.
         if request == nil { note = order.note }
         fields = order.fields.bytes
-        goesOn = goesOn || order.goesOn
+        goesOn = goesOn(with: order.account.caller) || order.goesOn
+        caller = order.account.caller
         if let shown = order.shown {
             receiver = shown.receiver
             name = shown.name

@@ -53,7 +53,8 @@ extension Payments {
 
     private func resume(_ number: Int64, from account: Accounts.Account, _ wait: inout Wait) async throws {
         let payment: Payment = try await journal.read { try $0.numbered(number) }
-        guard let order = try PaymentOrder(resuming: payment, from: account) else { return }
+        guard payment.goesOn(with: account.caller), let order = try PaymentOrder(resuming: payment, from: account)
+        else { return }
         do {
             _ = try await attempt(order, &wait.asking)
         } catch {

@@ -55,14 +55,15 @@ struct Payments: Sendable {
     func submit(_ order: PaymentOrder) async throws -> PaymentReport {
         guard let identifier = order.identifier else { throw SignerError(.failed, .internal, "It needs an id.") }
         let earlier = try await self.earlier([order])[0].get()
-        if earlier?.goesOn == true { try? await claim(order.account) }
-        if let earlier, earlier.goesOn || earlier.state == .cancelled { return try await report(on: identifier) }
+        let goesOn = earlier?.goesOn(with: order.account.caller) == true
+        if goesOn { try? await claim(order.account) }
+        if goesOn || earlier?.state == .cancelled { return try await report(on: identifier) }
         do {
             var asking = Asking(client: nil)
             _ = try await attempt(order, &asking)
         } catch {
             let noted = try await self.earlier([order])[0].get()
-            guard noted?.goesOn == true || noted?.isSigned == true else { throw error }
+            guard noted?.goesOn(with: order.account.caller) == true || noted?.isSigned == true else { throw error }
             activity.noteWaiting()
         }
         return try await report(on: identifier)

@@ -51,6 +51,15 @@ def test_a_signers_folder_of_version_12_opens_whole(firm, payer):
     assert payer.payment("invoice-9")["number"] == 9 and payer.paid() == [9]
 
 
+def test_a_journal_of_version_13_opens_whole(payer):
+    shutil.copytree(ROOT / "Tests/Vectors/files/13/signer", payer.state)
+    newest, *found = payer.start().signer.ask("payments")[1]["payments"]
+    assert newest["id"] == "invoice-9" and [tuple(map(each.get, FIELDS)) for each in found] == PAYMENTS
+    with contextlib.closing(sqlite3.connect(payer.journal)) as journal:
+        callers = journal.execute("SELECT number, caller FROM payments WHERE caller NOT NULL").fetchall()
+    assert callers == [(9, "payouts")]
+
+
 def add_ended_payments(file, count):
     """Copies of the first payment and of its nonce, with other effects and far nonces."""
     with contextlib.closing(sqlite3.connect(file)) as journal, journal:

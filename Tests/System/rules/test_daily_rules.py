@@ -216,3 +216,22 @@ def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance
         assert forecasts(agent, (ANN, "0.001 ETH")) == ["approval_required"]
     with signer_for(trial, instance, base) as signer:
         assert forecasts(signer, (ANN, "20000 USDC"), (ANN, "1 ETH")) == ["permitted", "approval_required"]
+
+
+def test_a_signer_with_a_wider_caller_does_not_carry_on_a_payment_that_waits(trial, instance, members, base):
+    wallet = new_wallet(trial, instance, members)
+    terms = "--chain base --token USDC --wallet hot.wallet"
+    assert "one --token" in trial.run("", f"renclave rules new {terms} --daily 1 --token ETH", 2).stderr
+    trial.run(instance.url, f"renclave rules new {terms} --daily 20000; "
+                            f"renclave rules add limit {terms} --daily 100 --caller agent; {LOAD}")
+    fund(base, wallet.call("/derive-address", chain="ethereum")["address"])
+    with running_signer(trial, instance.url, "hot", "--caller", "agent.pem", "--node", base.url) as agent:
+        assert agent.ask("payments", {"id": "big", "to": ANN, "amount": "5000 USDC"})[1]["state"] == "waiting"
+    with signer_for(trial, instance, base) as signer:
+        # The signer asks again for the oldest payment first, so it has passed the agent's when this one is sent.
+        request = signer.ask("payments", {"id": "own", "to": BEN, "amount": "0.001 ETH"})[1]["request"]
+        trial.run(instance.url, f"for name in alice bob; do renclave inbox approve {request} --as $name --yes; done")
+        wait_until("it is sent", base.pooled)
+        assert [each.to for each in base.pooled()] == [BEN.lower()]
+        assert signer.ask("payments/big")[1]["reason"] == "approval_required"
+        assert signer.ask("payments", {"id": "big", "to": ANN, "amount": "5000 USDC"})[1]["reason"] == "nonce_pending"
