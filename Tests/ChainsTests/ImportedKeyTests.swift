@@ -14,7 +14,8 @@ import TextFormats
 struct ImportedKeyTests {
     /// Both were made with Python's `cryptography` and `eth-keys`, from the description of the format.
     private static let text =
-        "rk1_tron_EBESExQVFhcYGRobHB0eHx6M1uaEQWG0eZFmiIm_mM478ClbbQ6fRS0hPdfHbsmICf95FAjrHOfe_p1tfLCCkq5LWEkVJauxfBUEVt0s8w"
+        "rk1_tron_EBESExQVFhcYGRobHB0eHx6M1uaEQWG0eZFmiIm_mM478ClbbQ6fRS0hPdfH"
+        + "bsmICf95FAjrHOfe_p1tfLCCkq5LWEkVJauxfBUEVt0s8w"
     private static let identifier = "fb364a10d3f7c18f8ebe8c497c461f817342b4381490cc54854b038eceeb1cd8"
     private static let secret = Array(UInt8(1)...32)
 

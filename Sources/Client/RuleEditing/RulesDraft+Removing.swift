@@ -82,7 +82,7 @@ extension RulesDraft {
             throw .failed(
                 "\(name.quoted) is a member, and counts in every rule that has no list of approvers.",
                 hint:
-                    "After renclave rules add approver NAME, those rules have a list, from which you can remove members."
+                    "renclave rules add approver NAME gives those rules a list. Then you can remove a member."
             )
         }
         try requireRemoved("approver", name)
