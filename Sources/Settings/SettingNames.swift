@@ -9,6 +9,7 @@ package enum SettingNames {
         "API_TOKENS_FILE",
         "AUDIT_FILE",
         "AUTO_UNLOCK",
+        "CONSOLE_URL",
         "DEV_ATTESTATION_ROOT_FILE",
         "DRAIN_MS",
         "ENCLAVE_ALLOWED_UIDS",
@@ -50,6 +51,7 @@ package enum SettingNames {
         "TLS_CLIENT_CA_FILE",
         "TLS_KEY_FILE",
         "WALLET_CACHE",
+        "WEBHOOK_FORMAT",
         "WEBHOOK_SECRET_FILE",
         "WEBHOOK_URL",
     ]

@@ -100,6 +100,12 @@ struct HostFlags: ParsableCommand {
     @Option(help: ArgumentHelp(WebhookSettings.secret.help, valueName: "file"))
     var webhookSecretFile: String?
 
+    @Option(help: ArgumentHelp(WebhookSettings.format.help, valueName: "format"))
+    var webhookFormat: String?
+
+    @Option(help: ArgumentHelp(WebhookSettings.console.help, valueName: "url"))
+    var consoleUrl: String?
+
     @Option(help: ArgumentHelp(NetworkSettings.interface.help, valueName: "name"))
     var networkTapInterface: String?
 
@@ -163,6 +169,8 @@ struct HostFlags: ParsableCommand {
             LockSettings.key.name: tlsKeyFile,
             WebhookSettings.url.name: webhookUrl,
             WebhookSettings.secret.name: webhookSecretFile,
+            WebhookSettings.format.name: webhookFormat,
+            WebhookSettings.console.name: consoleUrl,
             NetworkSettings.interface.name: networkTapInterface,
             NetworkSettings.guest.name: networkGuestCidr,
             NetworkSettings.gateway.name: networkGateway,

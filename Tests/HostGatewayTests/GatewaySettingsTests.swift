@@ -89,7 +89,8 @@ struct GatewaySettingsTests {
     @Test("the known names are the gateway's settings and the enclave's own")
     func names() {
         let names: Set<String> = [
-            WebhookSettings.url.name, WebhookSettings.secret.name,
+            WebhookSettings.url.name, WebhookSettings.secret.name, WebhookSettings.format.name,
+            WebhookSettings.console.name,
             GatewaySettings.port.name, GatewaySettings.address.name, GatewaySettings.allowedNames.name,
             EnclaveAddress.ofGateway.name, GatewaySettings.enclaveUser.name, GatewaySettings.readyState.name,
             GatewaySettings.expectedKey.name, GatewaySettings.peers.name, SharedSettings.maximumBodyBytes.name,

@@ -28,6 +28,8 @@ let turn = 0;
 let isAsking = false;
 // Those of the last answer. They appear together with its view, because they move it.
 let banners = [];
+// The request that a notice links to, until the inbox has shown it.
+let linked = null;
 
 const contentOf = (answer) => (view.content ?? JSON.stringify)(answer) + JSON.stringify(banners);
 
@@ -45,6 +47,23 @@ function present(answer) {
   shown = contentOf(answer);
   offer("Refresh");
   if (hadFocus) title.focus();
+  if (linked) showLinked(linked, answer);
+  linked = null;
+}
+
+// If the request does not wait, the page says so. Otherwise a person could take another one for it.
+function showLinked(request, inbox) {
+  let target = area.querySelector(`.entry[data-request="${request}"]`);
+  if (!target) {
+    const entry = inbox.entries.find((each) => each.approval.id === request);
+    target = el("p.notice.wait.linked", entry
+      ? `The request of this link does not wait. Its state: ${STATES[entry.state][1]}.`
+      : "The request of this link is not in the inbox. It may have ended.");
+    area.prepend(target);
+  }
+  target.tabIndex = -1;
+  target.focus({ preventScroll: true });
+  target.scrollIntoView();
 }
 
 function presentFailure(error) {
@@ -115,6 +134,7 @@ function navigate() {
     remember(TOKEN, secret[1]);
     history.replaceState(null, "", "#inbox");
   }
+  linked = /^#request=([0-9a-f]{32})$/.exec(location.hash)?.[1];
   const name = lookUp(VIEWS, location.hash.slice(1)) ? location.hash.slice(1) : "inbox";
   [view, shown] = [VIEWS[name], null];
   turn += 1;

@@ -22,6 +22,7 @@ struct GatewaySetup {
     private let freeBytes: Int64?
     private let delivery: String?
     private let isWebhookSigned: Bool
+    private let webhookFormat: WebhookFormat?
 
     /// nil if the gateway does not tell.
     static func ask(_ client: GatewayClient, in session: CommandSession) async -> GatewaySetup? {
@@ -44,6 +45,7 @@ struct GatewaySetup {
         freeBytes = try body[keys.auditFreeBytes]
         delivery = try body[keys.webhook]
         isWebhookSigned = try body[keys.isWebhookSigned] ?? false
+        webhookFormat = WebhookFormat(rawValue: try body[keys.webhookFormat] ?? WebhookFormat.standard.rawValue)
     }
 
     var audit: Finding {
@@ -77,11 +79,14 @@ struct GatewaySetup {
         }
         switch InstallationReport.Delivery(rawValue: delivery) {
         case .succeeded:
-            return .ok("The webhook took the last event. Events are \(isWebhookSigned ? "signed" : "not signed").")
+            let format = webhookFormat.map { ", in the format \($0.rawValue)" } ?? ""
+            let doubt = webhookFormat == .teams ? " Teams confirms before it posts, so look at the channel." : ""
+            let signed = isWebhookSigned ? "signed" : "not signed"
+            return .ok("The webhook took the last event\(format). Events are \(signed).\(doubt)")
         case .failed:
             return .failure(
-                "The webhook has not taken the last event.", cure: "Check WEBHOOK_URL; the gateway's log has the cause."
-            )
+                "The webhook has not taken the last event.",
+                cure: "Check WEBHOOK_URL and WEBHOOK_FORMAT; the gateway's log has the cause.")
         case .untried, nil:
             return .unchecked(
                 "A webhook is set, but has had no event since the gateway started.",

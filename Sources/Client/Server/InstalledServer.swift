@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import GatewayAPI
 import Primitives
 package import Quorum
 import TAPNetwork
@@ -113,10 +114,13 @@ package struct InstalledServer {
     // MARK: The webhook
 
     /// Sets where the gateway posts events; nil for nowhere. The secret that signs them is created once.
-    package func setWebhook(_ url: String?) async throws {
+    package func setWebhook(_ url: String?, format: WebhookFormat, console: ConsoleAddress?) async throws {
         if let url, !Self.isWebhook(url) {
             throw CommandFailure.misuse(
                 "The URL must begin with https:// or http://, and have no user name, quotation mark or backslash.")
+        }
+        if let url, format.destination(of: url) == nil {
+            throw CommandFailure.misuse("The URL must be \(format.urlRule).")
         }
         var change = try ServerChange(in: session)
         if url != nil, !MemberFiles.exists(ServerFiles.webhookSecret) {
@@ -125,6 +129,8 @@ package struct InstalledServer {
         }
         var settings = try UnitSettings(ServerFiles.settings, in: session)
         settings["WEBHOOK_URL"] = url
+        settings["WEBHOOK_FORMAT"] = url == nil ? nil : format.rawValue
+        settings["CONSOLE_URL"] = console?.text
         settings["WEBHOOK_SECRET_FILE"] = url == nil ? nil : ServerFiles.webhookSecret
         try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
         try change.publish()

@@ -23,6 +23,8 @@ package struct InstallationReport: FieldSet {
         "With `WEBHOOK_URL`: `untried` since the gateway started, or whether the last attempt `succeeded` or `failed`.")
     package let isWebhookSigned = Field(
         "webhook_signed", Truth().optional, "With `WEBHOOK_URL`: whether `WEBHOOK_SECRET_FILE` is set.")
+    package let webhookFormat = Field(
+        "webhook_format", Word(of: WebhookFormat.self).optional, "With `WEBHOOK_URL`: the value of `WEBHOOK_FORMAT`.")
 
     /// How the last attempt to post an event ended.
     package enum Delivery: String, CaseIterable, Sendable {

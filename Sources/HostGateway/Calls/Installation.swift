@@ -23,5 +23,6 @@ struct Installation: Sendable {
         object.write(keys.auditFreeBytes, audit?.freeBytes.map { Int64(clamping: $0) })
         object.write(keys.webhook, webhook?.lastDelivery.rawValue)
         object.write(keys.isWebhookSigned, settings.webhook?.isSigned)
+        object.write(keys.webhookFormat, settings.webhook?.format.rawValue)
     }
 }

@@ -20,10 +20,10 @@ import TextFormats
 final class Webhook: ServiceLifecycle.Service {
     /// A further event replaces the oldest one about approvals, of which a caller can cause many.
     static let mostWaiting = 256
-    /// The pauses double from a second to an hour, so the attempts span about nine hours.
-    static let mostAttempts = 21
+    /// The pauses double from a second to an hour, so the attempts span about three days.
+    static let mostAttempts = 85
     private static let longestPause = 3600
-    private static let timeLimit = Duration.seconds(10)
+    private static let timeLimit = Duration.seconds(20)
 
     /// How far a budget is spent, as people were last told.
     enum Level: Comparable {
@@ -40,9 +40,12 @@ final class Webhook: ServiceLifecycle.Service {
     let host = Webhook.hostName()
     private let settings: WebhookSettings
     private let target: WebhookSettings.Target
+    private let console: ConsoleAddress?
     private let http: HTTPClient
     private let logger: Logger
     private let waiting = Mutex<[Waiting]>([])
+    /// The receiver has asked for no event before this.
+    private let pauseEnd = Mutex(ContinuousClock.now)
     /// By the budget's name.
     private let told = Mutex<[String: (level: Level, at: ContinuousClock.Instant)]>([:])
     private let delivery = Mutex(InstallationReport.Delivery.untried)
@@ -54,8 +57,9 @@ final class Webhook: ServiceLifecycle.Service {
     )
         throws(FileProblem)
     {
-        _ = try settings.key()
+        _ = try settings.keys()
         target = try settings.target()
+        console = try settings.console()
         self.settings = settings
         self.logger = logger
         http = HTTPClient(on: group, connectTimeout: .seconds(5), bodyLimit: 65_536)
@@ -117,9 +121,7 @@ final class Webhook: ServiceLifecycle.Service {
                     while (try? await Task.sleep(for: .seconds(1))) != nil { wake.continuation.yield() }
                 }
                 for await _ in wake.stream {
-                    while !Task.isCancelled, let next = waiting.withLock({ $0.first { $0.due <= .now } }) {
-                        await attempt(next.event)
-                    }
+                    while !Task.isCancelled, let next = nextDue() { await attempt(next) }
                 }
             }
         }
@@ -130,12 +132,18 @@ final class Webhook: ServiceLifecycle.Service {
         }
     }
 
+    private func nextDue() -> WebhookEvent? {
+        guard pauseEnd.withLock({ $0 <= .now }) else { return nil }
+        return waiting.withLock { $0.first { $0.due <= .now }?.event }
+    }
+
     private func attempt(_ event: WebhookEvent) async {
         let problem = await post(event)
         delivery.withLock { $0 = problem == nil ? .succeeded : .failed }
+        if let pause = problem?.pause { pauseEnd.withLock { $0 = .now + .seconds(min(pause, Self.longestPause)) } }
         if let problem, !Task.isCancelled {
             logger.warning(
-                "WEBHOOK_URL has not taken an event", metadata: ["type": "\(event.type)", "cause": "\(problem)"])
+                "WEBHOOK_URL has not taken an event", metadata: ["type": "\(event.type)", "cause": "\(problem.cause)"])
         }
         waiting.withLock { waiting in
             guard let place = waiting.firstIndex(where: { $0.event.identifier == event.identifier }) else { return }
@@ -146,32 +154,28 @@ final class Webhook: ServiceLifecycle.Service {
                 return
             }
             waiting[place].attempts = attempts
-            waiting[place].due = .now + .seconds(min(1 << (attempts - 1), Self.longestPause))
+            waiting[place].due = .now + .seconds(min(1 << min(attempts - 1, 12), Self.longestPause))
         }
     }
 
-    /// - Returns: why it failed, without the URL; nil if the event was taken.
-    private func post(_ event: WebhookEvent) async -> String? {
+    /// - Returns: nil if the event was taken.
+    private func post(_ event: WebhookEvent) async -> DeliveryFailure? {
         do {
             let time = "\(Moment.now.milliseconds / 1000)"
-            var request = JSONRequest(target.path, posting: event.body)
+            let body = ChatMessage.body(of: event, as: settings.format, topic: target.topic, console: console)
+            var request = JSONRequest(target.path, posting: body)
             request.headers.add(name: "User-Agent", value: "renclave-host/\(Version.product)")
             request.headers.add(name: "webhook-id", value: event.identifier)
             request.headers.add(name: "webhook-timestamp", value: time)
-            if let key = try settings.key() {
-                let signed = Array("\(event.identifier).\(time).".utf8) + event.body
-                request.headers.add(name: "webhook-signature", value: "v1,\(try Self.signature(of: signed, key: key))")
+            let signed = Array("\(event.identifier).\(time).".utf8) + body
+            let signatures = try settings.keys().map { "v1,\(try Self.signature(of: signed, key: $0))" }
+            if !signatures.isEmpty {
+                request.headers.add(name: "webhook-signature", value: signatures.joined(separator: " "))
             }
             let reply = try await http.send(request, to: target.origin, within: Self.timeLimit)
-            return (200...299).contains(reply.status) ? nil : "the status \(reply.status)"
-        } catch let problem as FileProblem {
-            return problem.description
+            return (200...299).contains(reply.status) ? nil : DeliveryFailure(reply)
         } catch {
-            guard TLSFault(error) == nil else {
-                return "TLS has failed; the certificate must be for this name, and from one of "
-                    + "the system's authorities"
-            }
-            return error is TimeLimitExceeded ? "no answer in time" : "no connection"
+            return DeliveryFailure(error)
         }
     }
 

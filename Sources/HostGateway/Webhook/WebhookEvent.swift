@@ -8,20 +8,51 @@ import TextFormats
 
 /// Something that people should hear of. `docs/approvals.md` lists the types.
 struct WebhookEvent: Sendable {
+    /// What an event links to in the console.
+    enum Subject: Sendable {
+        case request([UInt8])
+
+        var label: String {
+            switch self {
+            case .request: "Open the request"
+            }
+        }
+
+        /// The console's `main.js` reads it.
+        var fragment: String {
+            switch self {
+            case .request(let identifier): "request=\(Hex.encode(identifier))"
+            }
+        }
+    }
+
     private static let mostLines = 12
 
     let type: String
     /// The same for each attempt.
     private(set) var identifier: String
-    let body: [UInt8]
+    let time = Moment.now
+    /// Each is inert.
+    let lines: [String]
+    let subject: Subject?
+    private let data: JSONValue
 
-    private init(_ type: String, lines: [String], data: KeyValuePairs<String, JSONValue?>) {
+    private init(
+        _ type: String, about subject: Subject? = nil, lines: [String], data: KeyValuePairs<String, JSONValue?>
+    ) {
         self.type = type
         identifier = "msg_" + Hex.encode((0..<16).map { _ in UInt8.random(in: 0...255) })
-        body = JSONValue.fields([
-            "type": .string(type), "timestamp": .string(Moment.now.rfc3339),
-            "text": .string(lines.map(Self.inert).joined(separator: "\n")), "data": .fields(data),
-        ]).compact()
+        self.lines = lines.map(Self.inert)
+        self.subject = subject
+        self.data = .fields(data)
+    }
+
+    /// For programs.
+    var standardBody: JSONValue {
+        .fields([
+            "type": .string(type), "timestamp": .string(time.rfc3339), "text": .string(lines.joined(separator: "\n")),
+            "data": data,
+        ])
     }
 
     /// A line that chat programs show as it is. They make links, mentions, emoji and formatting of certain signs, and
@@ -86,7 +117,8 @@ extension WebhookEvent {
         let identifier = text.paymentID.map { ["The caller's payment id, unchecked: \"\($0)\""] } ?? []
         let note = text.note.map { ["The caller's note, unchecked: \"\($0)\""] } ?? []
         self.init(
-            type, lines: [[head], cut, summary, identifier, note, end].flatMap(\.self),
+            type, about: .request(entry.identifier),
+            lines: [[head], cut, summary, identifier, note, end].flatMap(\.self),
             data: [
                 "request": .hex(entry.identifier), "caller": .string(text.caller), "rule": .string(text.rule),
                 "payment_id": text.paymentID.map(JSONValue.string),

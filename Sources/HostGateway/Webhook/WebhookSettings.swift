@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import GatewayAPI
 import HTTPClient
 package import Settings
 import TextFormats
@@ -11,26 +12,34 @@ package struct WebhookSettings: Sendable {
     struct Target: Sendable {
         let origin: HTTPOrigin
         let path: String
+        let topic: String?
 
-        init?(_ url: String) {
+        init?(_ url: String, format: WebhookFormat = .standard) {
             guard let start = url.firstRange(of: "://")?.upperBound, url.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
             else { return nil }
             let end = url[start...].firstIndex { $0 == "/" || $0 == "?" } ?? url.endIndex
-            let (site, rest) = (String(url[..<end]), url[end...].prefix { $0 != "#" })
+            let site = String(url[..<end])
             let usualPort = url.hasPrefix("https") ? 443 : 80
             guard let peer = PeerAddress(text: site) ?? PeerAddress(text: "\(site):\(usualPort)") else { return nil }
             origin = HTTPOrigin(host: peer.host, port: peer.port, isEncrypted: peer.isSecure)
-            path = rest.hasPrefix("/") ? String(rest) : "/\(rest)"
+            guard let destination = format.destination(of: url) else { return nil }
+            path = destination.path
+            topic = destination.topic
         }
     }
 
     /// It may be a secret, so no error and no log repeats it.
     private let url: String
     private let secretFile: String?
+    /// No error repeats it either: the URL that `renclave console` prints has a secret.
+    private let consoleURL: String?
+    let format: WebhookFormat
 
     /// nil without a URL.
     init?(from reader: SettingsReader) throws(SettingsError) {
         secretFile = try reader.optionalValue(Self.secret)
+        consoleURL = try reader.optionalValue(Self.console)
+        format = try reader.value(Self.format, default: .standard)
         guard let url = try reader.optionalValue(Self.url) else { return nil }
         self.url = url
     }
@@ -38,27 +47,53 @@ package struct WebhookSettings: Sendable {
     var isSigned: Bool { secretFile != nil }
 
     func target() throws(FileProblem) -> Target {
-        guard let target = Target(url) else { throw FileProblem(Self.url, "must be \(Self.url.allowed)") }
+        guard Target(url) != nil else { throw FileProblem(Self.url, "must be \(Self.url.allowed)") }
+        guard let target = Target(url, format: format) else { throw FileProblem(Self.url, "must be \(format.urlRule)") }
         return target
     }
 
-    /// The key of the signatures; nil if events are not signed. It is read for each event, so that it can change.
-    func key() throws(FileProblem) -> [UInt8]? {
-        guard let secretFile else { return nil }
-        let word = SavedText.word(in: try Self.secret.read(secretFile)) ?? ""
-        let digits = Array(word.trimmingPrefix("whsec_").utf8)
-        guard let key = Base64.decode(digits.span), (24...64).contains(key.count) else {
-            throw FileProblem(
-                Self.secret, "must hold whsec_ and 24 to 64 bytes in base64, such as from: openssl rand -base64 32")
+    /// nil if notices have no links.
+    func console() throws(FileProblem) -> ConsoleAddress? {
+        guard let consoleURL else { return nil }
+        guard let address = ConsoleAddress(consoleURL) else {
+            throw FileProblem(Self.console, "must be \(Self.console.allowed)")
         }
-        return key
+        return address
+    }
+
+    /// The keys of the signatures: none, one, or two during a change. They are read for each event.
+    func keys() throws(FileProblem) -> [[UInt8]] {
+        guard let secretFile else { return [] }
+        let file = try Self.secret.read(secretFile)
+        let words = file.dropFirst(SavedText.markLength(file.span)).split(whereSeparator: SavedText.isWhiteSpace)
+        let keys = words.compactMap { word -> [UInt8]? in
+            let digits = Array(word.trimmingPrefix("whsec_".utf8))
+            return Base64.decode(digits.span)
+        }
+        guard keys.count == words.count, (1...2).contains(keys.count), keys.allSatisfy({ (24...64).contains($0.count) })
+        else {
+            throw FileProblem(
+                Self.secret,
+                "must hold whsec_ and 24 to 64 bytes in base64, such as from: openssl rand -base64 32; "
+                    + "or two such lines")
+        }
+        return keys
     }
 
     /// `WEBHOOK_URL`.
     package static let url = Setting<String>(
         name: "WEBHOOK_URL",
         summary: "Where to post events: approvals, budgets that run out, and whatever needs members",
-        allowed: "a URL with http or https, without a user name", parse: { $0 })
+        allowed: WebhookFormat.standard.urlRule, parse: { $0 })
+    /// `WEBHOOK_FORMAT`.
+    package static let format = Setting<WebhookFormat>(
+        name: "WEBHOOK_FORMAT", summary: "The body of those events: for a program, or for a chat",
+        allowed: WebhookFormat.allCases.map(\.rawValue).joined(separator: ", "),
+        defaultText: WebhookFormat.standard.rawValue, parse: { WebhookFormat(rawValue: $0) })
+    /// `CONSOLE_URL`.
+    package static let console = Setting<String>(
+        name: "CONSOLE_URL", summary: "Where people open the console; a chat's notice then links to its request",
+        allowed: ConsoleAddress.rule, parse: { $0 })
     /// `WEBHOOK_SECRET_FILE`.
     package static let secret = Setting<String>(
         name: "WEBHOOK_SECRET_FILE", summary: "The secret that signs those events, as Standard Webhooks describes",

@@ -4,6 +4,7 @@
 import ArgumentParser
 import Client
 import Contract
+import GatewayAPI
 import Quorum
 import SecretMemory
 import TextFormats
@@ -106,8 +107,15 @@ struct ServerWebhookCommand: MemberCommand {
         commandName: "webhook", abstract: "Set where this gateway posts its events.",
         discussion: """
             The URL often holds a secret, so the command asks for it, or reads it from standard input. The gateway \
-            restarts; the enclave keeps running.
+            restarts; the enclave keeps running. Each run replaces the URL, the format and the console's address.
             """)
+    private static let formats = WebhookFormat.allCases.map(\.rawValue).joined(separator: ", ")
+
+    @Option(help: "Choose the body for a program or a chat: \(Self.formats).")
+    var format = WebhookFormat.standard.rawValue
+
+    @Option(help: ArgumentHelp("Link a chat's notices to the console at this address.", valueName: "url"))
+    var console: String?
 
     @Flag(name: .customLong("none"), help: "Post no events.")
     var isOff = false
@@ -117,12 +125,28 @@ struct ServerWebhookCommand: MemberCommand {
 
     func validate() throws {
         guard misplaced.isEmpty else { throw ValidationError("Run the command without the URL. It asks for it.") }
+        _ = try choices()
+    }
+
+    private func choices() throws -> (format: WebhookFormat, console: ConsoleAddress?) {
+        guard let chosen = WebhookFormat(rawValue: format) else {
+            throw ValidationError("--format must be one of: \(Self.formats).")
+        }
+        guard !isOff || chosen == .standard else { throw ValidationError("--none takes no --format.") }
+        guard let console else { return (chosen, nil) }
+        guard chosen != .standard else { throw ValidationError("Only a chat gets links. Name it with --format.") }
+        guard let address = ConsoleAddress(console) else {
+            throw ValidationError("--console must be \(ConsoleAddress.rule).")
+        }
+        return (chosen, address)
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let server = try InstalledServer(in: session)
-        try await server.setWebhook(isOff ? nil : url(in: session))
+        let (format, console) = try choices()
+        try await server.setWebhook(isOff ? nil : url(in: session), format: format, console: console)
         try session.output.lines(["Webhook: \(isOff ? "none" : "set, and signed with \(ServerFiles.webhookSecret)")"])
+        if !isOff { try session.output.lines(["Format: \(format.rawValue)", "Links: \(console?.text ?? "none")"]) }
         session.output.remark("To check the installation: sudo renclave doctor --quorum QUORUM.quorum")
         return .done
     }

@@ -110,6 +110,19 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     assert "in 14 days" in browser.find(".chart").accessible_name
 
 
+def test_the_link_of_a_notice_shows_its_request_or_says_that_it_does_not_wait(browser, office, console):
+    *_, waiting = requests = [office.ask(office.payment()) for _ in range(3)]
+    browser.open(console.url)
+    browser.script("location.hash = arguments[0]", f"request={waiting}")
+    browser.wait("the request has the focus", lambda: browser.has_focus(card(waiting)))
+    assert browser.script("return scrollY > 0 && document.activeElement.getBoundingClientRect().top < innerHeight")
+    for request in requests:
+        office.inbox.reject(request, office.dora, "no")
+    for request, words in (requests[0], "Its state: Rejected."), ("0" * 32, "is not in the inbox"):
+        browser.script("location.hash = arguments[0]", f"request={request}")
+        browser.text(".linked", words)
+
+
 def test_a_person_approves_and_rejects_with_the_keyboard_alone(browser, office, console):
     request = office.payment()
     approved, rejected = office.ask(office.payment()), office.ask(request)

@@ -44,7 +44,8 @@ SETS = {
         }
     },
     "audit log and webhook": {
-        "audit": {"enabled": True, "storageClass": "fast"}, "webhook": {"existingSecret": "chat", "signed": True},
+        "audit": {"enabled": True, "storageClass": "fast"},
+        "webhook": {"existingSecret": "chat", "signed": True, "format": "slack", "consoleUrl": "https://a.example/"},
         "networkPolicy": {"egress": EGRESS},
     },
     "a webhook without tokens": {"tokens": "none", "webhook": {"existingSecret": "chat"}},

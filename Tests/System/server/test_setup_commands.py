@@ -124,7 +124,14 @@ def test_the_gateway_gets_a_webhook_while_its_enclave_keeps_running(one):
         one.refuses(f"printf '{bad}' | renclave server webhook", "The URL must", 2)
     assert url not in one.run(f"echo '{url}' | renclave server webhook")
     assert f"WEBHOOK_URL={url}\0" in one.run(environment)
+    for options, words in [("--format irc", "must be one of"), ("--format telegram", "chat_id=ID"),
+                           ("--console https://console.example", "Only a chat"),
+                           ("--format ntfy --console http://console.example", "--console must be")]:
+        one.refuses(f"echo '{url}' | renclave server webhook {options}", words, 2)
+    one.run(f"echo '{url}' | renclave server webhook --format ntfy --console https://console.example")
+    assert {"WEBHOOK_FORMAT=ntfy", "CONSOLE_URL=https://console.example/"} <= set(one.run(environment).split("\0"))
     one.run("renclave server webhook --none")
+    assert "CONSOLE_URL" not in one.run(environment)
     assert "WEBHOOK" not in one.run(environment) and one.information()["enclave_id"] == enclave
 
 

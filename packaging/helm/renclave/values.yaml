@@ -83,6 +83,10 @@ webhook:
   existingSecret: ""
   # Whether events are signed, with the key "secret" of the same secret.
   signed: false
+  # For a chat: slack, discord, teams, mattermost, telegram or ntfy. Empty: the standard body, for programs.
+  format: ""
+  # Where people open the console. A chat's notice then links to its request.
+  consoleUrl: ""
 
 # A private root for development attestation (docs/containers.md): the name of a secret, and the key in it that holds
 # the file.

@@ -215,6 +215,14 @@ spec:
                 secretKeyRef:
                   name: {{ . | quote }}
                   key: url
+            {{- with $webhook.format }}
+            - name: WEBHOOK_FORMAT
+              value: {{ . | quote }}
+            {{- end }}
+            {{- with $webhook.consoleUrl }}
+            - name: CONSOLE_URL
+              value: {{ . | quote }}
+            {{- end }}
             {{- end }}
             {{- if $signsEvents }}
             - name: WEBHOOK_SECRET_FILE

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// Where people open the console. It has no sign that could end a link in a chat, and no fragment with a secret.
+package struct ConsoleAddress: Sendable {
+    /// What ``init(_:)`` demands, for errors.
+    package static let rule =
+        "a URL with https, or http://localhost, of at most 200 letters, digits and signs among -._~:/%"
+
+    /// The URL.
+    package let text: String
+
+    /// nil unless the text follows ``rule``.
+    package init?(_ text: String) {
+        let isPlain = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-._~:/%".contains($0)) }
+        guard isPlain, text.count <= 200, let start = text.firstRange(of: "://")?.upperBound else { return nil }
+        let (scheme, host) = (text[..<start], text[start...].prefix { $0 != ":" && $0 != "/" })
+        // Passkeys work nowhere else.
+        guard scheme == "https://" && !host.isEmpty || scheme == "http://" && host == "localhost" else { return nil }
+        self.text = text[start...].contains("/") ? text : "\(text)/"
+    }
+}
