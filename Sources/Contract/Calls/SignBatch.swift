@@ -24,6 +24,7 @@ package enum SignBatch {
         body: .required(Fields([requests] + WalletCalls.sourceFields.all)),
         sample: #"'{"wallet":"rw1_…","requests":[{"chain":"ethereum","message":"hello"}]}'"#,
         answer: .object(Fields([results, RulesCalls.receipt])),
-        reasons: [.wrongState, .frozen, .noGrant, .floorUnknown, .stateUnwritable] + .anyCaller, roles: [.seed],
+        reasons: [.wrongState, .badWallet, .notSupported, .frozen, .noGrant, .floorUnknown, .stateUnwritable]
+            + .anyCaller, roles: [.seed],
         needsEntry: true)
 }
