@@ -41,7 +41,7 @@ package struct DailyRules {
     private let label: String?
     private let known: KnownChain?
     private let coin: String
-    private let token: (symbol: String, contract: String, decimals: Int)?
+    let token: (symbol: String, contract: String, decimals: Int)?
     /// With their symbols. The first one is for the payments.
     private let limits: [(symbol: String, text: String)]
     private let mostFee: String

@@ -36,10 +36,16 @@ extension RulesDraft {
             .object([JSONMember(name: "name", value: .string(name))] + daily.subjects(caller: caller) + conditions)
         }
         // The first rule that matches decides, so the new one must come before one that asks people.
-        let asking = before.rules.firstIndex { $0.approvals > 0 && $0.isFor(caller, daily.terms) }
-        if let asking {
-            text.insert(rule(name, daily.conditions), before: ["rules", .element(asking)])
-            remarks.append("Note: The new rule stands before \(names(of: [asking])), and pays without its approvals.")
+        let asking = try places(.fitting) { $0.approvals > 0 && $0.isFor(caller, daily.terms) }
+        let paying = try places(.fitting) { $0.approvals == 0 && $0.isFor(caller, daily.terms) && $0.mayPay(daily) }
+        if !paying.isEmpty {
+            remarks.append(
+                "Warning: \(caller) can already pay this under \(names(of: paying)), and the new limit ADDS to that. "
+                    + "To change a limit instead, use renclave rules budget.")
+        }
+        if let first = asking.first {
+            text.insert(rule(name, daily.conditions), before: ["rules", .element(first)])
+            remarks.append("Note: The new rule stands before \(names(of: asking)), and pays without approvals.")
         } else {
             let approved = [
                 JSONMember(name: "allows", value: FirstRules.anyTransaction(on: daily.terms.network)),
@@ -81,5 +87,12 @@ extension Rule {
         if let chain = terms.chain, chainIDs.identifiers?.contains(chain) == false { return false }
         guard let wallet = terms.wallet else { return wallets.seedTypes.contains(Array("hot".utf8)) }
         return covers(wallet)
+    }
+
+    /// Whether it can move the asset of this limit.
+    fileprivate func mayPay(_ daily: DailyRules) -> Bool {
+        guard let token = daily.token else { return coins.limit != .nothing }
+        guard let own = contract.address else { return kind.transactions.canMoveTokens && tokens.limit != .nothing }
+        return own == daily.terms.network.address(token.contract)
     }
 }

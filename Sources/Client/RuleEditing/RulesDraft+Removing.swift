@@ -67,11 +67,12 @@ extension RulesDraft {
         try requireRemoved("caller", name)
     }
 
-    /// Removes a budget. A rule keeps at least one, so no command turns a limit into none.
+    /// Removes a budget. A rule keeps at least one, but that may count another asset.
     package mutating func removeBudget(_ name: String, _ removal: Removal) throws(CommandFailure) {
         try remove(from: "budgets", removal) { $1 == name }
         if removal.choice == .fitting, let entry = text.entry(in: "budgets", name) { text.remove(entry) }
         try requireRemoved("budget", name)
+        remarks.append("Warning: What only this budget counted has no limit over time. Check: renclave rules exposure")
     }
 
     /// Removes a person from the lists of approvers, with their key and passkey.

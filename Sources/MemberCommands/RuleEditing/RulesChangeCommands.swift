@@ -4,6 +4,7 @@
 import ArgumentParser
 import Client
 import Networks
+import TextFormats
 
 /// `renclave rules remove`
 struct RulesRemoveCommand: MemberCommand {
@@ -109,6 +110,9 @@ struct RulesRenewCommand: MemberCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        if let end = until.flatMap({ Moment(dayOrTime: $0) }), end.milliseconds <= Moment.now.milliseconds {
+            throw CommandFailure.failed("--until is in the past. Nothing was written.")
+        }
         var draft = try edit.draft(in: session)
         draft.renew(until: until ?? FirstRules.day(after: days ?? FirstRules.days, in: session))
         return try edit.finish(draft, in: session)

@@ -21,8 +21,8 @@ struct Accounts: Sendable {
         let path: DerivationPath?
         /// The place of its wallet among the signer's.
         let walletPlace: Int
-        /// The name under which the signer asks for its signatures.
-        let caller: String?
+        /// The name under which the signer asks for its signatures; empty without a caller.
+        let caller: String
         let turns = Turns()
     }
 
@@ -44,6 +44,8 @@ struct Accounts: Sendable {
     /// In the order of the command line. Empty if the signer has only keys of other chains.
     let all: [Account]
     let client: WalletClient
+    /// As each account has it.
+    let caller: String
     private let logger: Logger
 
     /// Asks the enclave for the addresses.
@@ -57,6 +59,7 @@ struct Accounts: Sendable {
             throw CommandFailure.failed(
                 "An imported key has one address, and no paths.", hint: "Leave out --path and --count.")
         }
+        let caller = options.caller ?? ""
         var all: [Account] = []
         for (place, wallet) in options.wallets.enumerated() where wallet.hasKeys(for: Self.network) {
             let paths = wallet.isImportedKey ? [Self.network.defaultPath] : paths
@@ -65,10 +68,11 @@ struct Accounts: Sendable {
                 guard !all.contains(where: { $0.address == address }) else { continue }
                 let path = wallet.isImportedKey ? nil : path
                 all.append(
-                    Account(address: address, wallet: wallet, path: path, walletPlace: place, caller: options.caller))
+                    Account(address: address, wallet: wallet, path: path, walletPlace: place, caller: caller))
             }
         }
         self.all = all
+        self.caller = caller
         self.client = client
         self.logger = logger
     }

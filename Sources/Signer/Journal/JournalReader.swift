@@ -19,11 +19,13 @@ package struct JournalReader: Sendable {
 
     /// The response of `GET payments`.
     package func list(state: String?, before: Int64?, limit: Int) async throws -> [UInt8] {
-        try read { try $0.list(PaymentSelection(state: state, before: before, limit: Int64(limit))) }
+        try read { try $0.list(PaymentSelection(state: state, before: before, limit: Int64(limit)), caller: nil) }
     }
 
     /// The response of `GET payments/ID`.
-    package func show(_ identifier: String) async throws -> [UInt8] { try read { try $0.report(on: identifier).json } }
+    package func show(_ identifier: String) async throws -> [UInt8] {
+        try read { try $0.report(on: identifier, caller: nil).json }
+    }
 
     private func read(_ work: (Records) throws -> WrittenJSON) throws(CommandFailure) -> [UInt8] {
         do {

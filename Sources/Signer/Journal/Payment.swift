@@ -56,7 +56,7 @@ struct Payment: NumberedRecord {
     var maxFee: String?
     /// Whether the signer asks again by itself while it waits.
     var goesOn = false
-    /// Of the signer that a client last asked for it. nil without one, and in a journal of version 1.
+    /// Of the signer that a client last asked for it. nil for a payment from a journal of version 1.
     var caller: String?
     var state = PaymentState.waiting
     /// Why ``asked`` is not signed.
@@ -79,7 +79,7 @@ struct Payment: NumberedRecord {
 
     /// Whether a signer with this caller asks again by itself. Another caller can have wider rules and budgets, so it
     /// would pay what the payment's own caller may not.
-    func goesOn(with caller: String?) -> Bool { goesOn && (self.caller == nil || self.caller == caller) }
+    func goesOn(with caller: String) -> Bool { goesOn && (self.caller == nil || self.caller == caller) }
 
     /// The last one that it was asked with. It holds that nonce only if it is signed.
     var nonce: Int64 { Int64(clamping: asked.nonce.low) }

@@ -16,8 +16,11 @@ struct PaymentReport: Sendable {
     var head: Int64
     /// Its own, the oldest first.
     private let transactions: [StoredTransaction]
+    private let goesOn: Bool
 
-    init(_ payment: Payment, in records: Records) throws {
+    /// - Parameter caller: of the signer that reports; nil for a reader of the journal, which speaks for every signer.
+    init(_ payment: Payment, in records: Records, caller: String?) throws {
+        goesOn = caller.map(payment.goesOn(with:)) ?? payment.goesOn
         self.payment = payment
         sender = try records.numbered(payment.sender)
         held = payment.isSigned ? try records.held(payment.nonce, of: payment.sender) : nil
@@ -45,7 +48,7 @@ struct PaymentReport: Sendable {
             ("nonce", payment.isSigned || payment.state == .outcomeUnknown ? number(payment.nonce) : nil),
             ("transaction_id", hash.map(WrittenJSON.data)),
             ("confirmations", number(receipt.map { max(head, $0.block) - $0.block + 1 } ?? 0)),
-            ("cancelling", flag(isOpen && transactions.last?.cancels == true)), ("goes_on", flag(payment.goesOn)),
+            ("cancelling", flag(isOpen && transactions.last?.cancels == true)), ("goes_on", flag(goesOn)),
             ("request", payment.request.map(WrittenJSON.text)), ("reason", payment.reason.map(WrittenJSON.text)),
             ("explanation", payment.explanation.map(WrittenJSON.text)), ("created", .text(payment.created.rfc3339)),
         ])
@@ -63,17 +66,17 @@ struct PaymentSelection: Sendable {
 }
 
 extension Records {
-    func report(on name: String) throws -> PaymentReport {
+    func report(on name: String, caller: String?) throws -> PaymentReport {
         guard let payment = try payment(knownAs: name) else {
             throw SignerError(
                 .unknownPayment, "The journal has no payment \(name.cut(toScalars: 128).quoted).",
                 hint: "give its id, or the hash of one of its transactions")
         }
-        return try PaymentReport(payment, in: self)
+        return try PaymentReport(payment, in: self, caller: caller)
     }
 
-    func list(_ selection: PaymentSelection) throws -> WrittenJSON {
+    func list(_ selection: PaymentSelection, caller: String?) throws -> WrittenJSON {
         let found = try payments(in: selection.state, before: selection.before, limit: selection.limit)
-        return .object([("payments", .list(try found.map { try PaymentReport($0, in: self).json }))])
+        return .object([("payments", .list(try found.map { try PaymentReport($0, in: self, caller: caller).json }))])
     }
 }

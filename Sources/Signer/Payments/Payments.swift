@@ -71,7 +71,7 @@ struct Payments: Sendable {
 
     /// - Parameter name: an id, or the hash of a transaction.
     func report(on name: String) async throws -> PaymentReport {
-        var report = try await journal.read { try $0.report(on: name) }
+        var report = try await journal.read { try $0.report(on: name, caller: accounts.caller) }
         // No one watches a settled payment, so the journal's last block can be old.
         if report.held?.stage == .settled, report.sender.isCurrent,
             (try? await chainID().description) == report.sender.chainID, let head = try? await node.head()

@@ -57,7 +57,8 @@ struct PaymentCalls: Sendable {
     func answer(_ route: PaymentRoute, _ body: [UInt8]) async throws -> WrittenJSON {
         switch route {
         case .submit: try await payments.submit(terms.order(from: body)).json
-        case .list(let selection): try await payments.journal.read { try $0.list(selection) }
+        case .list(let selection):
+            try await payments.journal.read { try $0.list(selection, caller: payments.accounts.caller) }
         case .show(let name): try await payments.report(on: name).json
         case .cancel(let name): try await payments.cancel(name).json
         case .check: try await terms.check(body)

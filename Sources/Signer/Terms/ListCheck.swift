@@ -79,7 +79,9 @@ struct ListCheck {
         var reports = try await payments.journal.read { records in
             try earlier.map { result -> Result<PaymentReport?, SignerError> in
                 switch result {
-                case .success(let payment): .success(try payment.map { try PaymentReport($0, in: records) })
+                case .success(let payment):
+                    .success(
+                        try payment.map { try PaymentReport($0, in: records, caller: payments.accounts.caller) })
                 case .failure(let conflict): .failure(conflict)
                 }
             }

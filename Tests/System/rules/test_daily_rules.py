@@ -203,7 +203,11 @@ def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance
     trial.run(instance.url, "renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet")
     assert "counts only fees" in said(trial, "renclave rules budget 0.03 ETH")
     add = "renclave rules add limit --wallet hot"
-    assert 'stands before "anything else"' in said(trial, f"{add} --chain base --daily 1")
+    shown = said(trial, f"{add} --chain base --daily 1")
+    assert 'stands before "anything else"' in shown and "ADDS" not in shown
+    trial.run("", "cp rules.json twice.json")
+    assert 'under "daily payments", and the new limit ADDS' in said(
+        trial, f"{add} --chain base --token USDC --daily 1 --file twice.json")
     assert "agent.pem" in said(trial, f"{add} --caller agent --chain base --token USDC --daily 100")
     trial.run("", f"{add}.wallet --chain solana --token USDC --daily 7")
     assert "already exists" in trial.run("", f"{add} --chain base --daily 2", 1).stderr
@@ -233,5 +237,6 @@ def test_a_signer_with_a_wider_caller_does_not_carry_on_a_payment_that_waits(tri
         trial.run(instance.url, f"for name in alice bob; do renclave inbox approve {request} --as $name --yes; done")
         wait_until("it is sent", base.pooled)
         assert [each.to for each in base.pooled()] == [BEN.lower()]
-        assert signer.ask("payments/big")[1]["reason"] == "approval_required"
+        left = signer.ask("payments/big")[1]
+        assert left["reason"] == "approval_required" and "goes_on" not in left
         assert signer.ask("payments", {"id": "big", "to": ANN, "amount": "5000 USDC"})[1]["reason"] == "nonce_pending"

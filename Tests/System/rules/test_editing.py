@@ -184,7 +184,7 @@ def test_rules_that_have_ended_are_renewed_but_not_into_the_past(desk):
     assert "PERMITS MORE The rules end at" in desk.edits("renew")
     desk.says("check rules.json")
     desk.edits("renew --until 2099-01-01")
-    assert "The rules ended" in desk.leaves("renew --until 2021-01-01")
+    assert "in the past" in desk.leaves("renew --until 2021-01-01")
     assert "must be a day" in desk.leaves("renew --until tomorrow")
 
 
