@@ -78,6 +78,10 @@ unsigned long renclave_pkcs11_open(renclave_pkcs11 *module, unsigned long slot, 
 unsigned long renclave_pkcs11_login(renclave_pkcs11 module, bool for_signature, const uint8_t *pin, size_t count) {
     CK_USER_TYPE user = for_signature ? CKU_CONTEXT_SPECIFIC : CKU_USER;
     CK_RV result = calls(module)->C_Login(module.session, user, (CK_UTF8CHAR *)pin, count);
+    // Yubico's module says this of a PIN with the wrong length.
+    if (result == CKR_ARGUMENTS_BAD) {
+        return CKR_PIN_LEN_RANGE;
+    }
     return result == CKR_USER_ALREADY_LOGGED_IN ? CKR_OK : result;
 }
 

@@ -20,7 +20,10 @@ package enum KeyFile {
         in session: CommandSession
     ) throws(CommandFailure) -> MemberKey {
         let text = try MemberFiles.readSecret(name, "secret key", in: session)
-        if let file = try text.withBytes(TokenKeyFile.read) { return .token(try TokenKey(file, in: session)) }
+        if let file = try text.withBytes(TokenKeyFile.read) {
+            try file.requireChosenModule(in: session)
+            return .token(try TokenKey(file, in: session))
+        }
         return .file(try seed(in: text, passphraseFile: passphraseFile, in: session))
     }
 

@@ -22,6 +22,11 @@ final class TokenPIN: Sendable {
                 hint: "Put the PIN in a file, and name that file in \(Self.variable).")
         }
         if let file { MemberFiles.warnIfOpenToOthers(file, "PIN", in: session) }
+        guard file == nil || !slot.isFinalTry else {
+            throw .failed(
+                "One more wrong PIN locks the token \(slot.name), so the PIN from a file was not tried.",
+                hint: "Unset \(Self.variable), and type the PIN at a terminal.")
+        }
         if slot.isFinalTry { session.output.remark("Warning: One more wrong PIN locks the token \(slot.name).") }
         do throws(SecretInputError) {
             let origin = file.map { SecretOrigin($0) } ?? .terminal

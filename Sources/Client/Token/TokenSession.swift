@@ -51,7 +51,8 @@ struct TokenSession {
         for (id, signs) in [(ids.signing, true), (ids.encryption, false)] {
             try check(
                 unsafe renclave_pkcs11_generate(module.handle, signs, id, id.count, label), "create a key",
-                hint: "Create two P-256 keys with its maker's tool, and add --signing-id and --encryption-id.")
+                hint: "Create two P-256 keys in empty slots, with its maker's tool. "
+                    + "Then add --signing-id and --encryption-id.")
         }
     }
 

@@ -135,6 +135,10 @@ struct JoinCommand: MemberCommand {
         if let file = try hardware.enroll(label: "renclave \(quorum)", in: session) {
             return try keep(file, secretPath, publicPath, folder, in: session)
         }
+        if try MemberKeyring(in: session).keysOnTokens(in: session).contains(where: { $0.path.hasPrefix("\(folder)/") })
+        {
+            session.output.remark("Note: You have a key on a token. Without --pkcs11, the new one is in a file.")
+        }
         let passphrase = try NewSecretOptions.memberPassphrase(
             file: passphraseFile, isRefused: noPassphrase, in: session)
         let batch = FileBatch(force: false, remarkingOn: session.output)
@@ -145,12 +149,17 @@ struct JoinCommand: MemberCommand {
     private func keep(
         _ file: TokenKeyFile, _ secretPath: String, _ publicPath: String, _ folder: String, in session: CommandSession
     ) throws(CommandFailure) {
-        let earlier = Directory.files(in: folder).filter { $0.hasSuffix(".pub") }.compactMap {
-            try? PublicKeyFile.read(Directory.path(of: $0, in: folder), "public key", in: session)
+        // Also those of other quorums: retiring a key in one must not take a share in another.
+        let earlier = try MemberKeyring(in: session).publicKeyFiles().compactMap {
+            try? PublicKeyFile.read($0, "public key", in: session)
         }
         let points = [file.publicKey.encryptionPoint, file.publicKey.signingPoint]
         guard !earlier.contains(where: { points.contains($0.encryptionPoint) || points.contains($0.signingPoint) })
-        else { throw .failed("You joined \(quorum.quoted) with one of these keys before.", hint: "Use two new keys.") }
+        else {
+            throw .failed(
+                "You have joined with one of these keys before.",
+                hint: "Create two new keys in empty slots. Do not overwrite the present ones: they open your share.")
+        }
         let batch = FileBatch(force: false, remarkingOn: session.output)
         try batch.makeDirectory(folder)
         try batch.stage(file.text.span, for: secretPath, mode: 0o600)

@@ -54,9 +54,12 @@ struct KeyRetireCommand: MemberCommand {
             unsafe unlink("\(entry.path.dropLast(".secret".count)).pub")
         }
         let count = old.count - onTokens.count
+        // A place on a token can have a new key, which a member must never be told to delete.
+        let remaining = keyring.keysOnTokens(in: session).map(\.file)
+        let unused = onTokens.filter { !remaining.contains(where: $0.sharesPlace) }
         try session.output.lines(
             ["Destroyed: \(count) old \(count == 1 ? "key" : "keys")"]
-                + onTokens.map { "Delete with its maker's tool: the keys \($0.ids) on the token \($0.token)" })
+                + unused.map { "Delete with its maker's tool: the keys \($0.ids) on the token \($0.token)" })
         return .done
     }
 }

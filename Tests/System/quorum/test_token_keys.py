@@ -94,6 +94,24 @@ def test_a_missing_token_or_pin_is_named(bob):
     assert "is missing" in bob.join("--renew", code=1).stderr
 
 
+def test_a_file_alone_does_not_choose_the_module(bob):
+    bob.join()
+    other = bob.home / "other.so"
+    (bob.home / "sent.secret").write_text(json.dumps(json.loads(bob.key.read_text()) | {"module": str(other)}))
+    bob.key = bob.home / "sent.secret"
+    assert "which you have not chosen" in use(bob)
+    bob.environment["RENCLAVE_PKCS11_MODULES"] = f"{MODULE}:{other}"
+    assert "cannot be loaded" in use(bob)
+
+
+def test_a_key_serves_one_quorum(bob):
+    bob.create("02")
+    bob.create("03")
+    bob.join(*EXISTING)
+    refused = bob.run(None, "join", "other", "--name", "bob", "--pkcs11", MODULE, *EXISTING, code=1)
+    assert "empty slots" in refused.stderr
+
+
 def test_one_of_several_tokens_must_be_chosen(bob):
     bob.plug_in("spare")
     assert "Several tokens" in bob.join(code=1).stderr
