@@ -21,12 +21,12 @@ MIB = 1 << 20
 
 
 class RawNode(EthereumNode):
-    """replies[method] is a status, headers and a body. `heard` has the path and the headers of the last call."""
+    """replies[method] is a status, headers and a body. `heard` has the headers of the last call to each path."""
 
     class Handler(EthereumNode.Handler):
         def do_POST(self):
             node, body = self.server, self.rfile.read(int(self.headers["Content-Length"]))
-            node.heard, method = (self.path, self.headers), json.loads(body)["method"]
+            node.heard[self.path], method = self.headers, json.loads(body)["method"]
             if method in node.replies:
                 node.calls.append((method, None))
                 status, headers, answer = node.replies[method]
@@ -42,7 +42,7 @@ class RawNode(EthereumNode):
 
     def __init__(self):
         super().__init__()
-        self.replies, self.heard = {}, None
+        self.replies, self.heard = {}, {}
 
 
 @pytest.fixture(scope="module")
@@ -183,8 +183,8 @@ def test_short_answers_and_payments_pass_the_long_ones_that_clients_have_not_rea
 
 def test_the_node_gets_a_user_agent_and_is_asked_not_to_compress(sender, node):
     sender.result("eth_blockNumber")
-    path, headers = node.heard
-    assert (path, headers["Accept-Encoding"]) == ("/v3/secret?key=secret", "identity")
+    headers = node.heard["/v3/secret?key=secret"]
+    assert headers["Accept-Encoding"] == "identity"
     assert re.fullmatch(r"renclave/[\d.]+", headers["User-Agent"])
 
 
@@ -193,16 +193,16 @@ def test_a_password_and_a_header_reach_the_node_and_no_message(bench, node):
     with bench.signer(RENCLAVE_NODE=node.url.replace("//", "//ann:hush%2F:@x@") + "/a@b",
                       RENCLAVE_NODE_HEADER="X-API-Key: hush") as signer:
         said = json.dumps(signer.rpc("eth_getLogs"))
-    path, headers = node.heard
-    assert (path, headers["X-API-Key"], headers["Host"]) == ("/a@b", "hush", node.url.removeprefix("http://"))
+    headers = node.heard["/a@b"]
+    assert (headers["X-API-Key"], headers["Host"]) == ("hush", node.url.removeprefix("http://"))
     assert headers["Authorization"] == "Basic " + base64.b64encode(b"ann:hush/:@x").decode()
     assert "hush" not in said + log_of(bench)
 
 
 def test_a_file_of_headers_takes_the_place_of_the_variable(bench, node):
     (bench.trial.folder / "headers").write_bytes(b"\xef\xbb\xbfAuthorization:Bearer a:b \r\n\r\nuser-agent: ours\r\n")
-    with bench.signer("--node", node.url, "--node-header-file", "headers", RENCLAVE_NODE_HEADER="X-Other: 1"):
-        headers = node.heard[1]
+    with bench.signer("--node", f"{node.url}/file", "--node-header-file", "headers", RENCLAVE_NODE_HEADER="X-Other: 1"):
+        headers = node.heard["/file"]
     assert (headers["Authorization"], headers.get_all("User-Agent"), headers["X-Other"]) == (
         "Bearer a:b", ["ours"], None)
 

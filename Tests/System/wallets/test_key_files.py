@@ -185,8 +185,8 @@ def test_options_that_do_not_fit_a_key_are_refused(offline):
     for options, words in (("--passphrase-file none", "no passphrase"), ("--language czech", "for a phrase"),
                            ("--phrase-file none", "for a phrase"), ("--insecure-development", "verified enclave")):
         assert words in offline.refusal(HEX, options=options, code=2)
-    for options, code in (f"--key-file {HEX} --chain tron", 1), ("--chain tron", 2), ("--key-file none", 2):
-        assert HEX not in offline.trial.run(offline.url, f"renclave wallet import a.wallet {options}", code).stderr
+    for options in f"--key-file {HEX} --chain tron", "--chain tron", "--key-file none":
+        assert HEX not in offline.trial.run(offline.url, f"renclave wallet import a.wallet {options}", 2).stderr
 
 
 def test_a_key_that_is_given_as_a_phrase_is_told_of_the_option_for_keys(shared, importer):
