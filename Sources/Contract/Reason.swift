@@ -88,6 +88,9 @@ package enum Reason: String, CaseIterable, Sendable {
     case rejected
     case unknownRequest = "unknown_request"
     case requestClosed = "request_closed"
+    case unknownProposal = "unknown_proposal"
+    case proposalClosed = "proposal_closed"
+    case inboxFull = "inbox_full"
     case otherRun = "other_run"
     case grantUsed = "grant_used"
     case grantEnded = "grant_ended"
@@ -124,10 +127,10 @@ package enum Reason: String, CaseIterable, Sendable {
         case .badOrigin, .rulesRequired, .wrongRole, .notPermitted, .rulesExpired, .overBudget, .noGrant, .frozen,
             .rejected:
             403
-        case .notFound, .noManifest, .noGenesis, .unknownRequest: 404
+        case .notFound, .noManifest, .noGenesis, .unknownRequest, .unknownProposal: 404
         case .methodNotAllowed: 405
         case .wrongState, .manifestNotApproved, .olderRules, .otherRun, .grantUsed, .grantEnded, .grantInForce,
-            .handoverUsed, .handoverLate, .handoverForOtherRun, .requestClosed:
+            .handoverUsed, .handoverLate, .handoverForOtherRun, .requestClosed, .proposalClosed, .inboxFull:
             409
         case .bodyTooLarge: 413
         case .unsupportedMediaType: 415

@@ -35,7 +35,7 @@ package enum GatewayAPI {
         RulesCalls.load, RulesCalls.held, RulesCalls.offer, RulesCalls.offered, RulesCalls.head,
         AuditCalls.files, AuditCalls.lines,
         BudgetCalls.show, BudgetCalls.grant, BudgetCalls.offer, BudgetCalls.offered, BudgetCalls.challenge,
-        BudgetCalls.handover, BudgetCalls.freeze, BudgetCalls.offerFreeze,
+        BudgetCalls.handover, BudgetCalls.freeze, BudgetCalls.freezeByApprover, BudgetCalls.offerFreeze,
         InboxCalls.list, InboxCalls.approve, InboxCalls.reject, InboxCalls.copy, ConsoleCalls.overview,
         ConsoleCalls.activity,
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,

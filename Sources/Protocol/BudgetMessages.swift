@@ -20,6 +20,8 @@ package struct RunRequest: Codable, Equatable, Sendable {
         case verify
         /// The rules and their approvers, for people.
         case describe
+        /// Void the rules in force, by the signature of an approver whom they entitle.
+        case freezeByApprover
     }
 
     package let task: Task

@@ -99,6 +99,18 @@ package struct InboxRequest: Codable, Equatable, Sendable {
     package let wasUsed: Bool
     /// nil from an enclave of an earlier release.
     package var rules: RulesStamp?
+    /// Present if the rule also has budgets.
+    package var counted: Counted?
+
+    /// What the inbox must know of a request that budgets count. Only the holder of their grant can sign it.
+    package struct Counted: Codable, Equatable, Sendable {
+        /// Its keys under the later rules. It may have been approved there while the budgets were short.
+        package let laterKeys: [[UInt8]]
+
+        package init(laterKeys: [[UInt8]]) {
+            self.laterKeys = laterKeys
+        }
+    }
 
     package init(
         identifier: [UInt8], key: [UInt8], text: [UInt8], approvers: [String], inBody: [String], fromInbox: [String],
@@ -120,8 +132,13 @@ package struct InboxQuery: Codable, Equatable, Sendable {
     /// Whose approvals in the body were valid.
     package let inBody: [String]
     package let rules: RulesStamp?
+    package let counted: InboxRequest.Counted?
+
+    /// Those of all entries whose approvals can permit the request.
+    package var keys: [[UInt8]] { [key] + (counted?.laterKeys ?? []) }
 
     package init(_ request: InboxRequest) {
+        counted = request.counted
         key = request.key
         inBody = request.inBody
         rules = request.rules

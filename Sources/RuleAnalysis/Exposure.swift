@@ -8,7 +8,7 @@ package import Networks
 package import Rules
 package import TextFormats
 
-/// The most that one request of a caller can cost in one asset, without any member.
+/// The most that one request of a caller can cost in one asset, without any approval by key.
 package struct Exposure: Sendable {
     /// What can be lost.
     package enum Stake: Hashable, Sendable {
@@ -60,11 +60,31 @@ package struct Exposure: Sendable {
 extension SigningRules {
     /// What the stolen key of a caller can cost, for each chain and asset.
     package func exposures(of caller: String) -> [Exposure] {
+        exposures(of: caller, by: { $0.approvals == 0 })
+    }
+
+    /// What more it can cost a thief who also serves the console's page, and so can have any passkey approve.
+    package func exposuresWithConsole(of caller: String) -> [Exposure] {
+        exposures(of: caller, by: isOpenToPasskeys)
+    }
+
+    /// Whether the passkeys of its approvers are enough for a rule.
+    private func isOpenToPasskeys(_ rule: Rule) -> Bool {
+        guard rule.approvals > 0, !rule.needsApprovalByKey else { return false }
+        let names = rule.approvalTerms.names
+        let counted = approvers.filter { names?.contains($0.name) ?? ($0.member != nil) }
+        return counted.count { $0.passkey != nil } >= rule.approvals
+    }
+
+    /// - Parameter isOpen: whether the thief can have a rule sign.
+    private func exposures(of caller: String, by isOpen: (Rule) -> Bool) -> [Exposure] {
         let shapes = rules.map(RuleShape.init)
         var all: [Exposure] = []
-        for (index, rule) in rules.enumerated() where rule.approvals == 0 && shapes[index].callers.contains(caller) {
-            let guards = shapes[..<index].filter {
-                $0.kind.approvals > 0 || !$0.budgets.isEmpty && rule.budgets.isEmpty
+        for (index, rule) in rules.enumerated() where isOpen(rule) && shapes[index].callers.contains(caller) {
+            // These keep what they match from the rule, and the thief cannot get past them.
+            let guards = shapes[..<index].filter { earlier in
+                guard earlier.budgets.isEmpty else { return !rule.canFollow(earlier.rule) }
+                return earlier.kind.approvals > 0 && !isOpen(earlier.rule)
             }
             let wholes = shapes[index].parts(for: caller) + shapes[index].cancellingParts(for: caller)
             let parts = wholes.flatMap(\.withinBudgets).map { whole in

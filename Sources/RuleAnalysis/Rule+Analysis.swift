@@ -39,10 +39,10 @@ extension Rule {
         if kind.network?.family.memos == .nowhere, shape.payees?.contains(where: { $0.memo != nil }) == true {
             warnings.append("names an address with a memo, which no transaction can carry on this chain")
         }
-        if approvals > 0, approvalTerms.mostPasskeys >= approvals {
+        if kind.reliesOnApprovers, !needsApprovalByKey {
             warnings.append(
                 "can be approved by passkeys alone. The server of the console's page can then have them approve "
-                    + "anything that the rule permits. Keep \"passkeys\" below \"approvals\"")
+                    + "anything that the rule permits. Keep \"passkeys\" below \"approvals\", or give it budgets")
         }
         return warnings + (approvals == 0 ? risks(of: shape, isKnownType: isKnownType) : [])
     }
@@ -151,8 +151,8 @@ extension SigningRules {
         let counted = rules.filter { !$0.budgets.isEmpty }.map(RuleShape.init)
         let unused = budgets.filter { budget in !counted.contains { $0.budgets.contains(budget.identity) } }
         let outside = rules.filter { rule in
-            let shape = RuleShape(rule)
-            return !shape.isFallback && counted.contains { $0.wallets.meets(shape.wallets) }
+            let wallets = WalletSet(rule.wallets)
+            return rule.approvals == 0 && rule.budgets.isEmpty && counted.contains { $0.wallets.meets(wallets) }
         }
         return unused.map { "No rule names the budget \(quote($0.name)), so it limits nothing" }
             + outside.map {

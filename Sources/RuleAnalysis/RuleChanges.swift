@@ -176,11 +176,15 @@ extension SigningRules {
                 old[place].budgets.isSubset(of: rule.budgets)
             else { return false }
             return old[..<place].allSatisfy { guarding in
-                let isStricter =
-                    !rule.demandsAsMuch(as: guarding, outsiders: outsiders)
-                    || !guarding.budgets.isEmpty && !old[place].isFallback
-                return !isStricter || !guarding.meets(rule)
-                    || earlier.contains { $0.covers(guarding) && ($0.budgets.isEmpty || !rule.isFallback) }
+                let hasBudgets = !guarding.budgets.isEmpty
+                let couldFollow = hasBudgets && old[place].rule.canFollow(guarding.rule)
+                let isStricter = !rule.demandsAsMuch(as: guarding, outsiders: outsiders) || hasBudgets && !couldFollow
+                guard isStricter, guarding.meets(rule) else { return true }
+                return earlier.contains { first in
+                    let canFollow = !first.budgets.isEmpty && rule.rule.canFollow(first.rule)
+                    let followsAsBefore = couldFollow && first.budgets == guarding.budgets
+                    return first.covers(guarding) && (!canFollow || followsAsBefore)
+                }
             }
         }
     }
@@ -194,11 +198,13 @@ extension SigningRules {
 }
 
 extension Approver {
-    /// What can approve under this name, and could not before.
+    /// What can approve or freeze under this name, and could not before.
     fileprivate func gain(over before: Approver) -> String? {
         if member != before.member || key != nil && key != before.key { return "ANOTHER KEY" }
-        guard let passkey else { return nil }
-        guard passkey.point == before.passkey?.point else { return "ANOTHER PASSKEY" }
-        return passkey.origin == before.passkey?.origin ? nil : "ANOTHER ORIGIN for the passkey"
+        if let passkey {
+            guard passkey.point == before.passkey?.point else { return "ANOTHER PASSKEY" }
+            guard passkey.origin == before.passkey?.origin else { return "ANOTHER ORIGIN for the passkey" }
+        }
+        return mayFreeze && !before.mayFreeze ? "the right to FREEZE" : nil
     }
 }

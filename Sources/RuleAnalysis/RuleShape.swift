@@ -48,16 +48,13 @@ struct RuleShape {
     var recipients: Set<[UInt8]> { rule.recipients.keys }
     var budgets: Set<Budget.Identity> { Set(kind.budgets.map(\.identity)) }
 
-    /// Whether it can take over when the budgets of an earlier rule are short.
-    var isFallback: Bool { kind.approvals > 0 || !kind.budgets.isEmpty }
-
     /// Whether a later rule never decides, because this one comes first. If in doubt, it may decide.
     ///
     /// What approvals permit without a word is not what a rule is written for, so it does not count.
     func hides(_ later: RuleShape) -> Bool {
         var meant = later
         meant.features = later.rule.features.permitted
-        let isPassedOver = !later.isFallback || later.kind.approvals == 0 && later.budgets.isSuperset(of: budgets)
+        let isPassedOver = !later.rule.canFollow(rule) || later.budgets.isSuperset(of: budgets)
         return (budgets.isEmpty || isPassedOver) && covers(meant)
     }
 }

@@ -13,6 +13,7 @@ extension SigningRules {
     }
 
     private func warning(of person: Approver, quote: Quoting) -> String? {
+        guard !person.mayFreeze else { return nil }
         let naming = rules.filter { $0.approvalTerms.names?.contains(person.name) ?? (person.member != nil) }
         if person.passkey != nil, !naming.contains(where: { $0.approvalTerms.mostPasskeys > 0 }) {
             return "The passkey of \(quote(person.name)) counts nowhere. A rule needs \"passkeys\", and must count "

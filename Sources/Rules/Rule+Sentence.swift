@@ -29,9 +29,10 @@ extension Rule {
     }
 
     private var restraint: String {
-        if approvals > 0 { return approvals == 1 ? ", with 1 approval" : ", with \(approvals) approvals" }
-        guard !budgets.isEmpty else { return ", without approvals and any number of times" }
-        return ", within \(Self.list(budgets.map(\.words), or: "budgets", last: "and"))"
+        var parts: [String] = []
+        if approvals > 0 { parts.append(approvals == 1 ? "with 1 approval" : "with \(approvals) approvals") }
+        if !budgets.isEmpty { parts.append("within \(Self.list(budgets.map(\.words), or: "budgets", last: "and"))") }
+        return ", " + (parts.isEmpty ? "without approvals and any number of times" : parts.joined(separator: " and "))
     }
 
     private func deeds(of subject: OperationKind) -> [String] {

@@ -86,6 +86,16 @@ package final class Rule: Sendable {
     /// What counts its signatures; empty if nothing does.
     package var budgets: [Budget] { kind.budgets }
 
+    /// Whether passkeys alone are too few, so that a taken console cannot have an operation approved.
+    package var needsApprovalByKey: Bool { approvalTerms.mostPasskeys < approvals }
+
+    /// Whether it can decide in the place of an earlier rule whose budgets are short. Passkeys must not get past
+    /// budgets that stand beside approvals.
+    package func canFollow(_ short: Rule) -> Bool {
+        guard budgets.isEmpty else { return true }
+        return short.approvals > 0 ? needsApprovalByKey : approvals > 0
+    }
+
     /// Whether it permits calls or transactions without reading them.
     package var readsNothing: Bool { kind.transactions == .anyCall || kind.permitsUnread }
 
@@ -173,7 +183,8 @@ package final class Rule: Sendable {
 extension Rule {
     /// Whether this rule may decide in the place of an earlier one.
     func demandsAsMuch(as earlier: Rule) -> Bool {
-        guard earlier.approvals > 0 else { return earlier.budgets.isEmpty || approvals > 0 || !budgets.isEmpty }
+        guard earlier.budgets.isEmpty || canFollow(earlier) else { return false }
+        guard earlier.approvals > 0 else { return true }
         return approvals >= earlier.approvals && approvalTerms.areWithin(earlier.approvalTerms)
     }
 

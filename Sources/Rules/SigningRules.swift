@@ -132,12 +132,14 @@ package final class SigningRules: Sendable {
         /// The operation as the rule reads it.
         package let use: WalletUse
         fileprivate let place: Int
+        /// The earlier rules that match too, and in whose place it decides.
+        fileprivate let passed: [Rule]
     }
 
     /// The first rule that matches, unless it has a ``barrier(to:by:)``.
     ///
-    /// - Parameter short: a match whose budgets have too little left. Only a later rule with approvals or with budgets
-    ///   can take its place.
+    /// - Parameter short: a match whose budgets have too little left. Only a later rule that can follow it, and all
+    ///   that it has followed, takes its place.
     package func match(_ use: WalletUse, by caller: String, after short: Match? = nil) -> Match? {
         if case .match(let match) = search(use, by: caller, after: short) { match } else { nil }
     }
@@ -150,19 +152,22 @@ package final class SigningRules: Sendable {
     }
 
     private func search(_ use: WalletUse, by caller: String, after short: Match?) -> Finding {
-        // No rule before `short` barred it, so none bars a rule that demands as much.
+        let passed = short.map { $0.passed + [$0.rule] } ?? []
         var failed: [Rule] = []
-        for place in index.candidates(for: use, by: caller) where place > short?.place ?? -1 {
+        for place in index.candidates(for: use, by: caller) {
             let rule = rules[place]
-            if let short, !rule.demandsAsMuch(as: short.rule) { continue }
+            let isBefore = place <= short?.place ?? -1
+            guard isBefore || passed.allSatisfy(rule.canFollow) else { continue }
             guard let read = rule.match(use, by: caller) else {
                 failed.append(rule)
                 continue
             }
+            // An earlier rule cannot decide again, but it can still bar one that demands less than `short` does.
+            if isBefore { continue }
             if let stricter = failed.first(where: { !rule.demandsAsMuch(as: $0) && $0.isMeant(for: use, by: caller) }) {
                 return .barred(rule, by: stricter)
             }
-            return .match(Match(rule: rule, use: owners.named(in: read), place: place))
+            return .match(Match(rule: rule, use: owners.named(in: read), place: place, passed: passed))
         }
         return .nothing
     }
@@ -172,8 +177,11 @@ package final class SigningRules: Sendable {
         guard case .barred(let later, let rule) = search(use, by: caller, after: nil),
             let failure = rule.firstFailure(for: use, by: caller)
         else { return nil }
-        let demand =
-            rule.approvals > 0 ? "as many approvals, and no further approvers or passkeys" : "budgets or approvals"
+        var demand = "budgets or approvals"
+        if rule.approvals > 0 {
+            demand = "as many approvals, and no further approvers or passkeys"
+            if !rule.budgets.isEmpty { demand += ", and budgets or an approval by key" }
+        }
         let advice =
             "The later rule \"\(later.name)\" matches, but demands less. "
             + "Move it before \"\(rule.name)\", or give it \(demand)"

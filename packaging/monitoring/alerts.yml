@@ -79,7 +79,7 @@ groups:
         expr: renclave_frozen == 1
         for: 0m
         labels: {severity: critical}
-        annotations: {summary: "A member has stopped all signing. Find the cause, then approve a higher version of the rules."}
+        annotations: {summary: "A freeze has stopped all signing. Find the cause, then approve a higher version of the rules."}
       - alert: RenclaveRulesBehind
         expr: renclave_rules_version < on (job, namespace) group_left max by (job, namespace) (max_over_time(renclave_rules_version[1d]))
         for: 2m

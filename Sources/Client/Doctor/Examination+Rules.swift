@@ -16,7 +16,7 @@ extension Examination {
         guard let enclave, enclave.key != nil else { return (.noResponse, .noResponse) }
         let unknown = Finding.unchecked("There are no valid rules to judge.", cure: "Cure the point \"rules\" first.")
         guard !enclave.isFrozen else {
-            return (.failure("A member has frozen the rules.", cure: Self.newRules).reported(), unknown)
+            return (.failure("The rules are frozen.", cure: Self.newRules).reported(), unknown)
         }
         guard let end = enclave.rulesValidUntil else {
             let cure = "Run renclave rules new, then rules approve and rules load."

@@ -9,9 +9,9 @@ package import Rules
 /// Rules with approvals, which may be too few, or invalid.
 package struct ApprovedRules: Sendable {
     package let rules: SigningRules
-    package private(set) var approvals: [OperationApproval]
+    package private(set) var approvals: [RulesApproval]
 
-    package init(_ rules: SigningRules, approvals: [OperationApproval]) {
+    package init(_ rules: SigningRules, approvals: [RulesApproval]) {
         self.rules = rules
         self.approvals = approvals
     }
@@ -20,7 +20,7 @@ package struct ApprovedRules: Sendable {
     package init(_ body: JSONBody) throws {
         self.init(
             try SigningRules(Array(body[RulesCalls.document].utf8)),
-            approvals: try body[RulesCalls.approvals].map(OperationApproval.init))
+            approvals: try body[RulesCalls.approvals].map(RulesApproval.init))
     }
 
     /// The rules that an enclave holds, unverified; nil if it has none, or cannot be reached.

@@ -64,8 +64,8 @@ package struct RulesFile: Sendable {
     }
 
     /// All approvals in the file, also those of earlier versions.
-    package func approvals(in session: CommandSession) throws(CommandFailure) -> [OperationApproval] {
-        MemberFiles.exists(approvalsPath) ? try OperationApproval.all(in: [approvalsPath], in: session) : []
+    package func approvals(in session: CommandSession) throws(CommandFailure) -> [RulesApproval] {
+        try lines(in: session).map(\.approval)
     }
 
     /// Says so if members approved this text with other line ends, as git or an editor leaves them.
@@ -74,8 +74,7 @@ package struct RulesFile: Sendable {
     ) throws(CommandFailure) -> String? {
         let approvals = try approvals(in: session)
         let wasApproved = rules.bytes.withOtherLineEnds.contains { text in
-            let message = SigningRules.approvalMessage(forHash: SHA256.digest(text))
-            return !manifest.valid(approvals, of: message).isEmpty
+            !manifest.valid(approvals, ofRules: SHA256.digest(text)).isEmpty
         }
         guard wasApproved else { return nil }
         return "The file's line ends (CRLF or LF), or its byte order mark, have changed since it was approved. "
@@ -96,7 +95,7 @@ package struct RulesFile: Sendable {
 
     /// Adds an approval, in place of the member's earlier ones.
     package func add(
-        _ approval: OperationApproval, grant: GrantOffer?, in session: CommandSession
+        _ approval: RulesApproval, grant: GrantOffer?, in session: CommandSession
     ) throws(CommandFailure) {
         let lock = try FileLock(directoryOf: approvalsPath)
         defer { lock.release() }
@@ -108,11 +107,11 @@ package struct RulesFile: Sendable {
 
 /// A line of a file with approvals.
 private struct ApprovalLine {
-    let approval: OperationApproval
+    let approval: RulesApproval
     let grant: GrantOffer?
 
     var json: [UInt8] {
-        guard let grant, case .object(let members) = approval.json else { return approval.file }
+        guard let grant, case .object(let members) = approval.json else { return approval.json.compact() }
         return JSONValue.object(members + [JSONMember(name: RulesCalls.grantBesideApproval.name, value: grant.json)])
             .compact()
     }
@@ -123,7 +122,7 @@ private struct ApprovalLine {
             return try lines.filter { !$0.withoutLayout.isEmpty }.map { line in
                 let body = try JSONBody(line, RulesCalls.approvalFields)
                 return try ApprovalLine(
-                    approval: OperationApproval(body), grant: body[RulesCalls.grantBesideApproval].map(GrantOffer.init))
+                    approval: RulesApproval(body), grant: body[RulesCalls.grantBesideApproval].map(GrantOffer.init))
             }
         } catch {
             throw .failed("\(file) has a line that is not an approval.")
@@ -137,7 +136,7 @@ extension OperationApproval {
         in files: [String], in session: CommandSession
     ) throws(CommandFailure) -> [OperationApproval] {
         var approvals: [OperationApproval] = []
-        for file in files { approvals += try ApprovalLine.all(in: file, in: session).map(\.approval) }
+        for file in files { approvals += try ApprovalLine.all(in: file, in: session).map(\.approval.signed) }
         return approvals
     }
 }
@@ -151,15 +150,19 @@ extension SigningRules {
     }
 
     /// One approval of these very rules for each member who has given one.
-    package func valid(_ approvals: [OperationApproval], under manifest: CheckedManifest) -> [OperationApproval] {
-        manifest.valid(approvals, of: approvalMessage)
+    package func valid(_ approvals: [RulesApproval], under manifest: CheckedManifest) -> [RulesApproval] {
+        manifest.valid(approvals, ofRules: hash)
     }
 }
 
 extension CheckedManifest {
-    fileprivate func valid(_ approvals: [OperationApproval], of message: [UInt8]) -> [OperationApproval] {
-        manifestSet.people.compactMap { alias, key in
-            approvals.first { $0.memberAlias == alias && (try? key.verify($0.signature, of: message)) != nil }
+    /// Of a member's approvals, the one that lifts the most freezes.
+    fileprivate func valid(_ approvals: [RulesApproval], ofRules hash: [UInt8]) -> [RulesApproval] {
+        let ordered = approvals.sorted { $0.liftsFreeze ?? .max > $1.liftsFreeze ?? .max }
+        return manifestSet.people.compactMap { alias, key in
+            ordered.first {
+                $0.memberAlias == alias && (try? key.verify($0.signed.signature, of: $0.message(forHash: hash))) != nil
+            }
         }
     }
 }

@@ -49,6 +49,7 @@ package enum BudgetCalls {
         reasons: [
             .wrongState, .unknownMember, .badApproval, .notEnoughApprovals, .otherRun, .grantUsed, .grantEnded,
             .grantInForce, .olderRules, .badRules, .rulesExpired, .otherQuorumKey, .otherNamespace, .clockWentBack,
+            .frozen,
             .stateUnwritable,
         ], roles: [.member, .peer], needsEntry: false)
 
@@ -102,6 +103,18 @@ package enum BudgetCalls {
         body: .required(Fields([order, runs, nonce])), sample: "@freeze.json", answer: .object(Fields([runs])),
         reasons: [.wrongState, .unknownMember, .badApproval, .badSignature, .stateUnwritable], roles: [.member, .peer],
         needsEntry: false)
+
+    /// Names the rules that an approver freezes.
+    package static let rulesHash = Field("rules_hash", Digits(32), "The SHA-256 of the document in force.")
+
+    /// `POST /freeze/approver`.
+    package static let freezeByApprover = Call(
+        .post, "/freeze/approver",
+        "Voids the rules in force, here and at all peers, for an approver with `may_freeze`.",
+        body: .required(Fields([rulesHash] + InboxCalls.signature + [nonce])), sample: "@freeze.json",
+        answer: .object(Fields([runs])),
+        reasons: [.wrongState, .rulesRequired, .olderRules, .unknownMember, .badApproval, .stateUnwritable],
+        roles: [.approver, .member, .peer], needsEntry: false)
 }
 
 /// JSON as a text, because a signature covers its exact bytes.

@@ -9,7 +9,8 @@ package enum RulesCalls {
     package static let document = Field(
         "document", Text(1...Limits.rulesBytes), "The file of the rules, as one string.")
     /// A line of `FILE.approvals`.
-    package static let approvalFields = Fields(Fields(SealedSeed.Approval.keys).all + [grantBesideApproval])
+    package static let approvalFields = Fields(
+        Fields(SealedSeed.Approval.keys).all + [RulesApproval.liftsFreeze, grantBesideApproval])
 
     /// `rules approve` puts a member's approval of the grant beside that of the rules.
     package static let grantBesideApproval = Field(
@@ -33,7 +34,7 @@ package enum RulesCalls {
         answer: .object(Fields([version, Field("hash", Digits(32), "The SHA-256 of the document."), receipt])),
         reasons: [
             .wrongState, .badRules, .olderRules, .rulesExpired, .otherQuorumKey, .otherNamespace, .unknownMember,
-            .badApproval, .notEnoughApprovals, .stateUnwritable,
+            .badApproval, .notEnoughApprovals, .frozen, .stateUnwritable,
         ],
         roles: [.member], needsEntry: true)
 
@@ -41,7 +42,7 @@ package enum RulesCalls {
     package static let held = Call(
         .get, "/rules", "Gives the rules that the enclave holds, in the form in which they are loaded.",
         answer: .object(Fields([document.optional, approvals.optional])),
-        roles: [.monitor, .seed, .member, .peer], needsEntry: false)
+        roles: [.monitor, .seed, .approver, .member, .peer], needsEntry: false)
 
     /// Rules with the approvals that are known so far.
     package struct Offer: FieldSet {
@@ -99,7 +100,7 @@ package enum RulesCalls {
             "lowest_version", Whole<Int64>().optional, "No older rules are accepted. If it is absent, no rules are.")
         package let problem = Field(
             "problem", Text().optional, "Why this build cannot use the rules that came with the key.")
-        package let isFrozen = Field("frozen", Truth().optional, "Present if a member has stopped all signing.")
+        package let isFrozen = Field("frozen", Truth().optional, "Present if a freeze has stopped all signing.")
         package let grant = Field(
             "grant", Word(of: RunStatus.Custody.self).optional,
             "With budgets: whether this enclave holds their grant, or expects it from a peer.")

@@ -96,7 +96,7 @@ extension RunStatus {
         let time = Field("time_ms", Whole<Int64>(), "The enclave's time.")
         let rulesVersion = Field("rules_version", Whole<Int64>(), "Of its rules.")
         let rulesValidUntil = Field("rules_valid_until_ms", Whole<Int64>().optional, "When they end.")
-        let isFrozen = Field("frozen", Truth(), "Whether a member has stopped all signing.")
+        let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
         let ticket = Field("ticket", Digits(32), "Names the next grant or handover.")
         let custody = Field("custody", Choice<Custody>(), "Its part in the grant.")
         let grant = Field("grant", Object(GrantKeys.keys).optional, "Absent if no run holds the grant.")

@@ -205,7 +205,7 @@ package enum WalletCalls {
         answer: .object(
             Fields([answer.address, answer.pathOfAddress, answer.curve, answer.chain, answer.publicKey, answer.proof])),
         reasons: [.wrongState, .badWallet, .olderRules, .unknownChain, .notSupported] + .anyCaller,
-        roles: [.monitor, .seed, .member], needsEntry: false)
+        roles: [.monitor, .seed, .approver, .member], needsEntry: false)
 
     /// `POST /derive-account`.
     package static let account = Call(

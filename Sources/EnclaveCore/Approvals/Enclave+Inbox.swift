@@ -12,7 +12,8 @@ import TextFormats
 // What the gateway asks for its inbox and its console. It cannot read rules, or verify a signature.
 
 extension Enclave {
-    private func roster() throws -> (roster: Roster, rules: SigningRules?) {
+    /// All who can approve now, and the rules that name them.
+    func roster() throws -> (roster: Roster, rules: SigningRules?) {
         let holdings = try read { $0.holdings }
         guard let members = holdings.members?.checked.manifestSet else { throw EnclaveError(.internalFailure) }
         let rules = holdings.rules?.rules

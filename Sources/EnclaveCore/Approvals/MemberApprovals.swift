@@ -23,8 +23,17 @@ struct MemberApprovals {
 
     /// The different people who signed the message, in the order of the roster.
     func approvers(_ approvals: [OperationApproval], of message: [UInt8]) throws(EnclaveError) -> [String] {
+        try signers(of: approvals.map { ($0, message) })
+    }
+
+    /// The same for the rules with this SHA-256.
+    func approvers(_ approvals: [RulesApproval], ofRules hash: [UInt8]) throws(EnclaveError) -> [String] {
+        try signers(of: approvals.map { ($0.signed, $0.message(forHash: hash)) })
+    }
+
+    private func signers(of approvals: [(OperationApproval, [UInt8])]) throws(EnclaveError) -> [String] {
         var places: Set<Int> = []
-        for (index, approval) in approvals.enumerated() {
+        for (index, (approval, message)) in approvals.enumerated() {
             guard let place = roster.people.firstIndex(where: { $0.isNamed(approval.memberAlias) }),
                 let key = roster.people[place].key
             else { throw EnclaveError(.unknownApprover, field: "approvals", index: index, "member_alias") }

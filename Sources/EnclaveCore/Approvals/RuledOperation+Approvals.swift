@@ -67,12 +67,13 @@ extension RuledOperation {
     }
 
     /// Counts the approvals in the body, which cover the exact bytes, and those from the inbox, which cover a text.
-    /// A flexible approval that is enough is used up, except in a dry run.
-    func count(_ open: ApprovalCase, under rule: Rule, _ findings: Findings) throws -> ApprovalsCount {
+    ///
+    /// - Parameter binds: whether a flexible approval that is enough is used up.
+    func count(_ open: ApprovalCase, under rule: Rule, _ findings: Findings, binds: Bool) throws -> ApprovalsCount {
         guard let keys = try enclave.read({ $0.holdings.bootKeys }) else { throw EnclaveError(.internalFailure) }
-        let panel = open.verifier.roster.panel(rule.approvalTerms, isForMembers: operation.use.isForMembers)
+        let panel = panel(of: rule, in: open)
         let carried = pipeline.context?.approvals.flatMap { (try? open.verifier.end($0.validUntil)) == nil ? nil : $0 }
-        var text = text(of: open, under: rule, panel, findings, run: keys.live.publicKey.run)
+        var text = try text(of: open, under: rule, findings)
         text.validUntil = carried?.validUntil ?? open.validUntil
         let (bytes, requestKey) = (text.bytes, text.requestKey)
         let digest = SHA256.digest(bytes)
@@ -87,7 +88,7 @@ extension RuledOperation {
             let use = UsedApprovals.Use(
                 operation: operation.hash(quorumKey: open.quorumKey),
                 replacementKey: operation.use.intent?.replacementKey, validUntil: text.validUntil)
-            wasUsed = try !keys.usedApprovals.take(digest, for: use, at: open.verifier.now, binds: spends)
+            wasUsed = try !keys.usedApprovals.take(digest, for: use, at: open.verifier.now, binds: binds)
         }
         if count >= rule.approvals, !wasUsed {
             return .enough(Permission(approvers: counted.byKey, byPasskey: counted.byPasskey, requestKey: requestKey))
@@ -107,17 +108,22 @@ extension RuledOperation {
         return .tooFew(needed)
     }
 
+    private func panel(of rule: Rule, in open: ApprovalCase) -> Panel {
+        open.verifier.roster.panel(rule.approvalTerms, isForMembers: operation.use.isForMembers)
+    }
+
     /// All of the text but its end.
-    private func text(
-        of open: ApprovalCase, under rule: Rule, _ panel: Panel, _ findings: Findings, run: [UInt8]
-    ) -> ApprovalText {
+    func text(of open: ApprovalCase, under rule: Rule, _ findings: Findings) throws -> ApprovalText {
+        guard let run = try enclave.read({ $0.holdings.bootKeys })?.live.publicKey.run else {
+            throw EnclaveError(.internalFailure)
+        }
         let screen = Screen.parts(of: findings.use, names: findings.names)
         var text = ApprovalText()
         text.quorumKey = open.quorumKey
         text.caller = caller
         text.rule = rule.name
         text.needed = rule.approvals
-        text.mostPasskeys = panel.mostPasskeys
+        text.mostPasskeys = panel(of: rule, in: open).mostPasskeys
         text.isForMembers = operation.use.isForMembers
         text.flexible = operation.use.flexible.map { ApprovalText.Flexible(identifier: $0.identifier, run: run) }
         text.hash = operation.fixedHash(quorumKey: open.quorumKey)

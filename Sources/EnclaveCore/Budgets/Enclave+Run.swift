@@ -2,10 +2,10 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
-package import Contract
+import Contract
 import Intent
 import Protocol
-package import Quorum
+import Quorum
 import Rules
 import Synchronization
 import TextFormats
@@ -70,6 +70,10 @@ extension Enclave {
             let body = try JSONBody(request.json, BudgetCalls.freeze.request)
             nonce = try body[BudgetCalls.nonce]
             try freeze(body, by: run.members, knowing: holdings.versionToFreeze)
+        case .freezeByApprover:
+            let body = try JSONBody(request.json, BudgetCalls.freezeByApprover.request)
+            nonce = try body[BudgetCalls.nonce]
+            try freeze(byApprover: body)
         case .verify: return WalletResult(answer: try verifyForInbox(request.json), usesKey: false, nil)
         case .describe: return WalletResult(answer: try description(), usesKey: false, nil)
         }
@@ -176,33 +180,6 @@ extension Enclave {
         note("took the grant over from another run", kind: .grant)
         try storeGrant(of: run)
     }
-
-    // MARK: The freeze
-
-    /// A member can void a version that exists, as this run or another one shows, and a draft in the lower half of all
-    /// versions. So one member cannot block all future rules.
-    ///
-    /// - Parameter version: the highest that this enclave knows to exist.
-    package func freeze(_ body: JSONBody, by members: CheckedManifest, knowing version: UInt64) throws {
-        let others = try body.texts(BudgetCalls.runs).map { try RunStatus($0, by: members.quorumKey) }
-        var void = others.filter(\.isFrozen).map { UInt64($0.rulesVersion) }.max()
-        var cause = "as another run was"
-        if let signed = try body[BudgetCalls.order].map(SignedText.init) {
-            let order = try FreezeOrder(text: TextPurpose.freeze.text(of: signed, byMemberOf: members))
-            let known = others.map { UInt64($0.rulesVersion) } + [version]
-            guard known.contains(where: { $0 >= order.version }) else {
-                throw RequestError(.outOfRange, "order", "names a version of the rules that no run is known to have")
-            }
-            void = max(void ?? 0, order.version, min(order.draftVersion ?? 0, RulesFloor.reachOfOneMember))
-            cause = "by \(signed.member ?? "")"
-        }
-        guard let void else {
-            throw RequestError(.missingField, "order", "is required, unless a run in \"runs\" is frozen")
-        }
-        try raiseFloor(to: RulesFloor(voiding: void)) {
-            note("was frozen \(cause): version \(void) of the rules is void", kind: .freeze)
-        }
-    }
 }
 
 extension RunStatus.Budget {
@@ -214,18 +191,5 @@ extension RunStatus.Budget {
         returning = count?.slots.first.map { identity.text($0.amount) }
         returnsIn = count?.slots.first.map { ($0.returnsAt - now).milliseconds }
         fullIn = count?.slots.last.map { ($0.returnsAt - now).milliseconds }
-    }
-}
-
-extension RulesFloor {
-    /// One member's share or draft can name any version, so half of all versions stay out of their reach.
-    fileprivate static let reachOfOneMember: UInt64 = 1 << 52
-}
-
-extension Holdings {
-    /// The version that is void, or in force, or that would be loaded next.
-    package var versionToFreeze: UInt64 {
-        let lowest = floor?.version ?? 0
-        return isFrozen ? lowest : rules?.rules.version ?? min(lowest, RulesFloor.reachOfOneMember)
     }
 }

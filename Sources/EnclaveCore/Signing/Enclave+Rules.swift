@@ -17,14 +17,14 @@ import Wallets
 /// Rules and their approvals.
 package final class HeldRules: Sendable {
     package let rules: SigningRules
-    let approvals: [OperationApproval]
+    let approvals: [RulesApproval]
     /// By the caller's name.
     let stamps: [String: RulesStamp]
 
     /// Reads `document` and `approvals`. The approvals are not verified.
     init(_ body: JSONBody) throws {
         rules = try SigningRules(Array(body[RulesCalls.document].utf8), addresses: ChainAddresses())
-        approvals = try body[RulesCalls.approvals.optional]?.map(OperationApproval.init) ?? []
+        approvals = try body[RulesCalls.approvals.optional]?.map(RulesApproval.init) ?? []
         stamps = rules.stamps
     }
 
@@ -90,18 +90,27 @@ extension Enclave {
             throw RequestError(
                 .olderRules, "version",
                 "is not above \(floor.version), which "
-                    + (floor.isFrozen ? "a member has frozen" : "the enclave or its members have seen"),
+                    + (floor.isFrozen ? "is frozen" : "the enclave or its members have seen"),
                 hint: "load the newest rules, or approve these with a higher version")
         }
         try rules.requireValid(at: wallMilliseconds)
         try Roster.requireOneNameForEachKey(members, rules.approvers)
-        let approvers = try MemberApprovals(roster: Roster(members), now: wallMilliseconds).approvers(
-            held.approvals, of: rules.approvalMessage)
+        let verifier = MemberApprovals(roster: Roster(members), now: wallMilliseconds)
+        let approvers = try verifier.approvers(held.approvals, ofRules: rules.hash)
         guard approvers.count >= members.threshold else {
             throw RequestError(
                 .notEnoughApprovals, "approvals",
                 "has \(approvers.count) of the \(members.threshold) members who must approve",
                 hint: "each member runs renclave rules approve")
+        }
+        // A member's share can put the floor above a freeze, which a server's store still knows.
+        for freeze in [floor, store?.provenFloor].compactMap(\.self) where freeze.isFrozen {
+            let lifting = held.approvals.filter { $0.lifts(freezeOf: freeze.version) }
+            guard try verifier.approvers(lifting, ofRules: rules.hash).count >= members.threshold else {
+                throw RequestError(
+                    .frozen, message: "Too few of the approvals name the freeze of version \(freeze.version).",
+                    hint: "to end the freeze, members approve the proposal again")
+            }
         }
         try requireTrueEntries(rules.names.wallets, holdings)
         return approvers

@@ -37,37 +37,48 @@ struct RuledOperation {
         }
     }
 
+    /// What one rule that matches says.
+    private enum Answer {
+        case permits(Permission)
+        case waits(ApprovalsNeeded)
+        case short(Shortage)
+    }
+
     /// The first rule that matches decides. If its budgets are short, its fallbacks do, in their order.
     private func ruling(from first: SigningRules.Match) throws -> Ruling {
         let candidates = rules.fallbacks(from: first, operation.use, by: caller)
         var approvers: [String] = []
-        // Approved operations count against no budget, also if the budget has enough again.
+        // Approvals that are enough for a rule hold, also if an earlier rule's budgets have enough again.
         if !approvals.list.isEmpty || pipeline.isRepeat {
             let open = try approvalCase()
             approvers = open.inBody
-            if let match = candidates.first(where: { $0.rule.approvals > 0 }) {
-                let ruling = try ruling(byApprovalsOf: open, under: match) { firstShortage(among: candidates) }
-                if case .sign = ruling.verdict { return ruling }
-                if pipeline.isRepeat { return ruling }
+            for match in candidates where match.rule.approvals > 0 {
+                guard case .permits(let permission) = try answer(of: match, to: open) else { continue }
+                return Ruling(.sign(permission), findings(of: match))
             }
-            // The rules have changed since the first time.
-            guard !pipeline.isRepeat else { throw EnclaveError(.busy) }
         }
         var shortage: Shortage?
         for match in candidates {
-            guard !match.rule.budgets.isEmpty else {
-                if match.rule.approvals == 0 {
-                    return Ruling(.sign(Permission(approvers: approvers)), findings(of: match))
-                }
-                return try ruling(byApprovalsOf: approvalCase(), under: match) { shortage }
+            // Only approvals can permit a repeat. Other rules just explain why it waits.
+            if pipeline.isRepeat, match.rule.approvals == 0 {
+                shortage = shortage ?? self.shortage(of: match)
+                continue
             }
-            switch try askBudgets(of: match, reserving: spends) {
-            case .enough(let reservation):
-                return Ruling(.sign(Permission(approvers: approvers, reservation: reservation)), findings(of: match))
+            let answer =
+                try match.rule.approvals > 0
+                ? answer(of: match, to: approvalCase()) : answer(of: match, approvers: approvers)
+            switch answer {
+            case .permits(let permission):
+                return Ruling(.sign(permission), findings(of: match))
+            case .waits(var needed):
+                needed.because = shortage?.cause ?? failedCondition(before: match.rule)
+                return Ruling(.needsApprovals(needed), findings(of: match))
             case .short(let found):
                 shortage = shortage ?? found
             }
         }
+        // The rules or the counts have changed since the first time.
+        guard !pipeline.isRepeat else { throw EnclaveError(.busy) }
         switch shortage {
         case .overBudget(let over, _): return Ruling(.refuse(over), findings(of: first))
         case .noGrant(let missing, _): return Ruling(.needsGrant(missing), findings(of: first))
@@ -79,26 +90,68 @@ struct RuledOperation {
         try ApprovalCase(operation, approvals, adding: rules.approvers, in: enclave)
     }
 
-    /// - Parameter shortage: of an earlier rule's budgets. It is asked for only if approvals are missing.
-    private func ruling(
-        byApprovalsOf open: ApprovalCase, under match: SigningRules.Match, after shortage: () -> Shortage?
-    ) throws -> Ruling {
-        let findings = findings(of: match)
-        switch try count(open, under: match.rule, findings) {
-        case .enough(let permission):
-            return Ruling(.sign(permission), findings)
-        case .tooFew(var needed):
-            needed.because = shortage()?.cause ?? failedCondition(before: match.rule)
-            return Ruling(.needsApprovals(needed), findings)
+    /// Of a rule without approvals.
+    ///
+    /// - Parameter approvers: who has approved all the same, for the audit log.
+    private func answer(of match: SigningRules.Match, approvers: [String]) throws -> Answer {
+        guard !match.rule.budgets.isEmpty else { return .permits(Permission(approvers: approvers)) }
+        switch try askBudgets(of: match, reserving: spends) {
+        case .enough(let reservation): return .permits(Permission(approvers: approvers, reservation: reservation))
+        case .short(let shortage): return .short(shortage)
         }
     }
 
-    /// It reserves nothing, and only explains a wait. So a budget that cannot be asked is passed over.
-    private func firstShortage(among candidates: some Sequence<SigningRules.Match>) -> Shortage? {
-        for match in candidates where !match.rule.budgets.isEmpty {
-            if case .short(let shortage) = try? askBudgets(of: match, reserving: false) { return shortage }
+    /// Of a rule with approvals.
+    private func answer(of match: SigningRules.Match, to open: ApprovalCase) throws -> Answer {
+        guard match.rule.budgets.isEmpty else { return try answer(ofCounted: match, to: open) }
+        switch try count(open, under: match.rule, findings(of: match), binds: spends) {
+        case .enough(let permission): return .permits(permission)
+        case .tooFew(let needed): return .waits(needed)
         }
-        return nil
+    }
+
+    /// Of a rule with approvals and budgets. Nothing is reserved for a request that waits, and no approval is used up
+    /// for one that does not fit.
+    private func answer(ofCounted match: SigningRules.Match, to open: ApprovalCase) throws -> Answer {
+        let findings = findings(of: match)
+        if case .tooFew(let needed) = try count(open, under: match.rule, findings, binds: false) {
+            if case .short(let shortage) = try askBudgets(of: match, reserving: false) { return .short(shortage) }
+            return .waits(try marked(needed, asCountedBy: match, open))
+        }
+        let reservation: HeldReservation?
+        switch try askBudgets(of: match, reserving: spends) {
+        case .enough(let made): reservation = made
+        case .short(let shortage): return .short(shortage)
+        }
+        do {
+            // Another call may have used the approvals meanwhile.
+            guard case .enough(var permission) = try count(open, under: match.rule, findings, binds: spends) else {
+                throw EnclaveError(.busy)
+            }
+            permission.reservation = reservation
+            return .permits(permission)
+        } catch {
+            reservation?.release(enclave.clocks)
+            throw error
+        }
+    }
+
+    /// Tells the inbox under which later rules the request may have approvals.
+    private func marked(
+        _ needed: ApprovalsNeeded, asCountedBy match: SigningRules.Match, _ open: ApprovalCase
+    ) throws -> ApprovalsNeeded {
+        let later = rules.fallbacks(from: match, operation.use, by: caller).dropFirst().filter { $0.rule.approvals > 0 }
+        var needed = needed
+        needed.request?.counted = InboxRequest.Counted(
+            laterKeys: try later.map { try text(of: open, under: $0.rule, findings(of: $0)).requestKey })
+        return needed
+    }
+
+    /// It reserves nothing, and only explains a wait. So a budget that cannot be asked is passed over.
+    private func shortage(of match: SigningRules.Match) -> Shortage? {
+        guard !match.rule.budgets.isEmpty, case .short(let shortage) = try? askBudgets(of: match, reserving: false)
+        else { return nil }
+        return shortage
     }
 
     // MARK: What it rests on

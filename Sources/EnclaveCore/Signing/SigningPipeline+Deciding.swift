@@ -35,7 +35,7 @@ private struct Authority {
 extension RequestError {
     static let howToLoadRules = "members run renclave rules approve; renclave rules load then sends the rules"
     static let frozen = RequestError(
-        .frozen, message: "A member has frozen the enclave, so it signs and exports nothing.",
+        .frozen, message: "The enclave is frozen, so it signs and exports nothing.",
         hint: "raise \"version\" in the rules, then run renclave rules approve and renclave rules load")
 }
 

@@ -35,6 +35,7 @@ final class BudgetRoutes: Sendable {
             },
             Route(checking: BudgetCalls.handover) { [self] in Answer(body: try await ask(.take, $0).json) },
             Route(checking: BudgetCalls.freeze, freezeFleet),
+            Route(checking: BudgetCalls.freezeByApprover, freezeByApprover),
         ] + GrantOffers(peers: peers, freeze: freeze).routes
     }
 
@@ -48,6 +49,7 @@ final class BudgetRoutes: Sendable {
     private func runs(
         _ task: RunRequest.Task, _ call: Call, _ received: Received, _ json: [UInt8]
     ) async throws -> [SignedText] {
+        let body = call.method == .get ? [] : json
         var (runs, failure): ([SignedText], (any Error)?) = ([], nil)
         do {
             runs = [try await ask(task, received, json)]
@@ -56,7 +58,7 @@ final class BudgetRoutes: Sendable {
         }
         if let own = runs.first { await freeze.keep(own) }
         let others = await fromPeers(received) { peer in
-            var run = try PeerAnswer.runs(await peer.ask(call, query: received.query, body: received.body), call).first
+            var run = try PeerAnswer.runs(await peer.ask(call, query: received.query, body: body), call).first
             run?.peer = "\(peer.endpoint)"
             return run
         }
@@ -103,6 +105,23 @@ final class BudgetRoutes: Sendable {
     private func freezeFleet(_ received: Received) async throws -> Answer {
         let runs = try await runs(.freeze, BudgetCalls.freeze, received, received.body)
         return .json { $0.write(BudgetCalls.runs, texts: runs) }
+    }
+
+    /// Only an enclave with these very rules can verify the signature. Its status then freezes all others, as that of
+    /// a member's freeze does: those with older rules, and those that are locked or down.
+    private func freezeByApprover(_ received: Received) async throws -> Answer {
+        let call = BudgetCalls.freezeByApprover
+        var runs = try await runs(.freezeByApprover, call, received, received.body)
+        if !received.isPassed, let frozen = runs.first {
+            var evidence = JSONObject()
+            evidence.write(BudgetCalls.runs, texts: [frozen])
+            if let nonce = try JSONBody(received.body, call.request)[BudgetCalls.nonce] {
+                evidence.write(BudgetCalls.nonce, nonce)
+            }
+            let later = (try? await self.runs(.freeze, BudgetCalls.freeze, received, evidence.finished())) ?? []
+            runs = later + runs.filter { run in !later.contains { $0.status?.run == run.status?.run } }
+        }
+        return .json { [runs] in $0.write(BudgetCalls.runs, texts: runs) }
     }
 }
 

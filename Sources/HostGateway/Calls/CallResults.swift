@@ -46,11 +46,11 @@ struct CallResults: Sendable {
 
     /// The keys of the requests that lack approvals, also in a dry run. The inbox may have them.
     var waitingKeys: [[UInt8]] {
-        parts.compactMap { part -> [UInt8]? in
+        parts.flatMap { part -> [[UInt8]] in
             switch part {
-            case .waits(let request, _): request.key
-            case .answered(let result): result.rehearsed?.key
-            case .refused: nil
+            case .waits(let request, _): InboxQuery(request).keys
+            case .answered(let result): result.rehearsed?.keys ?? []
+            case .refused: []
             }
         }
     }

@@ -92,7 +92,7 @@ struct Readiness: Sendable {
     }
 
     private static func rules(_ status: RulesStatus?, isFrozen: Bool) -> Check {
-        guard !isFrozen else { return Check(name: "rules", isPassed: false, finding: "a member has frozen them") }
+        guard !isFrozen else { return Check(name: "rules", isPassed: false, finding: "they are frozen") }
         guard let status else {
             return Check(name: "rules", isPassed: false, finding: "the enclave holds no rules before it has its key")
         }

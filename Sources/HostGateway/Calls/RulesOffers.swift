@@ -10,7 +10,7 @@ import Synchronization
 final class RulesOffers: Sendable {
     private struct Offer: Equatable {
         let document: String
-        let approvals: [OperationApproval]
+        let approvals: [RulesApproval]
     }
 
     /// A further offer replaces the oldest one.
@@ -31,7 +31,7 @@ final class RulesOffers: Sendable {
     private func keep(_ body: JSONBody) throws -> Answer {
         let offer = Offer(
             document: try body[RulesCalls.document],
-            approvals: try body[RulesCalls.approvals].map(OperationApproval.init))
+            approvals: try body[RulesCalls.approvals].map(RulesApproval.init))
         let count = offers.withLock { offers in
             offers = (offers.filter { $0 != offer } + [offer]).suffix(Self.most)
             return offers.count

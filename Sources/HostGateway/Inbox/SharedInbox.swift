@@ -28,6 +28,14 @@ final class SharedInbox: ServiceLifecycle.Service {
             guard let run = entry.text.flexible?.run, run != ownRun else { return nil }
             return peerRuns[run]
         }
+
+        /// What concerns one request. If budgets count it, this run holds their grant, and no other run can sign it.
+        func narrowed(to query: InboxQuery) -> View {
+            var view = self
+            view.entries.removeAll { !query.keys.contains($0.key) }
+            if query.counted != nil { view.peerRuns = [:] }
+            return view
+        }
     }
 
     private static let identifier = "inbox"
@@ -115,7 +123,8 @@ final class SharedInbox: ServiceLifecycle.Service {
 
     /// The entry whose approvals a request would get, for its dry run. It changes nothing.
     func approved(for query: InboxQuery, in view: View) -> InboxEntry? {
-        var entries = view.entries.filter { $0.key == query.key }
+        let view = view.narrowed(to: query)
+        var entries = view.entries
         for place in entries.indices { entries[place].renew(query.rules) }
         return entries.markingStale(runs: view.runs, rules: own.rules).last {
             $0.hasEnoughApprovals(with: query.inBody)

@@ -25,8 +25,7 @@ struct WaitingCall: Sendable {
     init(
         _ refusal: Refusal, _ request: InboxRequest, in inbox: SharedInbox, as view: SharedInbox.View, webhook: Webhook?
     ) {
-        var view = view
-        view.entries.removeAll { $0.key != request.key }
+        var view = view.narrowed(to: InboxQuery(request))
         view.entries = inbox.renew(view.entries, under: request.rules, runs: view.runs)
         self.refusal = refusal
         self.request = request
@@ -47,6 +46,8 @@ struct WaitingCall: Sendable {
 
     /// Takes note of why the enclave has not signed with the approvals of an entry.
     func learn(from second: InboxRequest, of entry: InboxEntry) {
+        // A budget has run short since the first round, so another rule has answered.
+        guard second.key == entry.key else { return }
         let refused = entry.signatures.filter { !second.fromInbox.contains($0.name) }
         let changed = inbox.own.change(entry.identifier) { entry in
             if second.wasUsed, entry.signedAt == nil { entry.signedAt = inbox.own.time }

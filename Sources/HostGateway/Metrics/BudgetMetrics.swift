@@ -36,7 +36,7 @@ final class BudgetMetrics: Sendable {
                 "renclave_budget_highest_use", "Of the fullest budget, the share that is spent: 0 to 1.",
                 { $0.budgets.compactMap(\.spentShare).max() ?? 0 }
             ),
-            ("renclave_frozen", "Whether a member has stopped all signing: 1 or 0.", { $0.isFrozen ? 1 : 0 }),
+            ("renclave_frozen", "Whether a freeze has stopped all signing: 1 or 0.", { $0.isFrozen ? 1 : 0 }),
         ]
         for (name, help, read) in gauges {
             registry.gauge(name, help: help) { [self] in status.withLock { $0.map(read) ?? 0 } }

@@ -142,7 +142,7 @@ extension WebhookEvent {
         WebhookEvent(
             "enclave.frozen",
             lines: [
-                "A member has frozen the enclave on \(host).",
+                "A member or an approver has frozen the enclave on \(host).",
                 "It signs nothing until members approve rules above version \(version).",
             ],
             data: ["host": .string(host), "rules_version": .number(version)])

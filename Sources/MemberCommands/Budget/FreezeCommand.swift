@@ -5,6 +5,7 @@ import ArgumentParser
 import Client
 import Contract
 import Quorum
+import Rules
 import TextFormats
 
 /// `renclave freeze`
@@ -16,6 +17,7 @@ struct FreezeCommand: MemberCommand {
             its peers. Nothing is signed until a higher version is approved and loaded. It stops only enclaves that \
             receive it: compare the list with your instances. Against a hostile host, stop the machines.
             Servers store it even while they are locked. The exit status is 1 until each listed machine has signed.
+            An approver with may_freeze names their key with --key FILE, and voids only the rules in force.
             """)
 
     @OptionGroup var member: OwnKeyOptions
@@ -30,13 +32,30 @@ struct FreezeCommand: MemberCommand {
         var freeze = try await FleetFreeze(at: gateway.address(in: session), under: manifest, in: session)
 
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        let key = try member.approver(under: manifest, in: session)
-        let question = "Void version \(freeze.version) of the rules, and stop all signing?"
-        try Confirmation.ask(question, isGiven: yes, in: session)
+        let key = try member.person(among: manifest.manifestSet, orIn: nil, in: session)
+        guard manifest.manifestSet.index(ofAlias: key.alias) != nil else {
+            return try await run(asApprover: key, under: manifest, in: session)
+        }
+        try confirm(version: freeze.version, in: session)
         try await freeze.send(as: key)
         let status = try report(freeze, listed: manifest.machines, to: session.output)
         try freeze.remember()
         return status
+    }
+
+    private func run(
+        asApprover key: OwnKey, under manifest: CheckedManifest, in session: CommandSession
+    ) async throws -> CommandStatus {
+        let freeze = try await ApproverFreeze(at: gateway.address(in: session), under: manifest, in: session)
+        try confirm(version: freeze.rules.version, in: session)
+        let runs = try await freeze.send(as: key, in: session)
+        try session.output.lines(runs.map { "\($0.status.isFrozen ? "Frozen" : "NOT FROZEN"): \($0.words)" })
+        session.output.remark("Only these enclaves have signed for it. Tell the members now.")
+        return !runs.isEmpty && runs.allSatisfy(\.status.isFrozen) ? .done : .failed
+    }
+
+    private func confirm(version: UInt64, in session: CommandSession) throws {
+        try Confirmation.ask("Void version \(version) of the rules, and stop all signing?", isGiven: yes, in: session)
     }
 
     private func report(_ freeze: FleetFreeze, listed: [Machine], to output: CommandOutput) throws -> CommandStatus {

@@ -59,7 +59,7 @@ struct RulesApproveCommand: MemberCommand {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let member = try member.approver(under: manifest, in: session)
         try Confirmation.ask("Let these callers move money as the rules say?", isGiven: yes, in: session)
-        let approval = try member.approval(of: rules.approvalMessage)
+        let approval = RulesApproval(try member.approval(of: rules.approvalMessage), liftsFreeze: nil)
         let others = try manifest.map { rules.valid(try file.approvals(in: session), under: $0) } ?? []
         try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]), in: session)
         try file.add(approval, grant: await grant(for: file, by: member, at: address, in: session), in: session)

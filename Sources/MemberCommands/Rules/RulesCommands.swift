@@ -63,10 +63,11 @@ struct RulesCheckCommand: MemberCommand {
         for name in caller.map({ [$0] }) ?? file.rules.callers.map(\.name) {
             let deciding = file.rules.rule(for: use, by: name)
             let verdict = deciding.map { rule in
-                guard rule.approvals == 0 else {
-                    return "permitted with \(rule.approvals) \(rule.approvals == 1 ? "approval" : "approvals")"
+                var words = "permitted"
+                if rule.approvals > 0 {
+                    words += " with \(rule.approvals) \(rule.approvals == 1 ? "approval" : "approvals")"
                 }
-                return rule.budgets.isEmpty ? "permitted" : "permitted while its budgets have enough left"
+                return rule.budgets.isEmpty ? words : words + " while its budgets have enough left"
             }
             rows.append(("Caller", "\(name): \(verdict ?? "not permitted")"))
             let barrier = file.rules.barrier(to: use, by: name)
@@ -157,7 +158,7 @@ struct RulesShowCommand: MemberCommand {
         let (document, approvals) = try answer.read(RulesCalls.held, from: address) { body throws(RequestError) in
             (
                 try body[RulesCalls.document.optional],
-                try (body[RulesCalls.approvals.optional] ?? []).map(OperationApproval.init)
+                try (body[RulesCalls.approvals.optional] ?? []).map(RulesApproval.init)
             )
         }
         guard let document else {
@@ -190,7 +191,7 @@ struct RulesShowCommand: MemberCommand {
         }
         if let runs, !runs.isEmpty {
             session.output.remark(
-                "Warning: A member has frozen these rules. Nothing is signed until a higher version is loaded.")
+                "Warning: These rules are frozen. Nothing is signed until a higher version is loaded.")
             try memory.rememberFreeze(among: runs, in: session)
         }
         if memory.highest > rules.version {

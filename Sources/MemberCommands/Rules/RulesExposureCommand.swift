@@ -17,31 +17,48 @@ struct RulesExposureCommand: MemberCommand {
         discussion: """
             It works offline, and counts what the rules permit without approvals. An allowance counts in full, and the \
             fee counts with the coins. Each request that it shows can be given to renclave rules check.
+            Where passkeys alone can approve, it adds what a thief gets who has also taken the console's server.
             """)
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file: String
 
-    @Flag(help: "Print one JSON object: callers, each with name, total and requests.")
+    @Flag(help: "Print one JSON object: callers, each with name, total, requests and perhaps with_console.")
     var json = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         let rules = try RulesFile(file, in: session).rules
-        let all = rules.callers.map { (name: $0.name, exposures: rules.exposures(of: $0.name)) }
+        let all = rules.callers.map { caller in
+            (
+                name: caller.name, alone: rules.exposures(of: caller.name),
+                more: rules.exposuresWithConsole(of: caller.name)
+            )
+        }
         guard !json else {
-            let callers = all.map { name, exposures in
+            let callers = all.map { name, alone, more in
                 JSONValue.fields([
-                    "name": .string(name),
-                    "total": exposures.isEmpty ? "0" : .string(Self.total(of: exposures) ?? "no limit"),
-                    "requests": .array(exposures.map(\.json)),
+                    "name": .string(name), "total": Self.totalAsJSON(of: alone), "requests": .array(alone.map(\.json)),
+                    "with_console": more.isEmpty
+                        ? nil : .fields(["total": Self.totalAsJSON(of: more), "requests": .array(more.map(\.json))]),
                 ])
             }
             try session.output.json(JSONValue.fields(["callers": .array(callers)]).line)
             return .done
         }
-        let pages = all.map { LabelledLines([("Caller", $0.name)] + Self.rows($0.exposures, names: rules.names)).lines }
+        let pages = all.map { name, alone, more in
+            var rows = [("Caller", name)] + Self.rows(alone, names: rules.names)
+            if !more.isEmpty {
+                rows.append(("Console", "with that key and the console's server, passkeys can add this"))
+                rows += Self.rows(more, names: rules.names)
+            }
+            return LabelledLines(rows).lines
+        }
         try session.output.lines(Array(pages.joined(separator: [""])))
         return .done
+    }
+
+    private static func totalAsJSON(of exposures: [Exposure]) -> JSONValue {
+        .string(exposures.isEmpty ? "0" : total(of: exposures) ?? "no limit")
     }
 
     /// nil unless budgets count everything. The budgets of one rule all hold, and those of different rules add up.

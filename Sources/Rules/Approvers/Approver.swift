@@ -15,6 +15,8 @@ package struct Approver: Equatable, Sendable {
     package let member: [UInt8]?
     package let key: QuorumPublicKey?
     package let passkey: Passkey?
+    /// Whether they can void the rules that name them, alone.
+    package let mayFreeze: Bool
 
     /// The keys by which a signature can be theirs.
     var points: [[UInt8]] { [key?.signingPoint, passkey?.point].compactMap(\.self) }
@@ -25,6 +27,7 @@ package struct Approver: Equatable, Sendable {
         let parts = [
             name, standing, key.map { "key \(Hex.encode($0.fingerprint))" },
             passkey.map { "passkey \(Hex.encode(P256.compressed($0.point))) on \($0.origin)" },
+            mayFreeze ? "may FREEZE" : nil,
         ]
         return ("Approver", parts.compactMap(\.self).joined(separator: ", "))
     }
@@ -46,10 +49,11 @@ extension Approver {
     }
 
     private init(_ node: JSONNode) throws {
-        let object = try node.object(["name", "member", "public_key", "passkey"])
+        let object = try node.object(["name", "member", "public_key", "passkey", "may_freeze"])
         name = try object.required("name").approverName()
         member = try object["member"]?.hex(count: SHA256.byteCount)
         passkey = try object["passkey"].map(Passkey.init)
+        mayFreeze = try object["may_freeze"]?.truth() ?? false
         key = try object["public_key"].map { written in
             guard let key = try? QuorumPublicKey(written.hex()) else {
                 throw written.refusal(

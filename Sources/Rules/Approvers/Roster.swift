@@ -14,7 +14,9 @@ package struct Roster: Sendable {
     package init(_ members: CheckedMembers, adding entries: [Approver] = []) {
         let present = zip(members.set.members, members.keys).map { member, key in
             let entry = entries.first { $0.isNamed(member.alias) && $0.member == key.fingerprint }
-            return Approver(name: member.alias, member: key.fingerprint, key: key, passkey: entry?.passkey)
+            return Approver(
+                name: member.alias, member: key.fingerprint, key: key, passkey: entry?.passkey,
+                mayFreeze: entry?.mayFreeze == true)
         }
         let (names, points) = (Set(present.map(\.name)), Set(members.keys.map(\.signingPoint)))
         people =
@@ -47,6 +49,9 @@ package struct Roster: Sendable {
     package func objectors(_ terms: ApprovalTerms?) -> Panel {
         Panel(people: people.filter { $0.member != nil || terms?.names?.contains($0.name) == true }, mostPasskeys: 0)
     }
+
+    /// Those of them whom the rules entitle to freeze.
+    package var freezers: Panel { Panel(people: people.filter(\.mayFreeze), mostPasskeys: 0) }
 }
 
 /// The people whose approvals count for one operation.

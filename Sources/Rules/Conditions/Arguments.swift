@@ -32,7 +32,8 @@ package struct Arguments: ContentCondition {
         let takesMethod = subject == .sign(.transaction) || subject == .sign(.typedData) && rule.kind.isForSafe
         guard takesMethod, let method = rule.method else { return subject == .sign(.typedData) ? .optional : .useless }
         guard let signature = method.signature else { return .useless }
-        return rule.kind.approvals == 0 && !method.isPayment && !signature.parameters.isEmpty ? .required : .optional
+        return !rule.kind.reliesOnApprovers && !method.isPayment && !signature.parameters.isEmpty
+            ? .required : .optional
     }
 
     init(_ rule: WrittenRule, maxAmount: Quantity?) throws {
@@ -45,15 +46,16 @@ package struct Arguments: ContentCondition {
         let type = kind.transactions.signature.map { ABIType.tuple($0.parameters) }
         bounds = try BoundReader(ruleNames: rule.names).fields(node, of: type, at: [])
         guard let type else {
-            subject = kind.approvals == 0 ? .wholeMessage : .message
+            subject = kind.reliesOnApprovers ? .message : .wholeMessage
             return
         }
         subject = .call
         try requireSoundSpending(node, maxAmount: maxAmount)
         let keepsLimits = kind.transactions.isPayment && kind.typedData != .safeCalls
-        if kind.approvals == 0, !keepsLimits, let path = firstWithoutEntry(in: type, at: []) {
+        if !kind.reliesOnApprovers, !keepsLimits, let path = firstWithoutEntry(in: type, at: []) {
+            let cause = kind.approvals > 0 ? "with budgets" : "without approvals"
             throw RequestError(
-                .badRules, "\(node.path).\(path.text)", "is required: without approvals, every argument needs an entry",
+                .badRules, "\(node.path).\(path.text)", "is required: \(cause), every argument needs an entry",
                 hint: "write \"any\" if the caller may choose it")
         }
     }

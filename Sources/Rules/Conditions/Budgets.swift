@@ -41,11 +41,6 @@ struct Budgets: ContentCondition {
     /// Refuses budgets that could count nothing, or not everything.
     static func requireCountable(_ rule: WrittenRule) throws {
         guard let node = rule[name] else { return }
-        guard rule.kind.approvals == 0 else {
-            throw node.refusal(
-                .badRules, "cannot stand beside \"approvals\", because approved operations count against no budget",
-                hint: "put a rule with approvals after this one")
-        }
         let counted: Set<OperationKind> = [.sign(.transaction), .sign(.typedData), .deploy]
         let unread =
             rule.kind.allowed.subtracting(counted).map(\.word) + (rule.method == .anyCall ? ["any call data"] : [])

@@ -29,7 +29,7 @@ package struct CoinLimit: ContentCondition {
             $0.contract == nil && $0.network == kind.network?.name
         }
         if kind.isForSafe, !kind.budgets.isEmpty, !countsCoins { return .nothing }
-        let onlyIfApproved: Limit = kind.approvals > 0 ? .unlimited : .nothing
+        let onlyIfApproved: Limit = kind.reliesOnApprovers ? .unlimited : .nothing
         switch kind.transactions {
         case .tokens, .tokenMethod: return .nothing
         case .method, .anyCall: return onlyIfApproved

@@ -31,8 +31,8 @@ package struct Domain: ContentCondition {
             return
         }
         let object = try node.object(Self.names)
-        guard !object.names.isEmpty || rule.kind.approvals > 0 else {
-            throw node.refusal(.badRules, "can be empty only with approvals")
+        guard !object.names.isEmpty || rule.kind.reliesOnApprovers else {
+            throw node.refusal(.badRules, "can be empty only with approvals", hint: "such a rule cannot have budgets")
         }
         fields = try Self.names.compactMap { name in
             try object[name].map { NamedValue(name, try Self.value(of: name, $0, in: rule.names)) }

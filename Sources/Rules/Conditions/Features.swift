@@ -18,6 +18,7 @@ package struct Features: ContentCondition {
     package let permitsCancelling: Bool
     /// Otherwise, trust lines must be for one of `assets`.
     package let trustsAnyToken: Bool
+    private let hasApprovals: Bool
     private let assets: Names
 
     static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
@@ -40,8 +41,9 @@ package struct Features: ContentCondition {
             permitted = rule.kind.permitsUnread ? Set(all) : []
             permitsCancelling = false
         }
-        withoutWord = rule.kind.approvals > 0 && all.contains(.largeAccessLists) ? [.largeAccessLists] : []
-        trustsAnyToken = rule.kind.approvals > 0
+        withoutWord = rule.kind.reliesOnApprovers && all.contains(.largeAccessLists) ? [.largeAccessLists] : []
+        trustsAnyToken = rule.kind.reliesOnApprovers
+        hasApprovals = rule.kind.approvals > 0
         assets = rule.names.vocabulary.names
     }
 
@@ -54,7 +56,8 @@ package struct Features: ContentCondition {
             return nil
         }
         let token = stranger.contract?.description ?? "this token"
-        return "Without approvals, it permits trust lines only for \"assets\", not for \(token)"
+        return
+            "\(hasApprovals ? "With budgets" : "Without approvals"), it permits trust lines only for \"assets\", not for \(token)"
     }
 
     private func isListed(_ token: Asset, in intent: Intent) -> Bool {

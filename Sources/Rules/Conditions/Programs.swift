@@ -22,7 +22,7 @@ package struct Programs: ContentCondition {
         let core = rule.family?.corePrograms ?? []
         let listed = try rule[Self.name]?.set { entry -> Address? in
             let program = try entry.string() == "*" ? nil : try rule.names.address(entry)
-            guard rule.kind.approvals > 0 || program.map({ !core.contains($0.description) }) == true else {
+            guard rule.kind.reliesOnApprovers || program.map({ !core.contains($0.description) }) == true else {
                 throw entry.refusal(.badRules, "can move all that the wallet owns, so the rule needs \"approvals\"")
             }
             return program

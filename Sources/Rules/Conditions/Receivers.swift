@@ -45,7 +45,8 @@ package struct Receivers: ContentCondition {
 
     static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
         switch subject {
-        case .sign(.typedData): rule.kind.typedData == .safeCalls && rule.kind.approvals == 0 ? .required : .optional
+        case .sign(.typedData):
+            rule.kind.typedData == .safeCalls && !rule.kind.reliesOnApprovers ? .required : .optional
         case .sign(.transaction), .sign(.authorization): rule.namesOtherMethod ? .useless : .optional
         case .sign(.message), .sign(.digest), .deploy, .delegate, .unread, .export: .useless
         }

@@ -26,7 +26,7 @@ package struct TargetContract: ContentCondition {
         case .coins: return rule.family?.tokens == .byInstruction ? .optional : .useless
         case .tokens, .coinsAndTokens: return .optional
         case .tokenMethod, .method: return .required
-        case .anyCall: return rule.kind.approvals > 0 ? .optional : .required
+        case .anyCall: return rule.kind.reliesOnApprovers ? .optional : .required
         }
     }
 

@@ -123,6 +123,9 @@ package final class RuleKind: Sendable {
         return .sign(.transaction)
     }
 
+    /// Whether approvers alone decide, so that limits and names may be left out. Beside budgets, approvals loosen
+    /// nothing: the budgets must hold even if the approvers are deceived.
+    package var reliesOnApprovers: Bool { approvals > 0 && budgets.isEmpty }
     /// Whether it is the members' last resort: any call, program, memo and feature.
     package var permitsUnread: Bool { allowed.contains(.unread) }
     /// Deployments count, because they pay a fee.

@@ -41,13 +41,13 @@ struct RulesForecast {
         for (budget, cost) in Self.costs(of: first) { wanted[budget.name] = wanted[budget.name, default: .zero] + cost }
         var shortage: Outcome?
         for match in rules.fallbacks(from: first, use, by: caller) {
-            if match.rule.approvals > 0 { return Self.approvals(under: match.rule, after: shortage) }
             let costs = Self.costs(of: match)
             if let found = costs.compactMap({ self.shortage(of: $0.budget, for: $0.cost) }).first {
                 shortage = shortage ?? found
                 continue
             }
             for (budget, cost) in costs { taken[budget.name] = taken[budget.name, default: .zero] + cost }
+            guard match.rule.approvals == 0 else { return Self.approvals(under: match.rule, after: shortage) }
             return Outcome(reason: nil, explanation: nil)
         }
         return shortage ?? refusal(of: use)

@@ -37,7 +37,7 @@ def test_a_freeze_voids_the_draft_that_its_member_has_approved(fleet):
     fleet.draft_rules(fleet.first, fleet.alice, fleet.bob)
     assert "version 3 or higher" in fleet.freeze(fleet.first, fleet.alice)
     for machine in fleet.machines:
-        assert "which a member has frozen" in fleet.bob.run(machine, "rules", "load", "rules.json", code=1).stderr
+        assert "which is frozen" in fleet.bob.run(machine, "rules", "load", "rules.json", code=1).stderr
 
 
 @pytest.mark.parametrize("drafts", [1, 2])
