@@ -63,16 +63,20 @@ class Members:
         lines = (self.trial.folder / "rules.json.approvals").read_text().splitlines()
         return {"document": json.dumps(self.document(*rules, **names)), "approvals": [*map(json.loads, lines)]}
 
-    def approved(self, document):
-        """As GET /rules has it, with approvals that the tool would not give."""
-        text, approvals = json.dumps(document), []
+    def approved(self, document, lifts_freeze=None):
+        """As GET /rules has it, with approvals that the tool would not give; with `lifts_freeze`, of a proposal."""
+        text, approvals, terms = json.dumps(document), [], {}
+        digest = hashlib.sha256(text.encode()).digest()
+        message = b"renclave/rules/v1\0" + digest
+        if lifts_freeze is not None:
+            message = b"renclave/rules-proposal/v1\0" + digest + struct.pack("<Q", lifts_freeze)
+            terms = {"lifts_freeze": lifts_freeze}
         for name in "alice", "bob":
             seed = bytes.fromhex((self.trial.folder / f"keys/renclave/trial/{name}.secret").read_text())
             scalar = int.from_bytes(HKDF(hashes.SHA512(), 32, b"qos_p256_sign", b"").derive(seed))
-            signature = ec.derive_private_key(scalar, ec.SECP256R1()).sign(
-                b"renclave/rules/v1\0" + hashlib.sha256(text.encode()).digest(), ec.ECDSA(hashes.SHA256()))
+            signature = ec.derive_private_key(scalar, ec.SECP256R1()).sign(message, ec.ECDSA(hashes.SHA256()))
             halves = utils.decode_dss_signature(signature)
-            approvals.append({"member_alias": name, "signature": "".join(f"{half:064x}" for half in halves)})
+            approvals.append({"member_alias": name, "signature": "".join(f"{half:064x}" for half in halves)} | terms)
         return {"document": text, "approvals": approvals}
 
     def load(self, instance, *rules, **names):

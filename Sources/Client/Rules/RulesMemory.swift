@@ -47,7 +47,7 @@ package struct RulesMemory: Sendable {
     package func demandNewest(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
         if let void = voidVersion(in: session), rules.version <= void {
             throw .failed(
-                "Version \(void) of the rules is frozen, and all before it.",
+                "A member or an approver has frozen version \(void) of the rules, and all before it.",
                 hint: "Give these version \(nextVersion(in: session)) or higher.")
         }
         guard rules.version > highest || read("\(highest)", in: session) == Array(Hex.encode(rules.hash).utf8) else {

@@ -86,7 +86,8 @@ package struct RulesRestoring: Sendable {
 
     private func remarkOnFreeze(of void: Int64) {
         session.output.remark(
-            "Note: Version \(void) of the rules is frozen, so none are loaded, and nothing is signed.")
+            "Note: A member or an approver has frozen version \(void) of the rules, "
+                + "so none are loaded, and nothing is signed.")
         session.output.remark(
             "To end the freeze, members run renclave rules approve FILE with version \(void + 1) or higher, and then "
                 + "renclave rules load FILE. If such rules were already in force, only load them again.")

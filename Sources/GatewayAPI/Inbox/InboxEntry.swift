@@ -14,7 +14,7 @@ package struct InboxEntry: Equatable, Sendable {
         case approved
         case rejected
         case signed
-        /// Its run does not answer, its rules have changed, or another entry has taken its place.
+        /// Its run does not answer or has lost the grant, its rules have changed, or another entry has taken its place.
         case stale
     }
 
@@ -64,6 +64,8 @@ package struct InboxEntry: Equatable, Sendable {
     package var because: WaitingCause?
     /// nil if an earlier release has made it.
     package var rules: RulesStamp?
+    /// Set if budgets count it, and its run has given their grant away.
+    package var hasLostGrant = false
     /// Not stored: the gateway finds it out each time.
     package var isStale = false
 
@@ -119,6 +121,8 @@ extension InboxEntry {
         let warning = Field("warning", Text(1...512).optional, "Present if approving it may pay a second time.")
         let because = WaitingCause.field
         let rules = Field("rules", Object(StampKeys.keys).optional, "The rules under which its text was written.")
+        let hasLostGrant = Field(
+            "grant_moved", Truth().optional, "Present if budgets count it, and its run has given their grant away.")
     }
 
     private struct StampKeys: FieldSet {
@@ -165,6 +169,7 @@ extension InboxEntry {
         signedAt = try body[keys.signedAt]
         transaction = try body[keys.transaction]
         warning = try body[keys.warning]
+        hasLostGrant = try body[keys.hasLostGrant] ?? false
         because = try body[keys.because].map { body throws(RequestError) in try WaitingCause(body) }
         rules = try body[keys.rules].map { body throws(RequestError) in
             try RulesStamp(version: UInt64(body[StampKeys.keys.version]), digest: body[StampKeys.keys.digest])
@@ -195,6 +200,7 @@ extension InboxEntry {
         object.write(keys.signedAt, signedAt)
         object.write(keys.transaction, transaction)
         object.write(keys.warning, warning)
+        object.write(keys.hasLostGrant, hasLostGrant ? true : nil)
         object.write(because: because)
         if let rules {
             object.write(keys.rules) { object in

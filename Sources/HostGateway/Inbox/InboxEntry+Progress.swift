@@ -98,6 +98,7 @@ extension InboxEntry {
         merged.signedAt = [signedAt, other.signedAt].compactMap(\.self).min()
         merged.transaction = transaction ?? other.transaction
         merged.warning = warning ?? other.warning
+        merged.hasLostGrant = hasLostGrant || other.hasLostGrant
         merged.learn(other.because)
         merged.renew(other.rules)
         return merged
@@ -119,7 +120,7 @@ extension [InboxEntry] {
                 return twin.signedAt ?? twin.rejection?.time ?? .min > entry.askedAt
             }
             let isReplaced = entry.signedAt == nil && (isDecided || taken.contains(entry.key))
-            entry.isStale = !hasRun || isReplaced || rules.outdate(entry)
+            entry.isStale = !hasRun || entry.hasLostGrant || isReplaced || rules.outdate(entry)
             if entry.isOpen { taken.insert(entry.key) }
             return entry
         }

@@ -115,8 +115,8 @@ extension InboxEntry {
         case .stale:
             throw RequestError(
                 .requestClosed,
-                message: "This request is stale: its rules have changed, its run does not answer, or another entry "
-                    + "has taken its place.",
+                message: "This request is stale: its rules have changed, its run does not answer or has lost the "
+                    + "grant, or another entry has taken its place.",
                 hint: "the caller must ask again; then approve what renclave inbox lists")
         }
     }

@@ -26,12 +26,25 @@ struct WaitingCall: Sendable {
         _ refusal: Refusal, _ request: InboxRequest, in inbox: SharedInbox, as view: SharedInbox.View, webhook: Webhook?
     ) {
         var view = view.narrowed(to: InboxQuery(request))
+        if request.counted != nil { Self.closeEntries(ofFormerHoldersIn: view, for: request, inbox) }
         view.entries = inbox.renew(view.entries, under: request.rules, runs: view.runs)
         self.refusal = refusal
         self.request = request
         self.view = view
         self.inbox = inbox
         self.webhook = webhook
+    }
+
+    /// The run that such an entry names may still answer, so the entry would otherwise keep the place of a new one.
+    private static func closeEntries(
+        ofFormerHoldersIn view: SharedInbox.View, for request: InboxRequest, _ inbox: SharedInbox
+    ) {
+        for entry in view.entries where entry.key == request.key && entry.isUndecided && !entry.hasLostGrant {
+            guard let run = entry.text.flexible?.run, let holder = view.ownRun, run != holder else { continue }
+            if let changed = inbox.own.change(entry.identifier, { $0.hasLostGrant = true }) {
+                inbox.publishLater(changed.after)
+            }
+        }
     }
 
     /// The newest entry whose approvals are enough. If this instance is to sign it, no other entry of its payment can

@@ -148,13 +148,16 @@ struct AnalysisTests {
     }
 
     private static func isAsHard(_ new: SigningRules.Match, as old: SigningRules.Match) -> Bool {
-        guard old.rule.approvals == 0 else {
+        if old.rule.approvals > 0 {
             let (before, after) = (old.rule.approvalTerms, new.rule.approvalTerms)
             let members: Set = ["alice", "bob", "carol"]
-            return new.rule.approvals >= old.rule.approvals && after.mostPasskeys <= before.mostPasskeys
-                && (after.names ?? members).isSubset(of: before.names ?? members)
+            guard new.rule.approvals >= old.rule.approvals, after.mostPasskeys <= before.mostPasskeys,
+                (after.names ?? members).isSubset(of: before.names ?? members)
+            else { return false }
+        } else if new.rule.approvals > 0 {
+            return true
         }
-        guard new.rule.approvals == 0, let before = old.use.intent, let after = new.use.intent else { return true }
+        guard let before = old.use.intent, let after = new.use.intent else { return true }
         return old.rule.budgets.allSatisfy { budget in
             budget.cost(of: before).isZero
                 || new.rule.budgets.contains {
@@ -162,6 +165,46 @@ struct AnalysisTests {
                         && $0.cost(of: after) >= budget.cost(of: before)
                 }
         }
+    }
+
+    // MARK: Budgets beside approvals
+
+    @Test("passkeys get no further than the exposure says, and never past a short budget beside approvals")
+    func passkeys() {
+        var (approved, counted, wider) = (0, 0, 0)
+        for (plain, _) in Self.scenes(Self.length(600), from: 5_000_000) {
+            var scene = plain
+            scene.addPasskeys()
+            guard let rules = try? SigningRules(scene.document) else { continue }
+            #expect(rules.changes(from: rules, quote: ForeignText.quoted).isEmpty, "\(scene)")
+            let exposures = rules.exposuresWithConsole(of: "app")
+            for request in scene.requests {
+                let ways = rules.ways(for: request.use).map(\.rule)
+                if let last = ways.last, last.budgets.isEmpty, ways.dropLast().contains(where: { $0.approvals > 0 }) {
+                    #expect(last.needsApprovalByKey, "\(request)\n\(scene)")
+                }
+                for way in rules.openWays(for: request.use)
+                where way.rule.approvals > 0 && !way.rule.needsApprovalByKey
+                    && way.rule.approvalTerms.names?.contains("erik") == true
+                {
+                    approved += 1
+                    counted += way.rule.budgets.isEmpty ? 0 : 1
+                    #expect(Self.gap(in: exposures, for: way) == nil, "\(request)\n\(scene)")
+                }
+            }
+            var revised = scene
+            revised.revise()
+            for other in [plain, revised] {
+                guard let second = try? SigningRules(other.document) else { continue }
+                for (old, new) in [(rules, second), (second, rules)]
+                where scene.requests.contains(where: { Self.isEasier($0.use, under: new, than: old) }) {
+                    wider += 1
+                    let isMarked = new.changes(from: old, quote: ForeignText.quoted).contains(where: \.permitsMore)
+                    #expect(isMarked, "\(scene)\nand\n\(other)")
+                }
+            }
+        }
+        #expect(min(approved, counted, wider) > 20, "\(approved) approved, \(counted) counted, \(wider) wider")
     }
 
     // MARK: Names of wallets

@@ -158,6 +158,14 @@ struct Scene: CustomStringConvertible {
         rules.insert(rule, at: rules.count - 1)
     }
 
+    /// Lets some rules ask one person, whose passkey is enough or not, and keep their budgets.
+    mutating func addPasskeys() {
+        for place in rules.indices where !random.oneIn(4) {
+            let passkeys: JSONValue = random.oneIn(4) ? 0 : 1
+            rules[place].merge(["approvals": 1, "approvers": ["alice", "erik"], "passkeys": passkeys]) { $1 }
+        }
+    }
+
     /// Gives each rule with budgets a large one for the coin of another chain. Each symbol gets one more chain, so that
     /// its budgets stay valid if an entry changes.
     mutating func addLargeBudget() {

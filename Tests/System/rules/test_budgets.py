@@ -144,7 +144,7 @@ def test_counts_outlive_new_rules_which_renew_the_grant(trial, instance, members
     (TOKENS | {"method": "pay(uint256)", "arguments": {"0": "any"}}, DOLLARS, "would count nothing"),
     (PAYOUTS | {"allows": ["transaction", "message"]}, DAILY, "does not read: message"),
     (PAYOUTS | {"contract": TOKEN, "method": "*"}, DAILY, "does not read: any call data"),
-    (PAYOUTS | {"approvals": 2}, DAILY, "count against no budget")])
+    (PAYOUTS | {"approvals": 2, "allows": ["delegate"]}, DAILY, "does not read: delegate")])
 def test_a_budget_that_could_not_hold_is_an_error(ruled, rule, budget, words):
     write(ruled.members, rule, budgets=[budget])
     assert words in ruled.trial.run("", "renclave rules check rules.json", code=1).stderr

@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""An approver with may_freeze stops all signing, and a proposal's approvals end a freeze only if they name it."""
+
+import hashlib
+import json
+
+import pytest
+from approvers import PRESENT, Inbox, KeyHolder, PasskeyHolder
+from budget_trial import PAYOUTS, ether, load
+from fleet_faults import BudgetFleet
+from instances import ROOT, wait_until
+from rules_trial import SMALL, entries, information, payment
+from wallet_trial import Wallet
+
+
+def freeze(instance, person, document, **flaws):
+    digest = hashlib.sha256(document.encode()).hexdigest()
+    signed = person.sign(f"renclave/approver-freeze/v1\0{digest}".encode(), **flaws)
+    return Inbox(instance).call("/freeze/approver", {"rules_hash": digest} | signed)
+
+
+def is_frozen(instance):
+    return information(instance).get("rules", {}).get("frozen", False)
+
+
+@pytest.fixture
+def fay():
+    return PasskeyHolder("fay", may_freeze=True)
+
+
+def test_a_passkey_freezes_the_rules_that_name_it_and_no_later_ones(own_office, fay):
+    office, instance = own_office, own_office.instance
+    document = office.load(SMALL, people=[fay])["document"]
+    for _ in range(2):
+        status, answer = freeze(instance, fay, document)
+        assert (status, [json.loads(run["text"])["frozen"] for run in answer["runs"]]) == (200, [True])
+    office.wallet.refuses("frozen", "/sign", **payment())
+    wait_until("it is in the log", lambda: entries(instance)[-1]["kind"] != "rules", 0.05)
+    assert [each["text"] for each in entries(instance) if each["kind"] == "freeze"] == [
+        "was frozen by the approver fay: version 1 of the rules is void"]
+
+    office.load(SMALL, people=[fay])
+    assert freeze(instance, fay, document)[1]["reason"] == "older_rules"
+    office.wallet.call("/sign", **payment())
+
+
+def test_no_other_signature_freezes(own_office, fay):
+    office, instance = own_office, own_office.instance
+    assert freeze(instance, fay, "")[1]["reason"] == "rules_required"
+    before = office.load(SMALL, people=[fay, PasskeyHolder("hal", may_freeze=True)])["document"]
+    document = office.load(SMALL, people=[fay, office.gus])["document"]
+    for person, flaws, reason in [
+            (office.gus, {}, "unknown_member"), (PasskeyHolder("hal"), {}, "unknown_member"),
+            (KeyHolder("alice"), {}, "unknown_member"), (PasskeyHolder("fay"), {}, "bad_approval"),
+            (fay, {"origin": "https://evil.example"}, "bad_approval"), (fay, {"flags": PRESENT}, "bad_approval")]:
+        assert freeze(instance, person, document, **flaws)[1]["reason"] == reason
+    old, new = (hashlib.sha256(each.encode()).hexdigest() for each in (before, document))
+    moved = fay.sign(f"renclave/approver-freeze/v1\0{old}".encode()) | {"rules_hash": new}
+    assert office.inbox.call("/freeze/approver", moved)[1]["reason"] == "bad_approval"
+    office.wallet.call("/sign", **payment())
+
+
+def test_it_reaches_peers_and_outlives_the_enclaves(trial, stack, fay):
+    fleet = BudgetFleet(trial, stack, 2)
+    first, second = fleet.instances
+    load(fleet.members, first, PAYOUTS, approvers=[fay.entry])
+    document = Inbox(first).call("/rules")[1]["document"]
+    wait_until("both have the rules", lambda: Inbox(second).call("/rules")[1].get("document") == document, 0.05)
+    assert len(freeze(second, fay, document)[1]["runs"]) == 2 and is_frozen(first) and is_frozen(second)
+    fleet.events.wait("enclave.frozen")
+    for each in fleet.instances:
+        each.kill("gateway", "enclave")
+    first.start("enclave", "gateway")
+    wait_until("the enclave answers", lambda: "state" in information(first), 0.05)
+    trial.unlock(first)
+    wait_until("it is frozen again", lambda: is_frozen(first), 0.05)
+    assert fleet.members.caller(first).ask("/sign", ether(1, 0))[1]["reason"] == "frozen"
+
+
+def test_an_approver_with_a_key_freezes_with_the_tool(own_office):
+    office, run = own_office, own_office.trial.run
+    run("", "renclave key generate dora --no-passphrase")
+    entry = {"name": "dora", "public_key": (office.trial.folder / "dora.pub").read_text().strip()}
+    command = "renclave freeze --key dora.secret --yes"
+    office.members.load(office.instance, SMALL, approvers=[entry])
+    assert "may_freeze" in run(office.instance.url, command, code=1).stderr
+    office.members.version += 1
+    office.trial.write("rules.json", office.members.document(SMALL, approvers=[entry | {"may_freeze": True}]))
+    shown = run(office.instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
+                                     "done; renclave rules load rules.json").stderr
+    assert 'PERMITS MORE  The approver "dora" has the right to FREEZE' in shown and "count nowhere" not in shown
+    assert run(office.instance.url, command).stdout.startswith("Frozen: ")
+    office.wallet.refuses("frozen", "/sign", **payment())
+
+
+def test_approvals_of_a_proposal_lift_only_a_freeze_that_they_name(own_office, fay):
+    office, members, gateway = own_office, own_office.members, Wallet(own_office.instance)
+    office.load(SMALL, people=[fay])
+    members.version += 1
+    assert gateway.call("/rules", **members.approved(members.document(SMALL, approvers=[fay.entry]), lifts_freeze=0))
+    freeze(office.instance, fay, office.inbox.call("/rules")[1]["document"])
+    members.version += 1
+    early, late = (members.approved(members.document(SMALL), lifts_freeze=number) for number in (1, 2))
+    gateway.refuses("frozen", "/rules", **early)
+    gateway.refuses("frozen", "/rules", **late | {"approvals": [early["approvals"][0], late["approvals"][1]]})
+    for change in {"lifts_freeze": 2}, {"lifts_freeze": None}:
+        gateway.refuses("bad_approval", "/rules", **early | {"approvals": [each | change for each in early["approvals"]]})
+    gateway.call("/rules", **late)
+    office.wallet.call("/sign", **payment())
+    assert office.inbox.call("/rules")[1] == late
+
+
+def test_rules_and_approvals_of_version_15_still_open(trial):
+    old = f"cd '{ROOT}/Tests/Vectors/files/15/decisions'; renclave"
+    checked = " ".join(trial.run("", f"{old} rules check rules.json --quorum trial.quorum").stdout.split())
+    assert "may FREEZE" in checked and "with 1 approval and within" in checked
+    assert "was frozen by the approver fay" in trial.run("", f"{old} audit show audit.jsonl --quorum trial.quorum").stdout
