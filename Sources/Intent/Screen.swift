@@ -70,7 +70,7 @@ package struct Screen {
                 if let path = use.path { details.append(("Path", path)) }
                 summary.append(("From", screen.speller.text(payer)))
             }
-            return (details + screen.background, summary + screen.effects)
+            return (details + screen.background, summary + screen.effects + marks(ofReceiversIn: intent, names: names))
         }
     }
 

@@ -104,11 +104,14 @@ package struct InboxRequest: Codable, Equatable, Sendable {
 
     /// What the inbox must know of a request that budgets count. Only the holder of their grant can sign it.
     package struct Counted: Codable, Equatable, Sendable {
-        /// Its keys under the later rules. It may have been approved there while the budgets were short.
+        /// Its keys under later rules whose budgets have room. It may have been approved there while these were short.
         package let laterKeys: [[UInt8]]
+        /// The same under a later rule without budgets, which needs no grant.
+        package let uncountedKey: [UInt8]?
 
-        package init(laterKeys: [[UInt8]]) {
+        package init(laterKeys: [[UInt8]], uncountedKey: [UInt8]?) {
             self.laterKeys = laterKeys
+            self.uncountedKey = uncountedKey
         }
     }
 
@@ -135,7 +138,10 @@ package struct InboxQuery: Codable, Equatable, Sendable {
     package let counted: InboxRequest.Counted?
 
     /// Those of all entries whose approvals can permit the request.
-    package var keys: [[UInt8]] { [key] + (counted?.laterKeys ?? []) }
+    package var keys: [[UInt8]] { [key] + (counted?.laterKeys ?? []) + [counted?.uncountedKey].compactMap(\.self) }
+
+    /// Whether only the holder of the grant can sign with the approvals of an entry.
+    package func needsGrant(forKey key: [UInt8]) -> Bool { counted.map { key != $0.uncountedKey } ?? false }
 
     package init(_ request: InboxRequest) {
         counted = request.counted

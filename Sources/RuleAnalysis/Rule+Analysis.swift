@@ -44,21 +44,23 @@ extension Rule {
                 "can be approved by passkeys alone. The server of the console's page can then have them approve "
                     + "anything that the rule permits. Keep \"passkeys\" below \"approvals\", or give it budgets")
         }
-        return warnings + (approvals == 0 ? risks(of: shape, isKnownType: isKnownType) : [])
+        guard !needsApprovalByKey, !kind.reliesOnApprovers else { return warnings }
+        return warnings + risks(of: shape, isKnownType: isKnownType)
     }
 
-    /// Those of a rule without approvals.
+    /// Those of a rule that no approval by key holds back.
     private func risks(of shape: RuleShape, isKnownType: Bool) -> [String] {
+        let unguarded = approvals == 0 ? "without approvals" : "without an approval by key"
         var warnings: [String] = []
         let isTyped = kind.allowsTypedData
         if shape.features.contains(.staking), shape.payees == nil {
-            warnings.append("allows staking without approvals or \"to\". Any amount can be locked for anyone")
+            warnings.append("allows staking \(unguarded) or \"to\". Any amount can be locked for anyone")
         }
         if shape.features.contains(.trades), shape.payees != nil {
-            warnings.append("allows trades without approvals. A trade can give the money to anyone, despite \"to\"")
+            warnings.append("allows trades \(unguarded). A trade can give the money to anyone, despite \"to\"")
         }
         if shape.features.contains(.largeAccessLists) {
-            warnings.append("allows large access lists without approvals. No limit counts a rollup's fee for them")
+            warnings.append("allows large access lists \(unguarded). No limit counts a rollup's fee for them")
         }
         if shape.payees != nil, shape.leavesWitnessOpen {
             warnings.append(
@@ -66,23 +68,23 @@ extension Rule {
                     + "List the witness's receivers in \"arguments\"")
         }
         if isTyped, !kind.typedData.hasLimits, shape.arguments.isEmpty {
-            warnings.append("allows typed_data without approvals. A permit can give away all tokens")
+            warnings.append("allows typed_data \(unguarded). A permit can give away all tokens")
         }
         if isTyped, isKnownType, !kind.typedData.hasLimits, !shape.arguments.isEmpty {
             warnings.append(
                 "has no limit for typed data that moves money. Add max_amount, unless its arguments bound every amount")
         }
         if kind.allowed.contains(.sign(.digest)) {
-            warnings.append("allows a digest without approvals. A digest can stand for any payment")
+            warnings.append("allows a digest \(unguarded). A digest can stand for any payment")
         }
         if kind.allowed.contains(.sign(.message)) {
-            warnings.append("allows a message without approvals. A message can move a smart account's money")
+            warnings.append("allows a message \(unguarded). A message can move a smart account's money")
         }
         if kind.transactions == .anyCall {
-            warnings.append("allows any call data without approvals. It can move all that the contract may move")
+            warnings.append("allows any call data \(unguarded). It can move all that the contract may move")
         }
         if shape.programs?.isEmpty != true {
-            warnings.append("lets programs pass unread without approvals. A program can move all that the wallet owns")
+            warnings.append("lets programs pass unread \(unguarded). A program can move all that the wallet owns")
         }
         return warnings
     }

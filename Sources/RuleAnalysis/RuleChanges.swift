@@ -176,15 +176,11 @@ extension SigningRules {
                 old[place].budgets.isSubset(of: rule.budgets)
             else { return false }
             return old[..<place].allSatisfy { guarding in
-                let hasBudgets = !guarding.budgets.isEmpty
-                let couldFollow = hasBudgets && old[place].rule.canFollow(guarding.rule)
-                let isStricter = !rule.demandsAsMuch(as: guarding, outsiders: outsiders) || hasBudgets && !couldFollow
-                guard isStricter, guarding.meets(rule) else { return true }
-                return earlier.contains { first in
-                    let canFollow = !first.budgets.isEmpty && rule.rule.canFollow(first.rule)
-                    let followsAsBefore = couldFollow && first.budgets == guarding.budgets
-                    return first.covers(guarding) && (!canFollow || followsAsBefore)
-                }
+                let couldFollow = !guarding.budgets.isEmpty && old[place].rule.canFollow(guarding.rule)
+                let demandedMore = !rule.demandsAsMuch(as: guarding, outsiders: outsiders)
+                let hidIt = !guarding.budgets.isEmpty && !couldFollow
+                guard demandedMore || hidIt, guarding.meets(rule) else { return true }
+                return earlier.contains { $0.keeps(guarding, from: rule, whichCouldFollow: couldFollow) }
             }
         }
     }
@@ -194,6 +190,21 @@ extension SigningRules {
         let (inOld, inNew) = (Set(old), Set(new))
         return old.filter { !inNew.contains($0) }.map { ("-", $0) }
             + new.filter { !inOld.contains($0) }.map { ("+", $0) }
+    }
+}
+
+extension RuleShape {
+    /// Whether it keeps from a later rule all that an old rule kept from it.
+    ///
+    /// - Parameter couldFollow: whether the later rule took over when the old one's budgets were short. It may still do
+    ///   so, but no sooner.
+    fileprivate func keeps(_ old: RuleShape, from later: RuleShape, whichCouldFollow couldFollow: Bool) -> Bool {
+        guard covers(old) else { return false }
+        guard !budgets.isEmpty, later.rule.canFollow(rule) else { return true }
+        let isShortNoSooner = kind.budgets.allSatisfy { budget in
+            old.kind.budgets.contains { $0.identity == budget.identity && $0.limit <= budget.limit }
+        }
+        return couldFollow && isShortNoSooner
     }
 }
 

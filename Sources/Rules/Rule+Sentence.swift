@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ABI
+import Contract
 import Intent
 import Networks
 
@@ -30,7 +31,7 @@ extension Rule {
 
     private var restraint: String {
         var parts: [String] = []
-        if approvals > 0 { parts.append(approvals == 1 ? "with 1 approval" : "with \(approvals) approvals") }
+        if approvals > 0 { parts.append("with \(ApprovalText.words(forApprovals: approvals))") }
         if !budgets.isEmpty { parts.append("within \(Self.list(budgets.map(\.words), or: "budgets", last: "and"))") }
         return ", " + (parts.isEmpty ? "without approvals and any number of times" : parts.joined(separator: " and "))
     }

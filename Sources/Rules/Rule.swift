@@ -92,8 +92,10 @@ package final class Rule: Sendable {
     /// Whether it can decide in the place of an earlier rule whose budgets are short. Passkeys must not get past
     /// budgets that stand beside approvals.
     package func canFollow(_ short: Rule) -> Bool {
-        guard budgets.isEmpty else { return true }
-        return short.approvals > 0 ? needsApprovalByKey : approvals > 0
+        guard short.approvals > 0 else { return approvals > 0 || !budgets.isEmpty }
+        guard !budgets.isEmpty else { return needsApprovalByKey }
+        // With the same budgets, it could sign only if an amount returned between two looks.
+        return !Set(budgets.map(\.identity)).isSuperset(of: short.budgets.map(\.identity))
     }
 
     /// Whether it permits calls or transactions without reading them.
@@ -183,7 +185,7 @@ package final class Rule: Sendable {
 extension Rule {
     /// Whether this rule may decide in the place of an earlier one.
     func demandsAsMuch(as earlier: Rule) -> Bool {
-        guard earlier.budgets.isEmpty || canFollow(earlier) else { return false }
+        guard earlier.budgets.isEmpty || !budgets.isEmpty || canFollow(earlier) else { return false }
         guard earlier.approvals > 0 else { return true }
         return approvals >= earlier.approvals && approvalTerms.areWithin(earlier.approvalTerms)
     }

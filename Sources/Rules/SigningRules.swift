@@ -156,14 +156,16 @@ package final class SigningRules: Sendable {
         var failed: [Rule] = []
         for place in index.candidates(for: use, by: caller) {
             let rule = rules[place]
-            let isBefore = place <= short?.place ?? -1
-            guard isBefore || passed.allSatisfy(rule.canFollow) else { continue }
             guard let read = rule.match(use, by: caller) else {
                 failed.append(rule)
                 continue
             }
-            // An earlier rule cannot decide again, but it can still bar one that demands less than `short` does.
-            if isBefore { continue }
+            if let short, place <= short.place { continue }
+            guard passed.allSatisfy(rule.canFollow) else {
+                // Approvals without budgets always end the search, so that no later rule signs what they guard.
+                if rule.kind.reliesOnApprovers { return .nothing }
+                continue
+            }
             if let stricter = failed.first(where: { !rule.demandsAsMuch(as: $0) && $0.isMeant(for: use, by: caller) }) {
                 return .barred(rule, by: stricter)
             }

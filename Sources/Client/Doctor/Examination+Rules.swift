@@ -81,6 +81,8 @@ extension Examination {
         var gaps = open.isEmpty ? [] : ["the fees under \(names(open))"]
         if !calls.isEmpty { gaps.append("what contracts do by themselves under \(names(calls))") }
         if !staking.isEmpty { gaps.append("what is staked under \(names(staking))") }
+        let byPasskeys = rules.callers.flatMap { rules.exposuresWithConsole(of: $0.name) }.filter(\.budgets.isEmpty)
+        if !byPasskeys.isEmpty { gaps.append("all that passkeys alone can approve under \(names(byPasskeys))") }
         guard gaps.isEmpty else { return .warning("No budget counts \(gaps.joined(separator: ", or ")).", cure: cure) }
         return .ok("Every payment needs approvals, or counts against a budget.")
     }

@@ -58,6 +58,9 @@ package struct ApprovalText: Equatable, Sendable {
 
     package init() {}
 
+    /// Such as `1 approval`.
+    package static func words(forApprovals count: Int) -> String { count == 1 ? "1 approval" : "\(count) approvals" }
+
     /// What the approver of a text signs.
     package static func approval(of text: [UInt8]) -> [UInt8] { Array("renclave/approval/v1\0".utf8) + text }
 

@@ -48,7 +48,8 @@ struct RuledOperation {
     private func ruling(from first: SigningRules.Match) throws -> Ruling {
         let candidates = rules.fallbacks(from: first, operation.use, by: caller)
         var approvers: [String] = []
-        // Approvals that are enough for a rule hold, also if an earlier rule's budgets have enough again.
+        // Approvals that are enough for a fallback hold at any time. The enclave cannot know whether the budgets before
+        // it were short when people approved.
         if !approvals.list.isEmpty || pipeline.isRepeat {
             let open = try approvalCase()
             approvers = open.inBody
@@ -140,10 +141,14 @@ struct RuledOperation {
     private func marked(
         _ needed: ApprovalsNeeded, asCountedBy match: SigningRules.Match, _ open: ApprovalCase
     ) throws -> ApprovalsNeeded {
+        func key(_ match: SigningRules.Match) throws -> [UInt8] {
+            try text(of: open, under: match.rule, findings(of: match)).requestKey
+        }
         let later = rules.fallbacks(from: match, operation.use, by: caller).dropFirst().filter { $0.rule.approvals > 0 }
         var needed = needed
         needed.request?.counted = InboxRequest.Counted(
-            laterKeys: try later.map { try text(of: open, under: $0.rule, findings(of: $0)).requestKey })
+            laterKeys: try later.filter { !$0.rule.budgets.isEmpty && shortage(of: $0) == nil }.map(key),
+            uncountedKey: try later.first { $0.rule.budgets.isEmpty }.map(key))
         return needed
     }
 

@@ -109,7 +109,7 @@ extension SigningPipeline {
         var facts = findings.facts(walletID: findings.use.walletID)
         facts.requestKey = requestKey
         facts.because = needed.because?.json
-        var text = "waits for \(needed.needed) \(needed.needed == 1 ? "approval" : "approvals")"
+        var text = "waits for \(ApprovalText.words(forApprovals: needed.needed))"
         if needed.usedText != nil { text += " again; the earlier ones have paid for another transaction" }
         var event = AuditEvent(.wait, at: enclave.wallMilliseconds, text, findings.decision, facts: facts)
         let cause = needed.because.map { "\($0.reason) \($0.rule)" } ?? ""

@@ -9,7 +9,7 @@ import Protocol
 enum Verdict {
     case sign(Permission)
     case needsApprovals(ApprovalsNeeded)
-    /// Budgets would decide, no rule with approvals follows, and this run does not hold the grant.
+    /// Budgets would decide, no rule without them follows, and this run does not hold the grant.
     case needsGrant(NoGrant)
     case refuse(any Error)
 

@@ -63,7 +63,8 @@ extension RefusalMessage {
         wanted.because = lack.because
         self.init(
             reason: Reason.approvalRequired.rawValue,
-            message: "The rule \"\(lack.rule ?? "")\" demands \(lack.needed) approvals; the call has \(lack.given)."
+            message: "The rule \"\(lack.rule ?? "")\" demands \(ApprovalText.words(forApprovals: lack.needed)); "
+ + "the call has \(lack.given)."
                 + (lack.request == nil ? " It is too long for the inbox." : ""),
             field: nil,
             hint: "each member runs renclave approve-operation with this answer; then send the same request with "

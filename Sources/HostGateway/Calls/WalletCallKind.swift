@@ -43,7 +43,7 @@ enum WalletCallKind: Sendable {
         }
     }
 
-    /// - Parameter isRepeat: only approvals can permit a repeat, so it never needs the grant.
+    /// - Parameter isRepeat: a repeat stays with the run that the approvals are for, so it never seeks the grant.
     /// - Throws: a refusal of the whole call that leads no further.
     func round(in answer: EnclaveAnswer, isRepeat: Bool) throws -> Round {
         switch self {

@@ -110,7 +110,7 @@ struct WalletPassage: Sendable {
     // MARK: The grant
 
     /// Most calls that lack the grant are payments within a budget, which must not wait for a look into every peer's
-    /// inbox. One that is in this inbox goes there first, because approvals need no grant.
+    /// inbox. One that is in this inbox goes there first, because approvals without budgets need no grant.
     ///
     /// - Parameter otherwise: the results if no instance holds the grant; nil for a batch, which has stopped.
     private func stepToGrant(otherwise: CallResults?) async -> Step {

@@ -159,6 +159,7 @@ final class Inbox: Sendable {
         let rules = rules
         func isOutdated(_ one: Kept) -> Bool { rules.outdate(one.entry) }
         func hasEnded(_ one: Kept) -> Bool {
+            if one.entry.hasLostGrant { return true }
             guard let run = one.entry.text.flexible?.run, let runs else { return false }
             return !runs.contains(run) && run != entry.text.flexible?.run
         }

@@ -126,6 +126,13 @@ extension [InboxEntry] {
         }
     }
 
+    /// The newest entry whose approvals are enough. One under the rule that decides now goes before those under later
+    /// rules.
+    func approved(for query: InboxQuery) -> InboxEntry? {
+        let approved = filter { $0.hasEnoughApprovals(with: query.inBody) }
+        return approved.last { $0.key == query.key } ?? approved.last
+    }
+
     /// What the approvers of an entry must know of the other entries of its payment. Without `flexible`, all give the
     /// same transaction.
     func warning(for entry: InboxEntry, runs: Set<[UInt8]>) -> String? {

@@ -29,11 +29,14 @@ final class SharedInbox: ServiceLifecycle.Service {
             return peerRuns[run]
         }
 
-        /// What concerns one request. If budgets count it, this run holds their grant, and no other run can sign it.
+        /// What concerns one request. If budgets count it, this run holds their grant, so other runs have lost it.
         func narrowed(to query: InboxQuery) -> View {
             var view = self
             view.entries.removeAll { !query.keys.contains($0.key) }
-            if query.counted != nil { view.peerRuns = [:] }
+            for (place, entry) in view.entries.enumerated() where query.needsGrant(forKey: entry.key) {
+                guard let run = entry.text.flexible?.run, let ownRun, run != ownRun else { continue }
+                view.entries[place].hasLostGrant = true
+            }
             return view
         }
     }
@@ -126,8 +129,14 @@ final class SharedInbox: ServiceLifecycle.Service {
         let view = view.narrowed(to: query)
         var entries = view.entries
         for place in entries.indices { entries[place].renew(query.rules) }
-        return entries.markingStale(runs: view.runs, rules: own.rules).last {
-            $0.hasEnoughApprovals(with: query.inBody)
+        return entries.markingStale(runs: view.runs, rules: own.rules).approved(for: query)
+    }
+
+    /// Records which entries have lost the grant. Their run may still answer, so they would keep the place of new ones.
+    func noteLostGrants(among entries: [InboxEntry]) {
+        for entry in entries where entry.hasLostGrant {
+            guard let changed = own.change(entry.identifier, { $0.hasLostGrant = true }) else { continue }
+            if changed.before != changed.after { publishLater(changed.after) }
         }
     }
 

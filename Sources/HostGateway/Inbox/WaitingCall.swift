@@ -26,7 +26,7 @@ struct WaitingCall: Sendable {
         _ refusal: Refusal, _ request: InboxRequest, in inbox: SharedInbox, as view: SharedInbox.View, webhook: Webhook?
     ) {
         var view = view.narrowed(to: InboxQuery(request))
-        if request.counted != nil { Self.closeEntries(ofFormerHoldersIn: view, for: request, inbox) }
+        inbox.noteLostGrants(among: view.entries)
         view.entries = inbox.renew(view.entries, under: request.rules, runs: view.runs)
         self.refusal = refusal
         self.request = request
@@ -35,22 +35,10 @@ struct WaitingCall: Sendable {
         self.webhook = webhook
     }
 
-    /// The run that such an entry names may still answer, so the entry would otherwise keep the place of a new one.
-    private static func closeEntries(
-        ofFormerHoldersIn view: SharedInbox.View, for request: InboxRequest, _ inbox: SharedInbox
-    ) {
-        for entry in view.entries where entry.key == request.key && entry.isUndecided && !entry.hasLostGrant {
-            guard let run = entry.text.flexible?.run, let holder = view.ownRun, run != holder else { continue }
-            if let changed = inbox.own.change(entry.identifier, { $0.hasLostGrant = true }) {
-                inbox.publishLater(changed.after)
-            }
-        }
-    }
-
     /// The newest entry whose approvals are enough. If this instance is to sign it, no other entry of its payment can
     /// be signed beside it.
     func claimApproved() -> InboxEntry? {
-        let approved = view.entries.last { $0.hasEnoughApprovals(with: request.inBody) }
+        let approved = view.entries.approved(for: InboxQuery(request))
         guard let approved, view.peer(for: approved) == nil else { return approved }
         guard let others = inbox.own.claimPayment(for: approved) else { return nil }
         for other in others { inbox.publishLater(other) }
@@ -59,10 +47,13 @@ struct WaitingCall: Sendable {
 
     /// Takes note of why the enclave has not signed with the approvals of an entry.
     func learn(from second: InboxRequest, of entry: InboxEntry) {
-        // A budget has run short since the first round, so another rule has answered.
-        guard second.key == entry.key else { return }
         let refused = entry.signatures.filter { !second.fromInbox.contains($0.name) }
         let changed = inbox.own.change(entry.identifier) { entry in
+            guard second.key == entry.key else {
+                // Either a later rule has refused its approvals, or a budget has run short since the first round.
+                if entry.key != request.key, entry.isUndecided { entry.voidApprovals() }
+                return
+            }
             if second.wasUsed, entry.signedAt == nil { entry.signedAt = inbox.own.time }
             entry.approvers = second.approvers
             for place in entry.approvals.indices where refused.contains(entry.approvals[place].signature) {
@@ -119,7 +110,8 @@ extension Refusal {
         let identifier = Hex.encode(entry.identifier)
         refusal.inboxRequest = entry.identifier
         if !entry.signatures.isEmpty {
-            refusal.message = "The rule \"\(entry.text.rule)\" demands \(entry.text.needed) approvals; it has \(given)."
+            let needed = ApprovalText.words(forApprovals: entry.text.needed)
+            refusal.message = "The rule \"\(entry.text.rule)\" demands \(needed); it has \(given)."
         }
         if let warning = entry.warning { refusal.message += " \(warning)" }
         refusal.hint = "approvers run renclave inbox approve \(identifier); then send the same request again"

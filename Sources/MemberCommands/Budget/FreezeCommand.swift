@@ -51,6 +51,12 @@ struct FreezeCommand: MemberCommand {
         let runs = try await freeze.send(as: key, in: session)
         try session.output.lines(runs.map { "\($0.status.isFrozen ? "Frozen" : "NOT FROZEN"): \($0.words)" })
         session.output.remark("Only these enclaves have signed for it. Tell the members now.")
+        guard runs.count >= manifest.machines.count else {
+            session.output.remark(
+                "Warning: Only \(runs.count) of the \(manifest.machines.count) machines have signed. "
+                    + "The others may still sign: ask a member to run renclave freeze.")
+            return .failed
+        }
         return !runs.isEmpty && runs.allSatisfy(\.status.isFrozen) ? .done : .failed
     }
 

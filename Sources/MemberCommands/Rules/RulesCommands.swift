@@ -65,7 +65,7 @@ struct RulesCheckCommand: MemberCommand {
             let verdict = deciding.map { rule in
                 var words = "permitted"
                 if rule.approvals > 0 {
-                    words += " with \(rule.approvals) \(rule.approvals == 1 ? "approval" : "approvals")"
+                    words += " with \(ApprovalText.words(forApprovals: rule.approvals))"
                 }
                 return rule.budgets.isEmpty ? words : words + " while its budgets have enough left"
             }

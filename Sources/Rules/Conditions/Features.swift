@@ -56,8 +56,8 @@ package struct Features: ContentCondition {
             return nil
         }
         let token = stranger.contract?.description ?? "this token"
-        return
-            "\(hasApprovals ? "With budgets" : "Without approvals"), it permits trust lines only for \"assets\", not for \(token)"
+        let cause = hasApprovals ? "With budgets" : "Without approvals"
+        return "\(cause), it permits trust lines only for \"assets\", not for \(token)"
     }
 
     private func isListed(_ token: Asset, in intent: Intent) -> Bool {

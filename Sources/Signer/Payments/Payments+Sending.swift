@@ -195,10 +195,10 @@ extension SignerError {
         return SignerError(.insufficientFunds, sentence, hint: "fund \(order.account.address), also for the fee")
     }
 
-    /// Whether approvals that people may still give are of no use after this. A locked enclave, high prices and an
-    /// empty wallet all pass.
+    /// Whether approvals that people may still give are of no use after this. A locked enclave, high prices, an
+    /// empty wallet and a short budget all pass.
     fileprivate var endsApprovals: Bool {
-        let ends: [Reason?] = [.rejected, .notPermitted, .overBudget, .frozen]
+        let ends: [Reason?] = [.rejected, .notPermitted, .frozen]
         let isBadRequest = status == 400 && refusal?.isOfMaxFee != true
         return ends.contains(Reason(rawValue: reason)) || isBadRequest || isOf(.needsConfirmation) && !isTemporary
     }

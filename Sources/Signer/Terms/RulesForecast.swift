@@ -83,7 +83,7 @@ struct RulesForecast {
     }
 
     private static func approvals(under rule: Rule, after shortage: Outcome?) -> Outcome {
-        let count = rule.approvals == 1 ? "1 approval" : "\(rule.approvals) approvals"
+        let count = ApprovalText.words(forApprovals: rule.approvals)
         let sentences = [shortage?.explanation, "The rule \(ForeignText.quoted(rule.name)) demands \(count)."]
         return Outcome(reason: .approvalRequired, explanation: sentences.compactMap(\.self).joined(separator: " "))
     }

@@ -177,8 +177,11 @@ struct AnalysisTests {
             scene.addPasskeys()
             guard let rules = try? SigningRules(scene.document) else { continue }
             #expect(rules.changes(from: rules, quote: ForeignText.quoted).isEmpty, "\(scene)")
-            let exposures = rules.exposuresWithConsole(of: "app")
+            let (exposures, alone) = (rules.exposuresWithConsole(of: "app"), rules.exposures(of: "app"))
             for request in scene.requests {
+                for way in rules.openWays(for: request.use) where way.rule.approvals == 0 {
+                    #expect(Self.gap(in: alone, for: way) == nil, "\(request)\n\(scene)")
+                }
                 let ways = rules.ways(for: request.use).map(\.rule)
                 if let last = ways.last, last.budgets.isEmpty, ways.dropLast().contains(where: { $0.approvals > 0 }) {
                     #expect(last.needsApprovalByKey, "\(request)\n\(scene)")

@@ -76,9 +76,11 @@ def test_approved_requests_that_race_or_share_a_batch_stay_within_the_budget(own
 def test_passkeys_alone_never_follow_a_short_budget(own_office, between):
     office = own_office
     budgets = DAILY, DAILY | {"name": "little", "limit": "1 ETH"}
-    set_rules(office, COINS, *between, UNBOUNDED, budgets=budgets)
+    guarded = SUBJECTS | {"name": "guarded", "chain_ids": [1], "budgets": ["much"]}
+    much = DAILY | {"name": "much", "limit": "99 ETH"}
+    set_rules(office, COINS, *between, UNBOUNDED, guarded, budgets=[*budgets, much])
     office.wallet.refuses("over_budget", "/sign", **ether(11, 0))
-    set_rules(office, COINS, *between, UNBOUNDED, BY_KEY, budgets=budgets)
+    set_rules(office, COINS, *between, BY_KEY, budgets=budgets)
     waiting = office.ask(ether(11, 0))
     assert (office.inbox.text(waiting)["rule"], office.inbox[waiting]["because"]["budget"]) == ("by key", "daily")
     assert office.inbox.try_to_approve(waiting, office.fay)[1]["reason"] == "unknown_member"
@@ -121,6 +123,10 @@ def test_a_flexible_request_names_the_holder_and_is_asked_again_after_a_handover
     assert (inbox.text(first)["rule"], inbox.text(first)["flexible"]["run"]) == (
         "coins", office.inbox.call("/inbox")[1]["run"])
     inbox.approve(first, office.fay)
+    large = flexible(ether(11, 1), "large")
+    inbox.approve(office.ask(large, wallet), office.dora)
+    set_rules(office, COINS, BY_KEY, budgets=[DAILY | {"limit": "20 ETH"}])
+    wait_until("the other has them too", lambda: inbox.call("/rules")[1] == office.inbox.call("/rules")[1], 0.05)
 
     # The holder's run lives on without the grant.
     fill_disk(holder)
@@ -131,7 +137,9 @@ def test_a_flexible_request_names_the_holder_and_is_asked_again_after_a_handover
     assert inbox[first]["state"] == "stale" and "approv" in inbox[second]["warning"]
     inbox.approve(second, office.fay)
     wallet.call("/sign", **request)
-    assert left(other) == ["9 ETH"]
+    assert left(other) == ["19 ETH"]
+    # Its approval by key is for the first run, which cannot write its log. No one is asked again for it.
+    assert "request" not in wallet.ask("/sign", large)[1]
 
 
 @pytest.mark.parametrize(("rules", "total"), [
@@ -155,6 +163,17 @@ def test_members_see_both_and_are_warned_only_without_budgets(office):
 
     bounded = checked(COINS, BY_KEY)
     assert "with 1 approval and within 10 ETH in any 24h" in bounded and "Warning" not in bounded
+    assert "without an approval by key" in checked(COINS | {"also": ["large_access_lists"]})
     assert "by passkeys alone" in checked(UNBOUNDED)
     assert '"unbounded" is unreachable' in checked(COINS, UNBOUNDED | {"max_fee": "1 ETH"})
     assert "does not read: any call data, unread" in checked(COINS | {"allows": ["unread"]})
+
+
+def test_a_lower_budget_is_marked_if_a_rule_without_approvals_then_decides_sooner(own_office):
+    office = own_office
+    rules = COINS, SUBJECTS | {"name": "small", "chain_ids": [1], "budgets": ["little"]}
+    little = DAILY | {"name": "little", "limit": "1 ETH"}
+    set_rules(office, *rules, budgets=[DAILY, little])
+    shown = load(office.members, office.instance, *rules, budgets=[DAILY | {"limit": "0.1 ETH"}, little],
+                 approvers=[each.entry for each in office.people])
+    assert 'PERMITS MORE  The rule "small" reads the same' in shown
