@@ -12,12 +12,14 @@ static const unsigned char html[] = {
 
 static const unsigned char style[] = {
 #embed "Page/page.css" suffix(,)
+#embed "Page/parts.css" suffix(,)
 #embed "Page/views.css" suffix(,)
     0};
 
 // They share one scope, and the last one starts the page.
 static const unsigned char script[] = {
 #embed "Page/text.js" suffix(,)
+#embed "Page/parts.js" suffix(,)
 #embed "Page/gateway.js" suffix(,)
 #embed "Page/passkey.js" suffix(,)
 #embed "Page/approval.js" suffix(,)
@@ -26,6 +28,7 @@ static const unsigned char script[] = {
 #embed "Page/overview.js" suffix(,)
 #embed "Page/banners.js" suffix(,)
 #embed "Page/register.js" suffix(,)
+#embed "Page/views.js" suffix(,)
 #embed "Page/main.js" suffix(,)
     0};
 

@@ -78,6 +78,13 @@ async function call(path, body) {
   throw new Failure(words || `The console cannot read the answer (status ${response.status}).`, response.status);
 }
 
+// The rules in force, as the gateway reports them: the document's fields and its SHA-256. null without rules.
+async function rulesDocument() {
+  const { document: text } = await call("/rules");
+  if (typeof text !== "string") return null;
+  return { fields: asObject(JSON.parse(text)), hash: hex(await sha256(text)) };
+}
+
 const needsToken = (error) => Boolean(GATEWAY) && (error.status === 401 || error.status === 403);
 
 function tokenForm(done) {

@@ -61,15 +61,15 @@ function progressOf({ approval, state, approvers, approvals, rejection, transact
 
 // Those whose passkey would add an approval. Without any, `why` tells the person what to do.
 function whoCanApprove({ approval, approvers, approvals }, people) {
-  const command = [" Approve with a key: ", el("code", `renclave inbox approve ${approval.id}`)];
+  const byKey = [" Approve with a key: ", el("code", `renclave inbox approve ${approval.id}`)];
   const no = (...why) => ({ signers: [], why });
-  if (approval.members_only || approval.passkeys === 0) return no("Passkeys do not count for this request.", command);
+  if (approval.members_only || approval.passkeys === 0) return no("Passkeys do not count for this request.", byKey);
   if (approvals.filter((each) => each.isByPasskey).length >= approval.passkeys) {
-    return no(`This rule counts only ${counted(approval.passkeys, "passkey")}, so no further one counts.`, command);
+    return no(`This rule counts only ${counted(approval.passkeys, "passkey")}, so no further one counts.`, byKey);
   }
   if (!people) return no("The gateway does not tell who has a passkey. Its enclave may be locked.");
   const signers = people.filter(({ name }) => approvers.includes(name) && !approvals.some((by) => by.name === name));
-  return signers.length ? { signers } : no("No one who can still approve has a passkey for this page.", command);
+  return signers.length ? { signers } : no("No one who can still approve has a passkey for this page.", byKey);
 }
 
 class Card {

@@ -1,26 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// The views, and when they change.
+// The frame, and when a view changes.
 
 const POLL_MS = 10_000;
-// `load` gets the promise of the overview, which the banners need in every view.
-const VIEWS = {
-  inbox: { title: "Inbox", load: loadInbox, show: showInbox },
-  activity: { title: "Activity", load: () => call("/activity"), show: showActivity },
-  // Each answer has other milliseconds, so only its words tell whether it has changed.
-  budgets: {
-    title: "Budgets", load: () => call("/budgets"), show: showBudgets,
-    content: (answer) => el("div", showBudgets(answer)).textContent,
-  },
-  instances: { title: "Instances", load: (overview) => overview, show: showInstances },
-  rules: { title: "Rules", load: (overview) => overview, show: showRules },
-  passkey: { title: "Passkey", show: showRegistration },
-};
 
-const [area, title, refresh, news, footer] =
-  ["view", "title", "refresh", "news", "footer"].map((id) => document.getElementById(id));
+const [area, title, refresh, news, tabs, back] =
+  ["view", "title", "refresh", "news", "tabs", "back"].map((id) => document.getElementById(id));
 let view = VIEWS.inbox;
+// What follows "=" in the fragment.
+let subject = "";
 // The content of the view; null while it shows no answer.
 let shown = null;
 // Only the answer to the last question is used.
@@ -35,7 +24,7 @@ const contentOf = (answer) => (view.content ?? JSON.stringify)(answer) + JSON.st
 
 // The button has a fixed size, so that its words move nothing.
 function offer(label, tone = "", spoken = "") {
-  refresh.className = tone;
+  refresh.className = `small ${tone}`;
   fill(refresh, label);
   if (news.textContent !== spoken) fill(news, spoken);
 }
@@ -43,7 +32,7 @@ function offer(label, tone = "", spoken = "") {
 function present(answer) {
   const hadFocus = area.contains(document.activeElement);
   showBanners(banners);
-  fill(area, view.show(answer));
+  fill(area, view.show(answer, subject));
   shown = contentOf(answer);
   offer("Refresh");
   if (hadFocus) title.focus();
@@ -98,7 +87,7 @@ async function update(cause) {
     const noted = overview.then(bannersOf, () => []).then((found) => {
       if (own === turn) banners = found;
     });
-    const answer = await view.load(overview).finally(() => noted);
+    const answer = await view.load(overview, subject).finally(() => noted);
     if (own !== turn) return;
     if (cause === "asked") present(answer);
     else presentUnasked(answer, cause);
@@ -116,15 +105,6 @@ async function update(cause) {
 function finish() {
   isAsking = false;
   area.removeAttribute("aria-busy");
-  const forget = () => {
-    remember(TOKEN, "");
-    navigate();
-    title.focus();
-  };
-  const canForget = Boolean(GATEWAY && recall(TOKEN));
-  if (footer.firstChild && canForget === Boolean(footer.querySelector("button"))) return;
-  fill(footer, el("p", GATEWAY ? `Gateway: ${GATEWAY}` : "Served by renclave console on this machine"),
-    canForget && button(".link", "Forget the token", forget));
 }
 
 function navigate() {
@@ -135,20 +115,26 @@ function navigate() {
     history.replaceState(null, "", "#inbox");
   }
   linked = /^#request=([0-9a-f]{32})$/.exec(location.hash)?.[1];
-  const name = lookUp(VIEWS, location.hash.slice(1)) ? location.hash.slice(1) : "inbox";
-  [view, shown] = [VIEWS[name], null];
+  const [, word, rest = ""] = /^#?([^=]*)(?:=(.*))?$/s.exec(location.hash);
+  const name = lookUp(VIEWS, word) ? word : lookUp(ALIASES, word) ?? "inbox";
+  [view, subject, shown] = [VIEWS[name], rest, null];
   turn += 1;
-  for (const link of document.querySelectorAll("nav a")) link.setAttribute("aria-current", link.hash === `#${name}`);
+  for (const link of tabs.children) link.setAttribute("aria-current", link.hash === `#${view.below ?? name}`);
+  back.hidden = !view.below;
+  back.href = `#${view.below}`;
   fill(title, view.title);
   document.title = `${view.title} · renclave`;
   refresh.hidden = !view.load;
   offer("Refresh");
-  fill(area, view.load ? el("p.muted", "Loading…") : view.show());
+  fill(area, view.load ? el("p.muted", "Loading…") : view.show(null, subject));
   finish();
   update("asked");
 }
 
 function start() {
+  fill(tabs, Object.entries(VIEWS).map(([name, each]) =>
+    each.icon && el("a", { href: `#${name}` }, icon(each.icon), each.title)));
+  fill(back, icon("back"));
   addEventListener("hashchange", () => {
     navigate();
     title.focus();

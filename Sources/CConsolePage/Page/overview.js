@@ -16,8 +16,6 @@ const FROZEN = "A member has stopped all signing. Members must approve new rules
 // Of a budget, the part below which its bar warns.
 const LOW = 0.2;
 
-const grouped = (amount) => foreign(amount.replace(/^\d{1,100}/, (whole) => BigInt(whole).toLocaleString("en")));
-
 function budgetCard(budget) {
   const [name, limit, left] = [asText(budget.name), asText(budget.limit), asText(budget.left)];
   const part = Math.min(1, Math.max(0, parseFloat(left) / parseFloat(limit))) || 0;

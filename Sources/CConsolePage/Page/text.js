@@ -35,28 +35,8 @@ function fill(element, ...children) {
 
 // Another person's text inside a sentence: its direction stays its own.
 const foreign = (text) => el("bdi", text);
-const button = (name, label, click) => el(`button${name}`, { type: "button", click }, label);
-const badge = (tone, label) => el(`span.badge.${tone}`, label);
 // The page's own words, with commands in backticks.
 const prose = (text) => text.split("`").map((piece, place) => (place % 2 ? el("code", piece) : piece));
-const empty = (title, words) => el("div.card.empty", el("h2", title), el("p", prose(words)));
-const unchecked = (more = "") => el("p.source", prose(`The gateway says this, unchecked. ${more}`));
-const row = (label, ...content) => el("div", el("dt", label), el("dd", content));
-
-function field(id, label, help, attributes = {}) {
-  const plain = { autocomplete: "off", autocapitalize: "none", spellcheck: "false" };
-  const input = el("input", { id, "aria-describedby": `${id}-help`, ...plain, ...attributes });
-  const below = el("p.muted", { id: `${id}-help` }, prose(help));
-  return [input, el("div.field", el("label", { for: id }, label), input, below)];
-}
-
-function form(submit, ...children) {
-  const send = (event) => {
-    event.preventDefault();
-    submit();
-  };
-  return el("form", { submit: send }, children);
-}
 
 const shortened = (text, most) => (text.length > most ? `${text.slice(0, most)} [CUT]` : text);
 
@@ -78,6 +58,8 @@ function paragraphs(lines) {
   return all;
 }
 
+// "125000.5 USDC" as "125,000.5 USDC". No digit is rounded.
+const grouped = (amount) => amount.replace(/^\d{1,100}/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ","));
 const counted = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 const listed = (names) => names.map((name, place) => [place > 0 && ", ", foreign(name)]);
 
