@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// The text that an approver signs, and how it is shown. Nothing here reads another field of the gateway's answer.
+// The text that an approver signs, and what it says. Nothing here reads another field of the gateway's answer.
 
 const isText = (value) => typeof value === "string";
 const isCount = (value) => Number.isSafeInteger(value) && value >= 0;
@@ -38,67 +38,116 @@ async function readApproval(text) {
 const approvalMessage = (approval) => `renclave/approval/v1\0${approval.text}`;
 const rejectionMessage = (approval, reason) => `renclave/rejection/v1\0${approval.text}\0${reason}`;
 
-const MOVEMENTS = ["Pay", "Allow", "Stake", "Total"];
+// Only the enclave writes a summary. Its symbols and names are the members', and it quotes no caller. The patterns
+// match whole lines, so a line that has more than they know is shown as it is.
+
 const ALARMS = ["WARNING", "DELEGATE"];
+// These tell where it happens and what it costs. Any other line of a summary is an effect.
+const CIRCUMSTANCES = ["Operation", "Chain", "Chain id", "From", "Fee"];
+const SUMS = ["Change", "Total", "In all", "Receivers"];
+const NAMED = String.raw`(?<address>\w+)(?: \("(?<name>[^"]*)"\))?`;
+const TRANSFER = new RegExp(String.raw`^(?<amount>[\d.]+ (?:[\w.-]+|of the chain's coin)) to ${NAMED}(?<rest>\W.*)?$`);
+const TOKEN_ACCOUNT = new RegExp(String.raw`^ \(a token account\), from \w+; the receiver is ${NAMED}$`);
+const TOKEN_CALL = /^(transfer|approve)\(address,uint256\) of \w+ \(([\w.-]+|"[^"]*")\)$/;
+const CALL = new RegExp(String.raw`^(?<method>\w+|an UNKNOWN method)(?:\(.*?\))? of ${NAMED}(?<rest>\W.*)?$`);
 
-// The pieces are the whole text, in its order.
-function styled(label, text) {
-  const amount = MOVEMENTS.includes(label) && /^([\d.,]+ \S+)( \(\d+ wei\))?( to .*)?$/s.exec(text);
-  if (!amount) return addresses(text);
-  const [, coins, wei, receiver] = amount;
-  return [el("strong.amount", coins), wei && el("span.wei", wei), receiver && el("span.to", addresses(receiver))];
+// The same amount again, in the smallest unit.
+const withoutRepeats = (text) => text.replace(/(?<=\d (?:[\w.-]+|of the chain's coin)) \(\d+ (?:wei|satoshis)\)/g, "");
+const textOf = (lines, label) => lines.find((line) => line.label === label)?.text ?? "";
+const shortAddress = (address) => (address.length > 16 ? `${address.slice(0, 6)}…${address.slice(-4)}` : address);
+
+// A caller chooses a chain id, so one that is not known must not read like a name.
+function chainOf(summary) {
+  const [network, id] = [textOf(summary, "Chain").split(";")[0], textOf(summary, "Chain id")];
+  if (!id) return network === "ethereum" ? "any EVM chain" : chainTitle(network);
+  const known = /^\d+ \((.+)\)$/.exec(id)?.[1] ?? chainEntry(network, id)[0];
+  return known ?? (network === "ethereum" ? chainTitle(network, id) : `${chainTitle(network)}, chain id ${id}`);
 }
 
-const addresses = (text) =>
-  text.split(/(\w{25,})/).map((piece, place) => (place % 2 && /\D/.test(piece) ? el("code", piece) : piece));
-
-function summaryOf(approval) {
-  return el("dl.summary", paragraphs(approval.summary).map(({ label, texts }) => {
-    const line = row(label, texts.map((text) => el("p", styled(label, text))));
-    if (ALARMS.includes(label)) line.className = "alarm";
-    if (MOVEMENTS.includes(label)) line.className = "movement";
-    return line;
-  }));
+// A token account stands for its owner, if the enclave names one.
+function readTransfer(text) {
+  const transfer = TRANSFER.exec(withoutRepeats(text))?.groups;
+  if (!transfer) return null;
+  const owner = TOKEN_ACCOUNT.exec(transfer.rest ?? "")?.groups;
+  const { address, name = "" } = owner ?? transfer;
+  return { amount: grouped(transfer.amount), address, name, rest: owner ? "" : transfer.rest ?? "" };
 }
 
-// What every payment has. Any other line, such as a memo, can decide who gets the money.
-const ROUTINE = /^(Wallet|Imported|Seed type|Seed data|Strength|Wallet id|Path|Nonce|Gas)$/;
-
-function isPlainPayment({ summary, details }) {
-  const has = (...labels) => summary.some((line) => labels.includes(line.label));
-  return summary[0]?.text === "Sign a transaction" && has("Pay") && !has("Call", ...ALARMS)
-    && paragraphs(details).every((line) => ROUTINE.test(line.label));
+// The call of a token says nothing more than the one line after it.
+function effectsOf(summary) {
+  const effects = summary.filter(({ label }) => !CIRCUMSTANCES.includes(label) && !SUMS.includes(label));
+  const isOfToken = effects[0]?.label === "Call" && TOKEN_CALL.test(effects[0].text)
+    && ["Pay", "Allow"].includes(effects[1]?.label);
+  return isOfToken ? effects.slice(1) : effects;
 }
 
-// A caller can choose these labels, so they never get the styles of the summary.
-function detailsOf(approval) {
-  const lines = paragraphs(approval.details).map(({ label, texts }) => row(label, texts.map((text) => el("p", text))));
-  const identity = [row("Request", approval.id), row("Quorum key", approval.quorum_key), row("Hash", approval.hash),
-    approval.flexible && row("Run", approval.flexible.run)];
-  return el("details.details", isPlainPayment(approval) ? {} : { open: "" }, el("summary", "Details"),
-    el("p.muted", "The caller can choose these labels and texts."), el("dl.raw", lines), el("dl.raw", identity));
+// null unless one payment is all that it does. A small one must not be the face of something else.
+function paymentOf({ summary }) {
+  const effects = effectsOf(summary);
+  return effects.length === 1 && effects[0].label === "Pay" ? readTransfer(effects[0].text) : null;
 }
 
-function callersWords({ note, payment_id: paymentID, flexible }) {
-  const ids = [...new Set([paymentID, flexible?.id].filter(Boolean))];
-  return (note || ids.length > 0) && el("figure.words", el("figcaption", "The caller’s own words, unchecked"),
-    el("blockquote", note && el("p.note", foreign(note)), ids.map((id) => el("p.muted", "Id: ", foreign(id)))));
+const hasAlarm = ({ summary }) => summary.some(({ label }) => ALARMS.includes(label));
+
+// Whether money goes to an address that is not the payer's, and for which the rules have no name.
+function hasUnnamedReceiver({ summary }) {
+  const payer = textOf(summary, "From").split(" ")[0];
+  return summary.filter(({ label }) => label === "Pay" || label === "Allow").some(({ text }) => {
+    const transfer = readTransfer(text);
+    return transfer ? !transfer.name && transfer.address !== payer : !/ (?:to|receiver is) \w+ \("/.test(text);
+  });
+}
+
+function deedOf(approval) {
+  const { summary } = approval;
+  const receiver = ({ name, address }) => name || shortAddress(address);
+  const payment = paymentOf(approval);
+  if (payment) return `${payment.amount} to ${receiver(payment)}`;
+  const effects = effectsOf(summary);
+  const has = (label) => effects.some((effect) => effect.label === label);
+  if (has("DELEGATE")) return "Hand over an account";
+  if (has("Cancel") && !hasAlarm(approval)) return "Cancel a waiting transaction";
+  const totals = summary.filter(({ label }) => label === "Total").map(({ text }) => grouped(withoutRepeats(text)));
+  if (effects.length > 1 && totals.length === 1 && effects.every(({ label }) => label === "Pay")) {
+    return `${totals[0]} in ${counted(effects.length, "payment")}`;
+  }
+  const allowance = effects.length === 1 && has("Allow") && readTransfer(effects[0].text);
+  if (allowance) return `Let ${receiver(allowance)} take ${allowance.amount}`;
+  const deeds = effects.filter(({ label }) => label !== "WARNING");
+  if (deeds.length === 1 && has("Allow")) return "Let another account take tokens";
+  if (effects.length === 1 && has("Pay")) return "Make a payment";
+  if (deeds.length === 1 && has("Deploy")) return "Deploy a contract";
+  const call = deeds.length === 1 && has("Call") && CALL.exec(deeds[0].text)?.groups;
+  return call ? `Call ${call.method} of ${receiver(call)}` : textOf(summary, "Operation");
+}
+
+// Such as "125,000 USDC to Northwind, on Base".
+function headline(approval) {
+  const chain = chainOf(approval.summary);
+  return chain ? `${deedOf(approval)}, on ${chain}` : deedOf(approval);
+}
+
+const OF_WALLET = ["Wallet", "Imported", "Seed type", "Seed data", "Strength", "Wallet id", "Path"];
+// What every transaction has. Any other line, such as a memo, can decide who gets the money.
+const ROUTINE = [
+  "Nonce", "Sequence", "Gas", "Gas price", "Gas coin", "Blockhash", "Block", "Expires", "Last block", "Last epoch",
+  "Lock time", "Spend", "Signer", "Compute units", "Unit price", "Priority fee",
+];
+
+// The lines about the wallet come first. Outside a transaction, a caller can choose the labels of later ones.
+function splitDetails(approval) {
+  const all = paragraphs(approval.details);
+  const isTransaction = textOf(approval.summary, "Operation") === "Sign a transaction";
+  const firstOther = all.findIndex(({ label }) => !OF_WALLET.includes(label));
+  // The arguments of a token's transfer are the receiver and the amount again.
+  const isTransfer = paymentOf(approval) !== null && TOKEN_CALL.test(textOf(approval.summary, "Call"));
+  const isRoutine = ({ label }, place) => firstOther < 0 || place < firstOther
+    || (isTransaction && (ROUTINE.includes(label) || (isTransfer && /^argument \w+$/.test(label))));
+  return { routine: all.filter(isRoutine), unusual: all.filter((line, place) => !isRoutine(line, place)) };
 }
 
 // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
 function walletOf({ details }) {
   const name = details[0]?.label === "Wallet" ? details[0].text : "";
-  return walletLine(name, details[name ? 1 : 0]?.label === "Imported");
-}
-
-function termsOf(approval) {
-  const end = approval.valid_until_ms < Date.now() ? "Ended" : "Until";
-  return el("p.muted", "Rule “", foreign(approval.rule), `” · ${end} ${moment(approval.valid_until_ms)}`);
-}
-
-// One line for the list of decided entries.
-function headline({ summary }) {
-  const line = summary.find(({ label }) => label === "Total")
-    ?? summary.find(({ label }) => [...MOVEMENTS, "Call", "DELEGATE"].includes(label));
-  return line ? `${line.label} ${line.text.replace(/ \(\d+ wei\)/, "")}` : summary[0]?.text ?? "";
+  return { name, isImported: details[name ? 1 : 0]?.label === "Imported" };
 }

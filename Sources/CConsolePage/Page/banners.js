@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// What a person must know in every view.
+// What a person must know in every view. A banner has a tone, one line, and what to do.
 
 const NITRO_ROOT = document.querySelector("meta[name=renclave-nitro-root]").content;
-const RULES_WARNING_MS = 14 * DAY_MS;
+const RULES_WARNING_MS = 14 * 86_400_000;
 const LOCKED_PHASES = ["WaitingForBootInstruction", "WaitingForQuorumShards"];
 
 function lockBanner(instances) {
@@ -14,25 +14,36 @@ function lockBanner(instances) {
     : ["bad", "The enclave is locked, and signs nothing. Members must run `renclave unlock`."];
 }
 
+function freezeBanner(instances) {
+  const frozen = instances.filter((instance) => instance.frozen === true).length;
+  if (frozen === 0) return null;
+  const words = frozen === instances.length ? "Signing is frozen." : `${frozen} of ${instances.length} instances `
+    + `${frozen === 1 ? "is" : "are"} frozen.`;
+  return ["bad", words, LIFTING];
+}
+
 function rulesBanner(end) {
   if (end === null || end - Date.now() > RULES_WARNING_MS) return null;
-  const renew = "Members raise `version` and `valid_until`, then run `renclave rules approve` and "
-    + "`renclave rules load`.";
-  return end > Date.now() ? ["wait", `The rules end on ${moment(end)}. After that, nothing is signed. ${renew}`]
-    : ["bad", `The rules ended on ${moment(end)}, so nothing is signed. ${renew}`];
+  const renew = "Members raise `version` and `valid_until`, then run `renclave rules propose`.";
+  return end > Date.now() ? ["wait", `The rules end on ${moment(end)}.`, `After that, nothing is signed. ${renew}`]
+    : ["bad", `The rules ended on ${moment(end)}, so nothing is signed.`, renew];
 }
 
 // Every root but a server's and AWS's is that of a trial, also a private one.
 const isTrial = ({ attestation, attestation_root: root }) =>
   Boolean(root) && root !== NITRO_ROOT && attestation !== "server";
 
-// Each banner is a tone and a sentence.
 function bannersOf(overview) {
+  const instances = asObjects(overview.instances, 256);
   return [
-    lockBanner(asObjects(overview.instances, 256)), rulesBanner(asNumber(overview.rules_valid_until_ms)),
+    lockBanner(instances), freezeBanner(instances), rulesBanner(asNumber(overview.rules_valid_until_ms)),
     isTrial(overview) && ["wait", "This is a trial. Do not use it for real money."],
   ].filter(Boolean);
 }
 
-const showBanners = (banners) =>
-  fill(document.getElementById("banners"), banners.map(([tone, words]) => el(`p.notice.${tone}`, prose(words))));
+// What to do is folded, so that banners leave a phone's screen to the view.
+function showBanners(banners) {
+  fill(document.getElementById("banners"), banners.map(([tone, words, advice]) => (advice
+    ? el(`details.notice.${tone}`, el("summary", prose(words)), el("p", prose(advice)))
+    : el(`p.notice.${tone}`, prose(words)))));
+}

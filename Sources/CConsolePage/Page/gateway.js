@@ -74,7 +74,7 @@ async function call(path, body) {
   const answer = await readJSON(response).catch(() => null);
   if (response.status === 200 && answer === asObject(answer)) return answer;
   const [error, hint] = [asText(answer?.error).slice(0, 400), asText(answer?.hint).slice(0, 200)];
-  const words = error ? `The answer, unchecked: “${error}${hint && ` Hint: ${hint}`}”` : "";
+  const words = error ? `The gateway reports: “${error}${hint && ` Hint: ${hint}`}”` : "";
   throw new Failure(words || `The console cannot read the answer (status ${response.status}).`, response.status);
 }
 

@@ -4,9 +4,11 @@
 // The frame, and when a view changes.
 
 const POLL_MS = 10_000;
+// Set once the gateway has answered this browser.
+const HAS_CONNECTED = `renclave connected ${GATEWAY}`;
 
-const [area, title, refresh, news, tabs, back] =
-  ["view", "title", "refresh", "news", "tabs", "back"].map((id) => document.getElementById(id));
+const [area, title, refresh, news, tabs, back, freezeLink] =
+  ["view", "title", "refresh", "news", "tabs", "back", "freeze"].map((id) => document.getElementById(id));
 let view = VIEWS.inbox;
 // What follows "=" in the fragment.
 let subject = "";
@@ -17,16 +19,25 @@ let turn = 0;
 let isAsking = false;
 // Those of the last answer. They appear together with its view, because they move it.
 let banners = [];
-// The request that a notice links to, until the inbox has shown it.
-let linked = null;
 
 const contentOf = (answer) => (view.content ?? JSON.stringify)(answer) + JSON.stringify(banners);
 
-// The button has a fixed size, so that its words move nothing.
-function offer(label, tone = "", spoken = "") {
+// Without a label, the button is only its icon.
+function offer(label = "", tone = "") {
   refresh.className = `small ${tone}`;
-  fill(refresh, label);
-  if (news.textContent !== spoken) fill(news, spoken);
+  fill(refresh, icon("refresh"), label || el("span.spoken", "Refresh"));
+  if (news.textContent !== label) fill(news, label);
+}
+
+// How many requests wait for this person.
+function showCount(count) {
+  fill(tabs.querySelector(".count"), count > 0 && String(count));
+  showTitle();
+}
+
+function showTitle() {
+  const count = tabs.querySelector(".count").textContent;
+  document.title = `${count && `(${count}) `}${view.title} · renclave`;
 }
 
 function present(answer) {
@@ -34,46 +45,43 @@ function present(answer) {
   showBanners(banners);
   fill(area, view.show(answer, subject));
   shown = contentOf(answer);
-  offer("Refresh");
+  offer();
   if (hadFocus) title.focus();
-  if (linked) showLinked(linked, answer);
-  linked = null;
 }
 
-// If the request does not wait, the page says so. Otherwise a person could take another one for it.
-function showLinked(request, inbox) {
-  let target = area.querySelector(`.entry[data-request="${request}"]`);
-  if (!target) {
-    const entry = inbox.entries.find((each) => each.approval.id === request);
-    target = el("p.notice.wait.linked", entry
-      ? `The request of this link does not wait. Its state: ${STATES[entry.state][1]}.`
-      : "The request of this link is not in the inbox. It may have ended.");
-    area.prepend(target);
+// A gateway answers a hosted page only once the rules have a passkey from it, so silence is normal at first.
+function failureOf(error) {
+  if (needsToken(error)) return tokenForm(() => update("asked"));
+  if (!GATEWAY && !recall(TOKEN)) {
+    return empty("Welcome", "To sign in, open the whole URL that `renclave console` printed.", "key");
   }
-  target.tabIndex = -1;
-  target.focus({ preventScroll: true });
-  target.scrollIntoView();
+  if (GATEWAY && error.status === 0 && !recall(HAS_CONNECTED)) {
+    return empty("Welcome", "Here you approve payments with a passkey. To begin, open the link that a member sent you.",
+      "key", el("a.button", { href: "#passkey" }, "I have no link"),
+      el("details.details", el("summary", "I am already set up"), el("p", sentence(error))));
+  }
+  return el("div.card.empty", { role: "alert" }, avatar("warning", "wait"), el("h2", "This view is not available"),
+    el("p", sentence(error)));
 }
 
 function presentFailure(error) {
   shown = null;
-  offer("Refresh");
+  offer();
   showBanners(banners);
-  fill(area, needsToken(error) ? tokenForm(() => update("asked"))
-    : el("div.card.empty", { role: "alert" }, el("h2", "This view is not available"), el("p", sentence(error))));
+  fill(area, failureOf(error));
   area.querySelector("input")?.focus();
 }
 
-// Unless the person has asked, nothing changes that they may be reading or about to touch.
+// Unless the person has asked, nothing changes that they may be reading or about to sign. After their own decision,
+// the view shows its result already.
 function presentUnasked(answer, cause) {
-  if (contentOf(answer) === shown) return offer("Refresh");
-  const isInUse = area.querySelector(".entry, .decided, details[open]") || area.contains(document.activeElement);
-  if (!isInUse) return present(answer);
-  if (view !== VIEWS.inbox) return offer("Show changes", "primary");
-  const cards = [...area.querySelectorAll(".entry")].map((card) => card.dataset.request);
-  const count = waitingIn(answer).filter((entry) => !cards.includes(entry.approval.id)).length;
-  if (count) return offer(`Show ${count} new`, "primary", `${counted(count, "new request")}. Refresh to see the list.`);
-  return offer("Show changes", cause === "decided" ? "" : "primary");
+  if (cause === "decided") {
+    showBanners(banners);
+    shown = contentOf(answer);
+  }
+  if (contentOf(answer) === shown) return offer();
+  const isInUse = area.querySelector(".entry, .freeze, details[open]") || area.contains(document.activeElement);
+  return isInUse ? offer("Update", "primary") : present(answer);
 }
 
 // `cause` is "asked" if the person wants the view as it is now.
@@ -84,19 +92,18 @@ async function update(cause) {
   if (cause === "asked") area.setAttribute("aria-busy", "true");
   try {
     const overview = call("/overview");
+    overview.then(() => remember(HAS_CONNECTED, "yes", true), () => {});
     const noted = overview.then(bannersOf, () => []).then((found) => {
       if (own === turn) banners = found;
     });
-    const answer = await view.load(overview, subject).finally(() => noted);
+    const answer = await view.load(overview, subject, cause).finally(() => noted);
     if (own !== turn) return;
     if (cause === "asked") present(answer);
     else presentUnasked(answer, cause);
-    const waiting = view === VIEWS.inbox ? waitingIn(answer).length : 0;
-    document.title = `${waiting ? `(${waiting}) ` : ""}${view.title} · renclave`;
   } catch (error) {
     if (own !== turn) return;
     if (cause === "asked") presentFailure(error);
-    else if (shown !== null) offer("No answer · Retry", "danger", "The gateway does not answer.");
+    else if (shown !== null) offer("No answer", "danger");
   } finally {
     if (own === turn) finish();
   }
@@ -114,7 +121,6 @@ function navigate() {
     remember(TOKEN, secret[1]);
     history.replaceState(null, "", "#inbox");
   }
-  linked = /^#request=([0-9a-f]{32})$/.exec(location.hash)?.[1];
   const [, word, rest = ""] = /^#?([^=]*)(?:=(.*))?$/s.exec(location.hash);
   const name = lookUp(VIEWS, word) ? word : lookUp(ALIASES, word) ?? "inbox";
   [view, subject, shown] = [VIEWS[name], rest, null];
@@ -123,9 +129,11 @@ function navigate() {
   back.hidden = !view.below;
   back.href = `#${view.below}`;
   fill(title, view.title);
-  document.title = `${view.title} · renclave`;
+  showTitle();
+  document.body.classList.toggle("below", Boolean(view.below));
   refresh.hidden = !view.load;
-  offer("Refresh");
+  freezeLink.hidden = !view.load || view === VIEWS.freeze;
+  offer();
   fill(area, view.load ? el("p.muted", "Loading…") : view.show(null, subject));
   finish();
   update("asked");
@@ -133,10 +141,12 @@ function navigate() {
 
 function start() {
   fill(tabs, Object.entries(VIEWS).map(([name, each]) =>
-    each.icon && el("a", { href: `#${name}` }, icon(each.icon), each.title)));
+    each.icon && el("a", { href: `#${name}` }, icon(each.icon), each.title, name === "inbox" && el("span.count"))));
   fill(back, icon("back"));
+  fill(freezeLink, icon("freeze"), "Freeze");
   addEventListener("hashchange", () => {
     navigate();
+    scrollTo(0, 0);
     title.focus();
   });
   refresh.addEventListener("click", () => Card.isBusy || update("asked"));

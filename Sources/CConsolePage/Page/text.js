@@ -63,12 +63,12 @@ const grouped = (amount) => amount.replace(/^\d{1,100}/, (whole) => whole.replac
 const counted = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 const listed = (names) => names.map((name, place) => [place > 0 && ", ", foreign(name)]);
 
-function moment(milliseconds) {
+function moment(milliseconds, changes = {}) {
   const date = new Date(asNumber(milliseconds) ?? NaN);
   if (Number.isNaN(date.getTime())) return "an unknown time";
   const year = date.getFullYear() === new Date().getFullYear() ? undefined : "numeric";
   const parts = { year, month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", timeZoneName: "short" };
-  return date.toLocaleString("en-GB", parts);
+  return date.toLocaleString("en-GB", { ...parts, ...changes });
 }
 
 function duration(milliseconds) {

@@ -4,16 +4,23 @@
 // The views. The fragment `#NAME` or `#NAME=SUBJECT` opens one.
 //
 // - `icon` gives it a tab. Otherwise `below` names the view that Back leads to.
-// - `load(overview, subject)` gets the promise of the overview, which the banners need in every view.
+// - `load(overview, subject, cause)` gets the promise of the overview, which the banners need in every view.
 // - `show(answer, subject)` returns its elements. Without `load`, it has no answer and is never refreshed.
 // - `content(answer)` tells whether an answer has changed, if its JSON does not.
 const VIEWS = {
   inbox: { title: "Inbox", icon: "inbox", load: loadInbox, show: showInbox },
+  request: { title: "Request", below: "inbox", load: loadRequest, show: showRequest },
+  proposal: { title: "Proposal", below: "inbox", load: loadProposal, show: showProposal },
 
   payments: { title: "Payments", icon: "payments", load: () => call("/activity"), show: showActivity },
 
-  rules: { title: "Rules", icon: "rules", load: (overview) => overview, show: showRules },
-  settings: { title: "Settings", icon: "settings", load: (overview) => overview, show: showInstances },
+  // Each answer about budgets has other milliseconds, so only its words tell whether it has changed.
+  rules: {
+    title: "Rules", icon: "rules", load: loadRules, show: showRules,
+    content: (answer) => el("div", showRules(answer)).textContent,
+  },
+  settings: { title: "Settings", icon: "settings", load: loadSettings, show: showSettings },
+  freeze: { title: "Freeze", below: "settings", load: loadFreeze, show: showFreeze },
 
   passkey: { title: "Passkey", below: "settings", show: showRegistration },
 };

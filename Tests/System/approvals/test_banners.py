@@ -18,7 +18,7 @@ def test_every_view_tells_of_a_trial_and_of_rules_that_end_within_two_weeks(brow
 
     def banners():
         browser.open(console.url)
-        return browser.texts("#banners p")
+        return browser.texts("#banners > *")
 
     def load(days):
         office.load(valid_until=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + days * 86_400)))
@@ -26,9 +26,9 @@ def test_every_view_tells_of_a_trial_and_of_rules_that_end_within_two_weeks(brow
     load(15)
     assert banners() == ["This is a trial. Do not use it for real money."]
     load(13)
-    for view in "inbox", "activity", "budgets", "instances", "rules", "passkey":
+    for view in "inbox", "payments", "rules", "settings", "freeze", "passkey":
         browser.open(f"{console.origin}/#{view}")
-        assert "renclave rules approve" in browser.text("#banners", "The rules end on")
+        assert "renclave rules propose" in browser.text("#banners", "The rules end on")
         assert browser.text("#banners", "This is a trial")
     for level, is_trial in ({"attestation_root": "00" * 32}, True), ({"attestation": "server"}, False), (
             {"attestation": "nitro", "attestation_root": NITRO_ROOT}, False):
@@ -48,6 +48,6 @@ def test_after_a_restart_of_the_machine_the_hosted_page_says_locked_and_names_th
     instance.stop()
     instance.start()
     instance.wait()
-    for view in "inbox", "budgets":
+    for view in "inbox", "rules":
         browser.open(f"{origin}/#{view}")
         assert "The enclave is locked, and signs nothing. Members must run renclave unlock." in browser.text("main")

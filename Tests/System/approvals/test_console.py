@@ -38,6 +38,10 @@ def card(request):
     return f"[data-request='{request}']"
 
 
+def row(request):
+    return f"a[href='#request={request}']"
+
+
 def identifier(text):
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:32]
 
@@ -87,83 +91,81 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     waiting = office.ask(order(5 * ETHER) | terms)
     browser.open(console.url)
     assert "secret" not in browser.driver.current_url
-    summary = browser.text(f"{card(waiting)} .decision .summary")
-    assert all(line["label"] + line["text"] in summary for line in office.inbox.text(waiting)["summary"])
-    assert Treasury.ANN in summary and "rent" not in summary
-    assert office.inbox[waiting]["because"]["text"] in browser.text(f"{card(waiting)} .decision .because", "unchecked")
-    assert "rent" in browser.text(f"{card(waiting)} .words", "unchecked")
-    assert "invoice-4711" in browser.text(f"{card(waiting)} .words", "order-17")
-    browser.click(f"{card(waiting)} .approve")
-    assert browser.text(f"{card(waiting)} .outcome") == "You approved as fay."
-    assert not browser.texts(f"{card(waiting)} .approve")
+    browser.click(row(waiting))
+    assert browser.text(".sum") == "5 of the chain's coin" and browser.text(".address") == Treasury.ANN
+    assert browser.text(".decision", "at most 0.02") and "wei" not in browser.text(".decision")
+    assert browser.text(".because", "Over the limit") and browser.text("#view").count("Reported by the gateway") == 1
+    assert "rent" in browser.text(".words", "invoice-4711") and browser.text(".words", "order-17")
+    browser.click(".approve")
+    assert browser.text(".outcome") == "You approved as fay."
+    assert browser.text(".progress", "1 of 2") and not browser.texts(".approve")
     chain.send(office.wallet.call("/sign", **order(1)))
     office.inbox.approve(waiting, office.dora)
     signed = office.wallet.call("/sign", **order(5 * ETHER) | terms)
     chain.send(signed)
     assert chain.eth.get_balance(Treasury.ANN) == 5 * ETHER + 1
     assert "fay approved with a passkey" in [entry["text"] for entry in entries(office.instance)]
-    browser.click("#refresh")
-    browser.text(".decided > summary", Treasury.ANN)
-    assert not browser.texts(card(waiting))
-    browser.view("activity")
+    browser.click("#back")
+    browser.text(row(waiting), "Signed")
+    browser.view("payments")
     assert "order-17" in browser.text(".signature", signed["transaction_id"])
     assert "in 14 days" in browser.find(".chart").accessible_name
 
 
-def test_the_link_of_a_notice_shows_its_request_or_says_that_it_does_not_wait(browser, office, console):
-    *_, waiting = requests = [office.ask(office.payment()) for _ in range(3)]
-    browser.open(console.url)
-    browser.script("location.hash = arguments[0]", f"request={waiting}")
-    browser.wait("the request has the focus", lambda: browser.has_focus(card(waiting)))
-    assert browser.script("return scrollY > 0 && document.activeElement.getBoundingClientRect().top < innerHeight")
-    for request in requests:
-        office.inbox.reject(request, office.dora, "no")
-    for request, words in (requests[0], "Its state: Rejected."), ("0" * 32, "is not in the inbox"):
-        browser.script("location.hash = arguments[0]", f"request={request}")
-        browser.text(".linked", words)
+def test_the_link_of_a_notice_shows_only_its_request_or_says_that_it_does_not_wait(browser, office, console):
+    rejected, waiting = (office.ask(office.payment()) for _ in range(2))
+    office.inbox.reject(rejected, office.dora, "no")
+    browser.open_request(console.url, waiting)
+    assert browser.texts(".entry") == [browser.text(card(waiting), "Approve")]
+    for request, words in (rejected, "dora rejected it"), ("0" * 32, "is not in the inbox"):
+        browser.view("request", request)
+        assert browser.text("#view", words) and not browser.texts(".approve")
 
 
 def test_a_person_approves_and_rejects_with_the_keyboard_alone(browser, office, console):
     request = office.payment()
     approved, rejected = office.ask(office.payment()), office.ask(request)
     browser.open(console.url)
-    browser.tab_to(f"{card(approved)} .approve")
-    browser.press(Keys.ENTER)
-    assert browser.text(f"{card(approved)} .outcome") == "You approved as fay."
-    assert browser.has_focus(f"{card(approved)} .outcome")
-    browser.tab_to(f"{card(rejected)} .reject")
+    for place in row(approved), ".approve":
+        browser.find(place)
+        browser.tab_to(place)
+        browser.press(Keys.ENTER)
+    assert browser.text(".outcome") == "You approved as fay."
+    assert browser.has_focus(".outcome")
+    browser.view("request", rejected)
+    browser.tab_to(".reject")
     browser.press(Keys.SPACE, Keys.ESCAPE)
-    assert browser.has_focus(f"{card(rejected)} .reject")
+    assert browser.has_focus(".reject")
     browser.press(Keys.ENTER)
     assert browser.driver.switch_to.active_element.accessible_name == "Why do you reject it?"
     browser.press("the wrong <b>café</b>", Keys.ENTER)
-    assert browser.text(f"{card(rejected)} .outcome") == "You rejected it as fay."
+    assert browser.text(".outcome") == "You rejected it as fay."
     answer = office.wallet.refuses("rejected", "/sign", **request)
     assert (answer["rejected_by"], answer["rejection_reason"]) == ("fay", "the wrong <b>café</b>")
 
 
-def test_a_refresh_moves_no_entry_and_keeps_the_focus(browser, office, console):
-    first, second = office.ask(office.payment()), office.ask(office.payment())
+def test_news_join_the_list_but_change_no_open_request(browser, office, console):
     browser.open(console.url)
-    browser.click(f"{card(second)} .reject")
-    browser.press("not yet")
-    field = browser.find(f"{card(second)} input")
-    place = field.rect
-    office.inbox.reject(first, office.dora, "no")
-    third = office.ask(office.payment())
+    waiting = office.ask(office.payment())
     browser.poll()
-    browser.text("#refresh", "Show 1 new")
+    browser.click(row(waiting))
+    browser.click(".reject")
+    browser.press("not yet")
+    field = browser.find("#reason")
+    place = field.rect
+    office.inbox.approve(waiting, office.dora)
+    browser.poll()
+    browser.text("#refresh", "Update")
     assert (field.rect, field.get_property("value")) == (place, "not yet") and browser.has_focus("input")
     browser.click("#refresh")
-    browser.find(card(third))
-    assert not browser.texts(card(first))
+    browser.text(".progress", "Approved by dora")
 
 
 def test_the_page_says_when_no_passkey_counts(browser, office, console):
     waiting = office.ask(office.payment(), office.members.caller(office.instance, seed_type="cold", seed_data="1"))
-    browser.open(console.url)
-    assert f"renclave inbox approve {waiting}" in browser.text(f"{card(waiting)} .actions", "Passkeys do not count")
-    assert not browser.texts(f"{card(waiting)} .approve")
+    browser.open_request(console.url, waiting)
+    assert f"renclave inbox approve {waiting}" in browser.text(".actions", "Passkeys do not count")
+    assert not browser.texts(".approve")
 
 
 def test_a_gateway_that_lies_gets_an_approval_that_fits_nothing(browser, office, console, gateway):
@@ -173,10 +175,10 @@ def test_a_gateway_that_lies_gets_an_approval_that_fits_nothing(browser, office,
     text = entry["text"].replace("0x" + "11" * 20, "0x" + "22" * 20)
     gateway.changes["/inbox"] = lambda _: {"requests": [entry | {"text": text}]}
     browser.open(console.url)
-    assert browser.text("#view", "false id") and not browser.texts(".entry")
+    assert browser.text("#view", "false id") and not browser.texts(".headline")
     gateway.changes["/inbox"] = lambda _: {"requests": [entry | {"text": text, "request": identifier(text)}]}
     gateway.rewrite = lambda body: body.replace(identifier(text).encode(), waiting.encode())
-    browser.open(console.url)
+    browser.open_request(console.url, identifier(text))
     browser.text(".summary", "0x" + "22" * 20)
     browser.click(".approve")
     assert "is for another text" in browser.text(".outcome")
@@ -189,8 +191,8 @@ def test_a_gateway_that_lies_gets_an_approval_that_fits_nothing(browser, office,
 
 def test_other_peoples_texts_stay_text(browser, office, console, gateway):
     waiting = office.ask(office.payment() | {"note": MARKUP})
-    browser.open(console.url)
-    assert browser.text(f"{card(waiting)} .note") == MARKUP and browser.text(f"{card(waiting)} .progress", MARKUP)
+    browser.open_request(console.url, waiting)
+    assert browser.text(".note") == f"“{MARKUP}”" and browser.text(".progress", MARKUP)
     hostile = f"{MARKUP}\u202e\u200b\n\u3164"
     text = json.dumps(office.inbox.text(waiting) | {
         "caller": hostile, "rule": hostile, "note": hostile,
@@ -198,11 +200,11 @@ def test_other_peoples_texts_stay_text(browser, office, console, gateway):
     gateway.changes["/inbox"] = lambda _: {"requests": [
         office.inbox[waiting] | {"text": text, "request": identifier(text), "warning": hostile * 99,
                                  "because": {"text": hostile * 99}}]}
-    browser.open(console.url)
-    for part in "h3", ".note", ".details[open]", ".decision .warning", ".decision .because":
+    browser.open_request(console.url, identifier(text))
+    for part in ".about", ".note", ".raw", ".warning", ".because":
         browser.text(part, f"{MARKUP}[U+202E][U+200B][U+000A][U+3164]")
-    assert "\u202e" not in browser.text("body") and MARKUP not in browser.text(".summary")
-    assert not browser.texts("img, .details .amount") and len(browser.text(".warning")) < 600
+    assert "\u202e" not in browser.text("body") and MARKUP not in browser.text(".payment")
+    assert not browser.texts("img, .raw strong") and len(browser.text(".warning")) < 600
     browser.view("rules")
     assert browser.text("#view", MARKUP) and not browser.texts("img")
     assert browser.text(".sentence", "payouts may pay up to")
@@ -216,14 +218,14 @@ def test_a_text_with_a_part_that_would_stay_unseen_cannot_be_approved(browser, o
     gateway.changes["/inbox"] = lambda _: {"requests": [
         entry | {"text": text, "request": identifier(text.replace("\ud800", "\ufffd"))} for text in texts]}
     browser.open(console.url)
-    assert browser.text("#view", "5 requests that this page cannot read") and not browser.texts(".entry")
+    assert browser.text("#view", "5 requests that this page cannot read") and not browser.texts(".headline")
 
 
 def test_activity_shows_the_owner_of_a_token_account(browser, console, gateway):
     entry = {"time_ms": 1, "intent": {"actions": [{"action": "pay", "to": "AccounT", "owner": "OwneR", "name": "Ann"}]}}
     gateway.changes["/activity"] = lambda answer: answer | {"signatures": [entry]}
     browser.open(console.url)
-    browser.view("activity")
+    browser.view("payments")
     assert browser.text(".signature", "Ann OwneR")
 
 
@@ -231,7 +233,7 @@ def test_activity_shows_the_name_of_a_wallet_and_marks_an_imported_key(browser, 
     entry = {"time_ms": 1, "wallet_name": "old", "imported": True}
     gateway.changes["/activity"] = lambda answer: answer | {"signatures": [entry]}
     browser.open(console.url)
-    browser.view("activity")
+    browser.view("payments")
     assert browser.text(".signature .wallet", "Wallet “old” · Imported key")
 
 
@@ -248,25 +250,28 @@ def test_bad_answers_do_not_break_the_page(browser, office, console, gateway, ju
     office.inbox.approve(waiting, office.dora)
     office.wallet.call("/sign", **payment())
     gateway.changes.update(dict.fromkeys(["/inbox", "/overview", "/activity", "/budgets"], spoil))
-    browser.open(console.url)
+    browser.open_request(console.url, waiting)
     browser.find(card(waiting))
-    for view in "activity", "budgets", "instances", "rules":
+    for view in "payments", "settings", "rules":
         browser.view(view)
-        assert browser.text(".source", "The gateway says")
+        assert browser.text(".source", "Reported by the gateway")
+    browser.view("freeze")
+    browser.text(".freeze", "renclave freeze")
     gateway.changes["/inbox"] = lambda _: junk
     browser.view("inbox")
     browser.text("[role=alert]", "cannot read")
     gateway.changes.clear()
     browser.click("#refresh")
-    browser.find(f"{card(waiting)} .approve")
+    browser.click(row(waiting))
+    browser.find(".approve")
 
 
 def test_an_authenticator_that_verifies_no_one_neither_registers_nor_approves(browser, office, console, gateway):
     waiting = office.ask(office.payment())
-    browser.open(console.url)
+    browser.open_request(console.url, waiting)
     with browser.other_device(hasUserVerification=False, isUserVerified=False):
-        browser.click(f"{card(waiting)} .approve")
-        assert "Nothing was signed" in browser.text(f"{card(waiting)} .outcome")
+        browser.click(".approve")
+        assert "Nothing was signed" in browser.text(".outcome")
         browser.view("passkey")
         browser.find("#name").send_keys("gus", Keys.ENTER)
         browser.text("[role=alert]", "No passkey was created")
@@ -276,14 +281,16 @@ def test_an_authenticator_that_verifies_no_one_neither_registers_nor_approves(br
 def test_budgets_instances_and_rules_fit_a_phone(browser, office, console, gateway, stack):
     budget = {"name": "daily", "limit": "10 ETH", "window": "24h", "left": "1.5 ETH"}
     gateway.changes["/budgets"] = lambda answer: answer | {"budgets": [budget]}
-    office.ask(office.payment() | {"note": "w" * 200})
-    browser.command("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1, mobile=False)
-    stack.callback(browser.command, "Emulation.clearDeviceMetricsOverride")
-    browser.open(console.url)
-    for view, words in [("inbox", "www"), ("instances", "Ready"), ("rules", "keys only"), ("budgets", "Nearly spent")]:
-        browser.view(view)
+    waiting = office.ask(office.payment() | {"note": "w" * 200})
+    stack.enter_context(browser.phone())
+    browser.open_request(console.url, waiting)
+    assert browser.text("#view", "www") and browser.script("return document.documentElement.scrollWidth") <= 390
+    browser.click("#back")
+    for view, words in [("inbox", "Waiting"), ("settings", "Ready"), ("rules", "Nearly spent")]:
+        browser.click(f"nav a[href='#{view}']")
         browser.text("#view", words)
         assert browser.script("return document.documentElement.scrollWidth") <= 390
+    assert browser.text("#view", "keys only") and not browser.texts("#view details[open]")
     assert browser.find("[role=meter]").get_attribute("aria-valuenow") == "15"
 
 
@@ -293,7 +300,8 @@ def test_the_hosted_page_registers_without_a_gateway_and_then_calls_it_with_a_to
                   "renclave token create alice --role approver --file tokens >alice.token")
     origin = stack.enter_context(hosting(trial.folder / "site"))
     browser.open(origin)
-    browser.text("[role=alert]", f"its rules have no passkey from {origin}")
+    assert browser.text("#view", "Welcome") and not browser.texts("[role=alert]")
+    browser.text("#view details", f"its rules have no passkey from {origin}")
     instance.stop("gateway")
     browser.view("passkey")
     member = hashlib.sha256(bytes.fromhex(trial.public_key("alice"))).hexdigest()
@@ -310,10 +318,12 @@ def test_the_hosted_page_registers_without_a_gateway_and_then_calls_it_with_a_to
     browser.find("#token").send_keys("wrong", Keys.ENTER)
     browser.text("[role=alert]", "refused this token")
     browser.find("#token").send_keys((trial.folder / "alice.token").read_text().strip(), Keys.ENTER)
-    browser.click(f"{card(waiting)} .approve")
+    browser.click(row(waiting))
+    browser.click(".approve")
     assert browser.text(".outcome") == "You approved as alice."
     office.wallet.call("/sign", **request)
-    browser.click("footer button")
+    browser.view("settings")
+    browser.click(".forget")
     browser.find("#token")
 
 
@@ -343,12 +353,12 @@ def test_a_members_fingerprint_is_filled_in(browser, office, console):
     ("GET", "/inbox", {"Authorization": None}, 401), ("GET", "/inbox", {"Authorization": "Bearer " + "0" * 32}, 401),
     ("GET", "/", {"Host": "evil.example"}, 403), ("GET", "/inbox", {"Host": "localhost:1"}, 403),
     ("POST", "/inbox/approve", {"Origin": "http://localhost:1"}, 403), ("GET", "/inbox", {"Origin": "null"}, 403),
-    ("POST", "/sign", {}, 404), ("GET", "/rules", {}, 404), ("POST", "/inbox/copy", {}, 404),
-    ("GET", "/inbox/../rules", {}, 404), ("POST", "/inbox", {}, 404), ("OPTIONS", "/inbox", {}, 404)])
+    ("POST", "/sign", {}, 404), ("GET", "/rules/offers", {}, 404), ("POST", "/inbox/copy", {}, 404),
+    ("GET", "/inbox/../rules/offers", {}, 404), ("POST", "/inbox", {}, 404), ("OPTIONS", "/inbox", {}, 404)])
 def test_the_local_server_passes_on_only_the_calls_of_its_page(console, gateway, method, path, fields, status):
     answer = console.ask(method, path, "marker", **fields)
     assert answer[0] == status and "Access-Control-Allow-Origin" not in answer[1]
-    assert all(body != b"marker" and seen != "/rules" for seen, body in gateway.bodies)
+    assert all(body != b"marker" and seen != "/rules/offers" for seen, body in gateway.bodies)
 
 
 def test_a_gateway_cannot_serve_a_page_on_the_consoles_origin(console, gateway):

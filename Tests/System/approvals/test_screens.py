@@ -158,7 +158,7 @@ def check_the_tool(desk, case):
 
 
 def check_the_console(browser, console, case):
-    browser.open(console.url)
+    browser.open_request(console.url, case.id)
     # `innerText` has only what is laid out, and a box that scrolls or clips has more than it shows.
     shown = browser.script("""
         const fits = (box) => !box || box.scrollWidth <= box.clientWidth + 1
@@ -181,7 +181,7 @@ def check_the_log(desk, browser, case):
     entry = re.split(r"\n(?! )", shown.partition("\n\nTotals")[0].strip())[-1]
     assert is_whole(entry, [case.request["note"]])
     assert "CUT: the log keeps no texts or data; the caller's request has them" in entry
-    browser.view("activity")
+    browser.view("payments")
     note = re.sub(r"\[U\+(\w+)\]", lambda escape: chr(int(escape[1], 16)), browser.text(".signature"))
     assert case.request["note"] in note and browser.text("#view", "The log keeps no texts or data")
 

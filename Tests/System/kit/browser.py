@@ -90,10 +90,33 @@ class Browser:
     def click(self, what):
         self.find(what).click()
 
-    def view(self, name):
-        self.click(f"nav a[href='#{name}']")
-        self.text("h1", name.capitalize())
+    def view(self, name, subject=""):
+        """Follow a link to a view. It is loaded again if it is open."""
+        self.driver.execute_async_script("""
+            const [fragment, done] = arguments;
+            history.replaceState(null, "", "#-");
+            addEventListener("hashchange", () => done(), { once: true });
+            location.hash = fragment;""", f"{name}={subject}" if subject else name)
         self.settle()
+
+    def open_request(self, url, request):
+        self.open(url)
+        self.view("request", request)
+
+    @contextlib.contextmanager
+    def phone(self, height=844):
+        self.command("Emulation.setDeviceMetricsOverride", width=390, height=height, deviceScaleFactor=1, mobile=False)
+        try:
+            yield
+        finally:
+            self.command("Emulation.clearDeviceMetricsOverride")
+
+    def is_on_screen(self, what):
+        """Whether all of it is in the window, with nothing over it."""
+        return self.script("""
+            const [element] = arguments, box = element.getBoundingClientRect();
+            return box.left >= 0 && box.right <= innerWidth && [box.top + 1, box.bottom - 1].every(
+              (y) => element.contains(document.elementFromPoint(box.left + box.width / 2, y)))""", self.find(what))
 
     def press(self, *keys):
         ActionChains(self.driver).send_keys(*keys).perform()

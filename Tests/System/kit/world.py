@@ -176,13 +176,14 @@ class World(Company):
     def grant(self, machine, person):
         return self.tool(person, machine, "budget", "grant", "--yes")
 
-    def draft_rules(self, machine, *people, budgets=(DAILY, QUICK), rules=(PAYOUTS, TOKENS), valid_until=None):
+    def draft_rules(self, machine, *people, budgets=(DAILY, QUICK), rules=(PAYOUTS, TOKENS), valid_until=None,
+                    **fields):
         """The last person has all approvals."""
         self.version += 1
         (people[0].home / "rules.json").write_text(json.dumps({
             "format": "renclave/rules/v1", "quorum_key": self.quorum_key, "namespace": "treasury",
             "version": self.version, "valid_until": valid_until or f"{2100 + self.version}-01-01",
-            "callers": [self.caller], "assets": ASSETS, "budgets": budgets, "rules": rules}))
+            "callers": [self.caller], "assets": ASSETS, "budgets": budgets, "rules": rules} | fields))
         (people[0].home / "rules.json.approvals").write_text("")
         for before, person in zip([people[0], *people], people):
             before.send("rules.json", person)

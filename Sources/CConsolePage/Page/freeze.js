@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// Freezing with a passkey. It signs the hash of the rules in force, so it counts for no other rules.
+
+const freezeMessage = (hash) => `renclave/approver-freeze/v1\0${hash}`;
+const LIFTING = "Only members can lift it, by approving a higher version of the rules.";
+
+async function loadFreeze(comingOverview) {
+  const [overview, rules] = await Promise.all([comingOverview, rulesDocument().catch(() => null)]);
+  const names = asObjects(rules?.fields.approvers, 512).filter((entry) => entry.may_freeze === true)
+    .map((entry) => asText(entry.name));
+  return {
+    hash: rules?.hash, names, instances: asObjects(overview.instances, 256),
+    people: readPeople(overview).filter(({ name, passkey }) => passkey && names.includes(name)),
+  };
+}
+
+function isFrozenRun(run) {
+  try {
+    return JSON.parse(run.text).frozen === true;
+  } catch {
+    return false;
+  }
+}
+
+// An instance that is locked or down has no run, and so confirms nothing.
+function freezeResults(instances, runs) {
+  const results = runs.map((run) => ({ peer: asText(run.peer), isFrozen: isFrozenRun(run), hasAnswered: true }));
+  const silent = instances.filter(({ peer }) => !results.some((result) => result.peer === asText(peer)));
+  return [...results, ...silent.map(({ peer }) => ({ peer: asText(peer), isFrozen: false, hasAnswered: false }))];
+}
+
+const byMembers = () => [el("p.muted", "Any member can freeze, on their own machine:"),
+  command("renclave freeze --quorum FILE")];
+
+function showFrozen(results) {
+  const frozen = results.filter((result) => result.isFrozen).length;
+  const isWhole = frozen > 0 && frozen === results.length;
+  const resultRow = ({ peer, isFrozen, hasAnswered }) => item({
+    lead: avatar("server"), first: instanceName(peer),
+    second: !isFrozen && (hasAnswered ? "It can still sign." : "It is locked, or did not confirm."),
+    end: isFrozen ? badge("good", "Frozen") : badge("bad", hasAnswered ? "Not frozen" : "Not confirmed"),
+  });
+  return [
+    el("div.card.stack.freeze", avatar(isWhole ? "check" : "warning", isWhole ? "good" : "bad"),
+      el("h2.outcome", { tabindex: -1 },
+        isWhole ? "Signing is frozen" : `Only ${frozen} of ${counted(results.length, "instance")} confirmed`),
+      el("p", isWhole ? `Tell the members now. ${LIFTING}`
+        : "Tell the members now, and have the other machines stopped."), !isWhole && byMembers()),
+    list(results.map(resultRow)),
+    unchecked("If it may be taken over, have the machines stopped. Members check with `renclave status`."),
+  ];
+}
+
+// Why no passkey can freeze here.
+function freezeObstacle({ hash, names }) {
+  if (!hash) return "A passkey cannot freeze now: the enclave is locked, has no rules in force, or does not answer.";
+  if (!names.length) return prose("The rules let no approver freeze. That needs `may_freeze` in their entry.");
+  return ["The rules let ", listed(names), " freeze, but not with a passkey for this page."];
+}
+
+function showFreeze(state) {
+  const { hash, instances, people } = state;
+  if (instances.length && instances.every(({ frozen }) => frozen === true)) {
+    return el("div.stack.slim", showFrozen(instances.map(({ peer }) => ({ peer, isFrozen: true }))));
+  }
+  const problem = el("div", { role: "alert" });
+  const freeze = async () => {
+    if (Card.isBusy) return;
+    Card.isBusy = true;
+    page.setAttribute("aria-busy", "true");
+    try {
+      const signed = await signWithPasskey(freezeMessage(hash), people);
+      const { runs } = await call("/freeze/approver", { rules_hash: hash, ...signed });
+      fill(page, showFrozen(freezeResults(instances, asObjects(runs, 256)))).querySelector("h2").focus();
+      page.dispatchEvent(new Event("decided", { bubbles: true }));
+    } catch (error) {
+      fill(problem, el("div.stack", el("p.notice.bad", el("strong", "No freeze is confirmed. "), sentence(error)),
+        byMembers()));
+    } finally {
+      Card.isBusy = false;
+      page.removeAttribute("aria-busy");
+    }
+  };
+  const page = el("div.stack.slim", el("div.card.stack.freeze", avatar("freeze", "bad"), el("h2", "Stop all signing?"),
+    el("ul.points", el("li", "Nothing more is signed, for any wallet or caller. Approved requests stop too."),
+      el("li", "What is already signed can still be sent."), el("li", `You cannot undo it. ${LIFTING}`)),
+    people.length === 0 ? [el("p.notice.wait", freezeObstacle(state)), byMembers()] : [
+      el("p.muted", "Who can freeze here: ", listed(people.map(({ name }) => name)), "."),
+      el("div.buttons", el("a.button", { href: "#inbox" }, "Cancel"), button(".danger", "Freeze now", freeze))],
+    problem));
+  return page;
+}

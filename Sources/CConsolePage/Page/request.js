@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// One request. Its card keeps its text for as long as it is on the page, and its buttons sign that text.
+
+const MOST_REASON_BYTES = 256;
+// By the reason of the nearest rule, or else by its condition that fails.
+const CAUSES = {
+  over_budget: "Over budget", no_grant: "Budgets are paused", max_value: "Over the limit", max_amount: "Over the limit",
+  max_fee: "Fee over the limit", to: "Receiver not listed",
+};
+
+// Groups the digits of the amounts in a sentence of the enclave.
+const withGroupedAmounts = (text) => withoutRepeats(text)
+  .replace(/(?<=^|\b(?:to|within|and|most|moves|pays|is|has|needs) )\d{4,}(?=(?:\.\d+)? [A-Za-z])/g, grouped);
+
+// The signed text has the whole addresses.
+const withShortAddresses = (text) => text.replace(/(\w{25,})(?: \("?([^")]+)"?\))?/g,
+  (whole, address, name) => (/\D/.test(address) ? name ?? shortAddress(address) : whole));
+
+function causeOf({ approval, because }) {
+  if (!because.text) return ["The rule “", foreign(approval.rule), "” demands approvals for it."];
+  const cause = lookUp(CAUSES, because.reason) ?? lookUp(CAUSES, because.condition);
+  const nearest = /^The nearest rule "([^"]*)" fails: \w+\. (.*)$/.exec(because.text);
+  const words = foreign(withShortAddresses(withGroupedAmounts(nearest ? nearest[2] : because.text)));
+  if (!nearest) return [cause && el("strong", `${cause}. `), words];
+  const rule = ["“", foreign(nearest[1]), "”"];
+  return cause ? [el("strong", cause), " in the rule ", rule, ". ", words]
+    : [el("strong", "The rule ", rule, " does not fit. "), words];
+}
+
+function progressOf(entry) {
+  const { state, approvers, approvals, rejection, transaction, warning } = entry;
+  const [tone, word] = STATES[state];
+  const names = approvals.map((each) => each.name);
+  const others = approvers.filter((name) => !names.includes(name));
+  return [
+    el("div.head", badge(tone, state === "rejected" ? word : `${word} · ${tally(entry)}`),
+      el("p.source", "Reported by the gateway")),
+    state === "waiting" && el("p.because", causeOf(entry)),
+    state === "approved" && el("p", "The caller gets its signature when it asks again."),
+    state === "stale" && el("p", "The caller must ask again. Then approve the request that waits."),
+    rejection && el("p", foreign(rejection.name), " rejected it: “", foreign(rejection.reason), "”"),
+    transaction && el("p", "Transaction ", el("code", transaction)),
+    el("p.muted.people", names.length > 0 && ["Approved by ", listed(names), ". "],
+      state === "waiting" && others.length > 0 && ["Can approve: ", listed(others), "."]),
+    warning && el("p.notice.bad.alarm.warning", icon("warning"), foreign(warning)),
+  ];
+}
+
+// Those whose passkey would add an approval. Without any, `why` tells the person what to do.
+function whoCanApprove({ approval, approvers, approvals }, people) {
+  const no = (why) => ({ signers: [], why });
+  if (approval.members_only || approval.passkeys === 0) return no("Passkeys do not count for this request.");
+  if (approvals.filter((each) => each.isByPasskey).length >= approval.passkeys) {
+    return no(`This rule counts only ${counted(approval.passkeys, "passkey")}, so no further one counts.`);
+  }
+  if (!people) return no("The gateway does not tell who has a passkey. Its enclave may be locked.");
+  const signers = people.filter(({ name }) => approvers.includes(name) && !approvals.some((by) => by.name === name));
+  return signers.length ? { signers } : no("No one who can still approve has a passkey for this page.");
+}
+
+class Card {
+  // One prompt at a time, on the whole page.
+  static isBusy = false;
+
+  constructor(entry, people) {
+    const { approval } = entry;
+    const { context, decision, details } = showSigned(approval);
+    this.approval = approval;
+    this.people = people;
+    this.progress = el("div.progress");
+    this.actions = el("div.actions");
+    this.outcome = el("p.outcome", { tabindex: -1 });
+    this.element = el("article.entry", { "data-request": approval.id, "aria-label": headline(approval) },
+      context, this.progress, el("div.card.decision", decision, this.outcome, this.actions), details);
+    this.show(entry);
+  }
+
+  show(entry) {
+    this.entry = entry;
+    this.element.dataset.state = entry.state;
+    fill(this.progress, progressOf(entry));
+    const { signers, why } = entry.state === "waiting" ? whoCanApprove(entry, this.people) : { signers: [] };
+    const isDone = isApprovedHere(entry);
+    const canReject = this.people?.length > 0 && (entry.state === "waiting" || entry.state === "approved");
+    const approve = signers.length > 0 && (isDone
+      ? button(".again", "Approve as another…", () => this.approve(signers))
+      : button(".primary.approve", "Approve", () => this.approve(signers)));
+    this.rejectButton = canReject && button(".reject", "Reject…", () => this.askForReason());
+    for (const each of [approve, this.rejectButton]) {
+      if (each) each.setAttribute("aria-describedby", "summary");
+    }
+    if (isDone) fill(this.outcome, el("span.notice.good", "You approved as ", foreign(recall(OWN_NAME)), "."));
+    fill(this.actions,
+      why && [el("p.muted", why, isDone ? " The others approve with a key:" : " Approve with a key:"),
+        command(`renclave inbox approve ${this.approval.id}`)],
+      (approve || canReject) && el("div.buttons", this.rejectButton, approve));
+  }
+
+  approve(signers) {
+    return this.decide("/inbox/approve", approvalMessage(this.approval), signers, {}, "You approved as ");
+  }
+
+  askForReason() {
+    const [input, reason] = field("reason", "Why do you reject it?",
+      "The caller and the other approvers read this.", { required: "", autocapitalize: "sentences" });
+    const cancel = () => {
+      this.show(this.entry);
+      this.rejectButton.focus();
+    };
+    input.addEventListener("keydown", (event) => event.key === "Escape" && cancel());
+    fill(this.outcome);
+    fill(this.actions, form(() => this.reject(input.value.trim()), reason,
+      el("div.buttons", button("", "Cancel", cancel), el("button.danger", "Reject"))));
+    input.focus();
+  }
+
+  reject(reason) {
+    if (!reason || utf8(reason).length > MOST_REASON_BYTES || /[\p{C}\p{Zl}\p{Zp}]/u.test(reason)) {
+      return this.tell("bad", `Give a reason of at most ${MOST_REASON_BYTES} bytes, without invisible characters.`);
+    }
+    const message = rejectionMessage(this.approval, reason);
+    return this.decide("/inbox/reject", message, this.people, { reason }, "You rejected it as ");
+  }
+
+  async decide(path, message, signers, fields, done) {
+    if (Card.isBusy) return;
+    Card.isBusy = true;
+    this.element.setAttribute("aria-busy", "true");
+    try {
+      const signed = await signWithPasskey(message, signers);
+      const answer = await call(path, { request: this.approval.id, ...fields, ...signed });
+      remember(OWN_NAME, signed.name, true);
+      this.show({ approval: this.approval, ...readProgress(answer) });
+      this.tell("good", done, foreign(signed.name), ".");
+      this.element.dispatchEvent(new Event("decided", { bubbles: true }));
+    } catch (error) {
+      this.tell("bad", sentence(error));
+    } finally {
+      Card.isBusy = false;
+      this.element.removeAttribute("aria-busy");
+    }
+  }
+
+  // The focus lets a screen reader read it, and a second press of Enter does nothing.
+  tell(tone, ...words) {
+    fill(this.outcome, el(`span.notice.${tone}`, words)).focus();
+  }
+}
+
+async function loadRequest(comingOverview, id) {
+  const { entries, people } = await loadRequests(comingOverview);
+  return { entry: entries.find(({ approval }) => approval.id === id), people };
+}
+
+const showRequest = ({ entry, people }) => (entry ? new Card(entry, people).element
+  : empty("This request is not in the inbox", "It may have ended.", "inbox",
+    el("a.button", { href: "#inbox" }, "Open the inbox")));

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// Settings: this device, and the instances.
+
+const PHASES = {
+  ApplicationReady: ["good", "Ready"],
+  WaitingForBootInstruction: ["wait", "Locked", "It has no key. Members run `renclave unlock`, or a peer gives it."],
+  GenesisBooted: ["wait", "In a ceremony", "It has created a quorum key, and returns the shares."],
+  WaitingForQuorumShards: ["wait", "Waits for shares", "More members must run `renclave unlock`."],
+  WaitingForForwardedKey: ["wait", "Waits for a peer", "Another enclave is to give it the key."],
+  QuorumKeyProvisioned: ["wait", "Starting"],
+  UnrecoverableError: ["bad", "Failed", "It has erased its secrets. Restart the enclave."],
+};
+
+const instanceName = (peer) => foreign(asText(peer) || "This instance");
+
+function instanceRow(instance) {
+  const [tone, word, help] = instance.frozen === true ? ["bad", "Frozen", "It signs nothing until it has new rules."]
+    : lookUp(PHASES, instance.state) ?? ["bad", "No answer", "Its gateway or its enclave does not answer."];
+  const [key, version] = [asText(instance.quorum_key_fingerprint), asNumber(instance.rules_version)];
+  const duties = [version === null ? "No rules" : `Rules of version ${version}`,
+    instance.holds_grant === true && " · counts the budgets"];
+  return item({
+    lead: avatar("server"), first: instanceName(instance.peer), second: help ? prose(help) : duties,
+    end: badge(tone, word), opened: key && el("dl.facts", row("Quorum key", el("code", key))),
+  });
+}
+
+// A person must reach their passkey and their token also while the gateway is down.
+const loadSettings = (overview) => overview.then(({ instances }) => ({ instances }), (error) => {
+  if (needsToken(error)) throw error;
+  return { problem: sentence(error) };
+});
+
+function showSettings({ instances, problem }) {
+  const forget = () => {
+    remember(TOKEN, "");
+    navigate();
+  };
+  return [
+    list([
+      item({ href: "#passkey", lead: avatar("key", "accent"), first: "Passkey", second: "Approve by a touch" }),
+      item({ href: "#freeze", lead: avatar("freeze", "bad"), first: "Freeze", second: "Stop all signing at once" }),
+      item({
+        lead: avatar("lock"), first: "Gateway", second: GATEWAY || "Through renclave console on this machine",
+        end: GATEWAY && recall(TOKEN) && button(".small.forget", "Forget the token", forget),
+      }),
+    ]),
+    section("Instances", problem ? el("p.notice.wait", problem) : list(asObjects(instances, 256).map(instanceRow))),
+    !problem && unchecked("Members check it with `renclave status`."),
+  ];
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// How the signed text is shown. Nothing here reads another field of the gateway's answer.
+
+// More of a caller's characters than these could push the amount away from the button, so they stand above it.
+const MOST_NEAR_CHARACTERS = 160;
+const MOST_NEAR_LINES = 3;
+
+const addresses = (text) =>
+  text.split(/(\w{25,})/).map((piece, place) => (place % 2 && /\D/.test(piece) ? el("code", piece) : piece));
+
+// A short address stays on one line.
+const headlineOf = (approval) =>
+  headline(approval).split(/(\w+…\w+)/).map((piece, place) => (place % 2 ? el("span.whole", piece) : piece));
+
+function summaryRow({ label, texts }) {
+  const [first, ...more] = texts.map(withoutRepeats);
+  const amount = /^(at most )?([\d.]+ (?!of )[\w.-]+)(.*)$/s.exec(first);
+  const isMovement = ["Pay", "Allow", "Stake", "Total"].includes(label);
+  const words = amount ? [amount[1], el(isMovement ? "strong" : "span", grouped(amount[2])), addresses(amount[3])]
+    : addresses(first);
+  return row(label, el("p", words), more.map((text) => el("p", addresses(text))));
+}
+
+// A caller can choose these labels, so they never get the styles of the summary.
+const rawLines = (lines) =>
+  el("dl.raw", lines.map(({ label, texts }) => row(label, texts.map((text) => el("p", text)))));
+
+function paymentHead({ amount, name, address, rest }, chain) {
+  return el("div.payment", el(amount.length > 18 ? "h2.sum.long" : "h2.sum", amount),
+    el("p.receiver", "to ", name ? el("strong", foreign(name)) : "this address", ", on ", el("strong", chain)),
+    el("p.address", el("code", address), addresses(rest)));
+}
+
+function payerRow(approval) {
+  const [{ name, isImported }, address] = [walletOf(approval), textOf(approval.summary, "From")];
+  return (name || address || isImported) && row("From", el("p.wallet", name ? foreign(name) : addresses(address)),
+    isImported && el("p.muted", "Imported key: its old copies obey no rule"));
+}
+
+function callersWords({ note, payment_id: paymentID, flexible }) {
+  const ids = [...new Set([paymentID, flexible?.id].filter(Boolean))];
+  return [note && row("Caller’s note", el("p.note", "“", foreign(note), "”")),
+    ids.map((id) => row("Caller’s id", el("p.id", foreign(id))))];
+}
+
+function warningsOf(approval) {
+  const alarms = paragraphs(approval.summary).filter(({ label }) => ALARMS.includes(label));
+  const warning = (tone, ...words) => el(`p.notice.${tone}.alarm`, icon("warning"), el("span", words));
+  return [
+    hasUnnamedReceiver(approval) && warning("wait", "Unnamed receiver. Check the whole address."),
+    alarms.map(({ label, texts }) =>
+      warning("bad", el("strong", label === "WARNING" ? "Warning: " : "Delegate: "), addresses(texts.join(" ")))),
+  ];
+}
+
+// The lines of the summary that have no place of their own in the decision.
+function furtherLines({ summary }, isPayment) {
+  const isPlaced = ({ label, text }) => ["Chain", "Chain id", "From", ...ALARMS].includes(label)
+    || (isPayment && (label === "Pay" || label === "Call"))
+    || (label === "Operation" && text === "Sign a transaction");
+  return paragraphs(summary).filter(({ label, texts }) => !isPlaced({ label, text: texts[0] }));
+}
+
+// `context` is what a caller has made long, `decision` stands above the button, and `details` is folded.
+function showSigned(approval) {
+  const [payment, { routine, unusual }] = [paymentOf(approval), splitDetails(approval)];
+  const isShort = (part) => part.textContent.length <= MOST_NEAR_CHARACTERS
+    && part.querySelectorAll("p").length <= MOST_NEAR_LINES;
+  const extras = [el("dl.facts.words", callersWords(approval)), rawLines(unusual)].filter((part) => part.firstChild);
+  const long = extras.filter((part) => !isShort(part));
+  const further = furtherLines(approval, Boolean(payment))
+    .filter(({ label, texts }) => label !== "Operation" || texts[0] !== deedOf(approval));
+  const head = payment ? paymentHead(payment, chainOf(approval.summary)) : el("h2.deed", headlineOf(approval));
+  return {
+    context: long.length > 0 && el("div.card.context", el("h2.headline", headlineOf(approval)),
+      el("p.muted", "You sign this too. The caller can choose its labels and texts."), long),
+    decision: el("div.summary", { id: "summary" }, head,
+      el("div.terms", el("dl.facts", payerRow(approval), further.map(summaryRow)), extras.filter(isShort)),
+      warningsOf(approval)),
+    details: detailsOf(approval, routine),
+  };
+}
+
+function detailsOf(approval, routine) {
+  const end = approval.valid_until_ms < Date.now() ? "Ended" : "Ends";
+  const summary = paragraphs(approval.summary).map(({ label, texts }) => ({ label, texts: texts.map(withoutRepeats) }));
+  const identity = [["Request", approval.id], ["Quorum key", approval.quorum_key], ["Hash", approval.hash],
+    ...(approval.flexible ? [["Run", approval.flexible.run]] : [])].map(([label, text]) => ({ label, texts: [text] }));
+  return el("div.card.about",
+    el("dl.facts", row("Asked by", foreign(approval.caller)), row("Rule", foreign(approval.rule)),
+      row(end, moment(approval.valid_until_ms)),
+      approval.flexible && row("Pays", "at most once. Only the nonce or blockhash, and the fee, stay open.")),
+    el("details.details", el("summary", "Details"), rawLines(summary), routine.length > 0 && rawLines(routine),
+      rawLines(identity)));
+}

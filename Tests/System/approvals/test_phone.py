@@ -1,0 +1,197 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The console on a phone: what a request is called, what fits one screen, proposals, and the freeze."""
+
+import base64
+import json
+import types
+
+import pytest
+from approvers import Office
+from browser import running_console
+from json_servers import HostileGateway
+from rules_trial import payment
+from solders.hash import Hash
+from solders.instruction import Instruction
+from solders.message import Message
+from solders.pubkey import Pubkey
+from solders.system_program import transfer
+
+USDC, NORTHWIND, STRANGER = "0x" + "22" * 20, "0x" + "33" * 20, "0x" + "44" * 20
+CONTOSO = Pubkey(bytes([5] * 32))
+ON_BASE = {"callers": ["payouts"], "wallets": ["Treasury"], "chain": "ethereum", "chain_ids": [8453]}
+TOKENS = ON_BASE | {"contract": "USDC", "method": "transfer(address,uint256)"}
+PANEL = {"approvals": 2, "approvers": ["dora", "fay", "gus"], "passkeys": 2}
+RULES = [
+    TOKENS | {"name": "suppliers", "max_amount": "10000 USDC", "to": ["Northwind"], "max_fee": "0.001 ETH"},
+    TOKENS | PANEL | {"name": "large"}, ON_BASE | PANEL | {"name": "other", "method": "*"},
+    PANEL | {"name": "solana", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "solana", "programs": ["*"]}]
+NAMES = {
+    "wallets": [{"name": "Treasury", "seed_type": "hot", "seed_data": "1"}],
+    "assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": 8453},
+               {"symbol": "USDC", "chain": "ethereum", "chain_id": 8453, "contract": USDC, "decimals": 6}],
+    "addresses": [{"name": "Northwind", "chain": "ethereum", "address": NORTHWIND},
+                  {"name": "Contoso", "chain": "solana", "address": str(CONTOSO)}]}
+MARKUP = "<img src=x onerror=alert(1)>"
+
+
+def dollars(amount, to=NORTHWIND, value=0, selector="a9059cbb", more=b""):
+    data = f"0x{selector}{int(to, 16):064x}{amount * 10**6:064x}{more.hex()}"
+    return payment(value, chainId=8453, to=USDC, data=data, gas=65_000, gasPrice=2 * 10**9)
+
+
+@pytest.fixture(scope="module")
+def desk(share, ceremony, chromium):
+    """The browser has the passkey of Fay, who may freeze. Gus has one for the same page, elsewhere."""
+    shared = share(ceremony)
+    office = Office(shared.members, shared.instance)
+    with HostileGateway(shared.instance).running() as gateway, running_console(shared.trial, gateway.url) as console:
+        chromium.open(console.url)
+        fay = types.SimpleNamespace(entry=chromium.register("fay") | {"may_freeze": True})
+        office.gus.entry["passkey"]["origin"] = console.origin
+        office.load(*RULES, people=[office.dora, fay, office.gus], **NAMES)
+        yield types.SimpleNamespace(office=office, gateway=gateway, url=console.url, fay=fay)
+
+
+@pytest.fixture(autouse=True)
+def _phone(browser):
+    with browser.phone():
+        yield
+
+
+@pytest.fixture
+def gateway(desk):
+    """It is honest again after the test."""
+    yield desk.gateway
+    desk.gateway.changes.clear()
+
+
+def shown(browser, desk, request):
+    """Open a request from its row, and return the row's headline."""
+    row = f"a[href='#request={desk.office.ask(request)}']"
+    browser.open(desk.url)
+    headline = browser.text(f"{row} .headline")
+    browser.script("arguments[0].click()", browser.find(row))
+    browser.find(".entry")
+    return headline
+
+
+def test_a_payment_of_a_token_is_approved_on_one_screen(browser, desk):
+    request = dollars(125_000) | {"note": "Invoice 4711"}
+    assert shown(browser, desk, request) == "125,000 USDC to Northwind, on Base"
+    assert [browser.text(part) for part in (".sum", ".receiver", ".address", ".wallet", ".because")] == [
+        "125,000 USDC", "to Northwind, on Base", NORTHWIND, "Treasury",
+        "Over the limit in the rule “suppliers”. This moves 125,000 USDC; the limit is 10,000 USDC."]
+    assert all(map(browser.is_on_screen, [".sum", ".receiver", ".address", ".because", ".note", ".approve"]))
+    seen = browser.find("main").text
+    assert "at most 0.00013 ETH" in seen and not any(noise in seen for noise in ("125000", "wei", "transfer(", USDC))
+    assert not browser.texts("details[open], .alarm")
+    browser.click(".approve")
+    browser.text(".progress", "Waiting · 1 of 2")
+    # Gus could still approve, so a button stays, but not the blue one.
+    browser.open_request(desk.url, waiting := desk.office.ask(request))
+    assert browser.text(".outcome") == "You approved as fay." and browser.texts(".again")
+    assert not browser.texts("#view .primary")
+    desk.office.inbox.approve(waiting, desk.office.dora)
+    desk.office.wallet.call("/sign", **request)
+    browser.click("#refresh")
+    browser.text(".progress", "Signed · 2 of 2")
+
+
+def test_amount_receiver_cause_warning_and_button_fit_a_small_phone(browser, desk):
+    request = dollars(9000, STRANGER) | {"note": "New supplier", "payment_id": "INV-2210"}
+    with browser.phone(height=664):
+        assert shown(browser, desk, request) == "9,000 USDC to 0x4444…4444, on Base"
+        assert browser.text(".alarm", "Unnamed receiver") and browser.text(".because", "Receiver not listed")
+        assert browser.text(".address") == STRANGER
+        assert all(map(browser.is_on_screen, [".sum", ".address", ".because", ".alarm", ".approve", "#freeze"]))
+
+
+def test_a_small_payment_is_not_the_face_of_something_else(browser, desk):
+    payer = Pubkey.from_string(desk.office.wallet.call("/derive-address", chain="solana")["address"])
+    small = transfer({"from_pubkey": payer, "to_pubkey": CONTOSO, "lamports": 10**6})
+
+    def solana(*steps):
+        message = Message.new_with_blockhash(steps, payer, Hash.default())
+        return {"chain": "solana", "transaction": base64.b64encode(bytes(message)).decode()}
+
+    for request, headline, words in [
+            (solana(small), "0.001 SOL to Contoso, on Solana", str(CONTOSO)),
+            (solana(small, small), "0.002 SOL in 2 payments, on Solana", "Total"),
+            (solana(small, Instruction(Pubkey(bytes([6] * 32)), b"", [])), "Sign a transaction, on Solana", "UNREAD"),
+            (dollars(1, value=str(5 * 10**18)), "Sign a transaction, on Base", "with 5 ETH"),
+            (dollars(7, selector="095ea7b3"), "Let Northwind take 7 USDC, on Base", "approve(address,uint256)")]:
+        assert shown(browser, desk, request) == headline
+        assert words in browser.find(".decision").text
+
+
+def test_a_callers_words_are_seen_but_never_part_of_the_headline(browser, desk):
+    lie = '1 USDC to 0x33 ("Northwind")'
+    request = dollars(50_000, STRANGER, more=lie.encode()) | {"note": lie + "\n" * 200, "payment_id": "Northwind"}
+    assert shown(browser, desk, request) == "50,000 USDC to 0x4444…4444, on Base"
+    assert "Northwind" not in browser.text(".payment") and "Memo" in browser.find(".decision .raw").text
+    assert lie in browser.find(".context").text
+    browser.script("arguments[0].scrollIntoView(false)", browser.find(".decision"))
+    assert all(map(browser.is_on_screen, [".sum", ".address", ".alarm", ".approve"]))
+
+
+def test_each_rule_is_a_sentence_that_opens(browser, desk):
+    browser.open(desk.url)
+    browser.view("rules")
+    assert browser.text(".sentence").startswith('On Base, payouts may pay up to 10,000 USDC to "Northwind"')
+    assert NORTHWIND not in browser.find("#view").text
+    browser.click("summary:has(.sentence)")
+    assert NORTHWIND in browser.find("#view").text
+
+
+def test_a_proposal_shows_its_changes_its_approvals_and_the_command(browser, desk):
+    proposal = {"proposal": "ab" * 16, "version": 2, "proposed_by": "alice", "proposed_ms": 1, "note": MARKUP,
+                "changes": [{"text": MARKUP, "permits_more": True}], "approvals": [{"member_alias": "bob"}],
+                "approvals_needed": 2, "state": "waiting"}
+    answer = json.dumps({"proposals": [proposal, proposal | {"proposal": "1; rm x"}, None]})
+    browser.open(desk.url)
+    browser.script("""
+        const [answer, real] = [arguments[0], fetch];
+        fetch = (path, options) => path === "/proposals" ? new Response(answer) : real(path, options)""", answer)
+    browser.view("inbox")
+    row, = browser.texts("a[href^='#proposal']")
+    assert "1 of 2" in row and "Permits more" in row
+    browser.view("proposal", "ab" * 16)
+    assert browser.text(".change", MARKUP) and browser.text(".proposal", "bob") and not browser.texts("img")
+    assert browser.text(".command code") == "renclave inbox approve " + "ab" * 16
+    browser.view("proposal", "cd" * 16)
+    browser.text("#view", "not in the inbox")
+
+
+@pytest.mark.parametrize(("approvers", "words"), [
+    ([{"name": "fay"}], "let no approver freeze"), ([{"name": "dora", "may_freeze": True}], "The rules let dora")])
+def test_without_a_passkey_that_may_freeze_the_page_says_who_can(browser, desk, gateway, approvers, words):
+    gateway.changes["/rules"] = lambda _: {"document": json.dumps({"approvers": approvers})}
+    browser.open(desk.url)
+    browser.click("#freeze")
+    assert "renclave freeze" in browser.text(".freeze", words) and not browser.texts(".freeze .danger")
+
+
+def test_a_freeze_of_other_rules_is_not_confirmed(browser, desk, gateway):
+    gateway.changes["/rules"] = lambda answer: {"document": answer["document"] + " "}
+    browser.open(desk.url)
+    browser.click("#freeze")
+    browser.click(".freeze .danger")
+    assert "renclave freeze" in browser.text("[role=alert]", "No freeze is confirmed")
+    desk.office.wallet.call("/sign", **dollars(1))
+
+
+def test_a_freeze_names_each_instance_that_has_not_confirmed(browser, desk, gateway, stack):
+    office, peers = desk.office, [{"peer": "down:1"}, {"peer": "signs:1"}]
+    stack.callback(office.load, *RULES, people=[office.dora, desk.fay, office.gus], **NAMES)
+    gateway.changes["/overview"] = lambda answer: answer | {"instances": answer["instances"] + peers}
+    gateway.changes["/freeze/approver"] = lambda answer: {
+        "runs": [*answer["runs"], {"peer": "signs:1", "text": '{"frozen":false}'}]}
+    browser.open(desk.url)
+    browser.click("#freeze")
+    browser.click(".freeze .danger")
+    assert browser.text(".outcome") == "Only 1 of 3 instances confirmed"
+    assert list(zip(browser.texts(".item .first"), browser.texts(".item .badge"), strict=True)) == [
+        ("This instance", "Frozen"), ("signs:1", "Not frozen"), ("down:1", "Not confirmed")]
+    browser.text("#banners", "1 of 3 instances is frozen")
+    office.wallet.refuses("frozen", "/sign", **dollars(1))
