@@ -87,6 +87,7 @@ function paymentOf({ summary }) {
   return effects.length === 1 && effects[0].label === "Pay" ? readTransfer(effects[0].text) : null;
 }
 
+const isTransaction = ({ summary }) => textOf(summary, "Operation") === "Sign a transaction";
 const hasAlarm = ({ summary }) => summary.some(({ label }) => ALARMS.includes(label));
 
 // Whether money goes to an address that is not the payer's, and for which the rules have no name.
@@ -137,12 +138,11 @@ const ROUTINE = [
 // The lines about the wallet come first. Outside a transaction, a caller can choose the labels of later ones.
 function splitDetails(approval) {
   const all = paragraphs(approval.details);
-  const isTransaction = textOf(approval.summary, "Operation") === "Sign a transaction";
   const firstOther = all.findIndex(({ label }) => !OF_WALLET.includes(label));
   // The arguments of a token's transfer are the receiver and the amount again.
   const isTransfer = paymentOf(approval) !== null && TOKEN_CALL.test(textOf(approval.summary, "Call"));
   const isRoutine = ({ label }, place) => firstOther < 0 || place < firstOther
-    || (isTransaction && (ROUTINE.includes(label) || (isTransfer && /^argument \w+$/.test(label))));
+    || (isTransaction(approval) && (ROUTINE.includes(label) || (isTransfer && /^argument \w+$/.test(label))));
   return { routine: all.filter(isRoutine), unusual: all.filter((line, place) => !isRoutine(line, place)) };
 }
 

@@ -65,7 +65,8 @@ function readRules(words) {
 function sentenceOf({ sentence }) {
   const named = (_, network, ids = "") =>
     `On ${ids ? ids.replace(/\d+/g, (id) => chainTitle(network, id)) : chainTitle(network)}, `;
-  return withGroupedAmounts(sentence.replace(/^On (\w+)(?: (\d+(?:(?:, | or )\d+)*))?, /, named));
+  return withGroupedAmounts(sentence.replace(/^On any chain of ethereum, /, "On any EVM chain, ")
+    .replace(/^On (\w+)(?: (\d+(?:(?:, | or )\d+)*))?, /, named));
 }
 
 const paragraphsOf = (texts) => texts.map((text) => el("p", addresses(text)));

@@ -33,9 +33,12 @@ function paymentHead({ amount, name, address, rest }, chain) {
     el("p.address", el("code", address), addresses(rest)));
 }
 
+// Typed data can pay from another account than the wallet's, such as a Safe.
 function payerRow(approval) {
   const [{ name, isImported }, address] = [walletOf(approval), textOf(approval.summary, "From")];
-  return (name || address || isImported) && row("From", el("p.wallet", name ? foreign(name) : addresses(address)),
+  const needsAddress = address && (!name || !isTransaction(approval));
+  return (name || address || isImported) && row("From", name && el("p.wallet", foreign(name)),
+    needsAddress && el("p", addresses(address)),
     isImported && el("p.muted", "Imported key: its old copies obey no rule"));
 }
 
@@ -49,7 +52,7 @@ function warningsOf(approval) {
   const alarms = paragraphs(approval.summary).filter(({ label }) => ALARMS.includes(label));
   const warning = (tone, ...words) => el(`p.notice.${tone}.alarm`, icon("warning"), el("span", words));
   return [
-    hasUnnamedReceiver(approval) && warning("wait", "Unnamed receiver. Check the whole address."),
+    hasUnnamedReceiver(approval) && warning("wait", "Unnamed receiver. Check the address."),
     alarms.map(({ label, texts }) =>
       warning("bad", el("strong", label === "WARNING" ? "Warning: " : "Delegate: "), addresses(texts.join(" ")))),
   ];
