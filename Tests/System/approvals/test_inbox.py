@@ -208,7 +208,7 @@ def test_only_the_pages_of_passkeys_may_call_and_only_the_consoles_routes(office
         assert allowed("GET", path, ORIGIN) == allowed("OPTIONS", path, ORIGIN) == (200, ORIGIN)
         assert allowed("GET", path, "https://evil.example") == (403, None)
     assert allowed("OPTIONS", "/inbox/approve", ORIGIN) == (200, ORIGIN)
-    for method, path in ("POST", "/sign"), ("OPTIONS", "/sign"), ("GET", "/rules"), ("POST", "/inbox/copy"):
+    for method, path in ("POST", "/sign"), ("OPTIONS", "/sign"), ("GET", "/rules/offers"), ("POST", "/inbox/copy"):
         assert allowed(method, path, ORIGIN) == (403, None)
 
 
