@@ -49,7 +49,7 @@ function showFrozen(results) {
       el("p", isWhole ? `Tell the members now. ${LIFTING}`
         : "Tell the members now, and have the other machines stopped."), !isWhole && byMembers()),
     list(results.map(resultRow)),
-    unchecked("If it may be taken over, have the machines stopped. Members check with `renclave status`."),
+    unchecked("Members check it with `renclave status`, and stop the machines that they doubt."),
   ];
 }
 
