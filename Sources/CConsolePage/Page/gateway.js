@@ -74,8 +74,15 @@ async function call(path, body) {
   const answer = await readJSON(response).catch(() => null);
   if (response.status === 200 && answer === asObject(answer)) return answer;
   const [error, hint] = [asText(answer?.error).slice(0, 400), asText(answer?.hint).slice(0, 200)];
-  const words = error ? `The answer, unchecked: “${error}${hint && ` Hint: ${hint}`}”` : "";
+  const words = error ? `The gateway reports: “${error}${hint && ` Hint: ${hint}`}”` : "";
   throw new Failure(words || `The console cannot read the answer (status ${response.status}).`, response.status);
+}
+
+// The rules in force, as the gateway reports them: the document's fields and its SHA-256. null without rules.
+async function rulesDocument() {
+  const { document: text } = await call("/rules");
+  if (typeof text !== "string") return null;
+  return { fields: asObject(JSON.parse(text)), hash: hex(await sha256(text)) };
 }
 
 const needsToken = (error) => Boolean(GATEWAY) && (error.status === 401 || error.status === 403);
