@@ -41,7 +41,8 @@ const rejectionMessage = (approval, reason) => `renclave/rejection/v1\0${approva
 // Only the enclave writes a summary. Its symbols and names are the members', and it quotes no caller. The patterns
 // match whole lines, so a line that has more than they know is shown as it is.
 
-const ALARMS = ["WARNING", "DELEGATE"];
+const ALARMS = ["WARNING", "DELEGATE", "LOOK-ALIKE"];
+const OF_RECEIVERS = ["Unnamed", "LOOK-ALIKE"];
 // These tell where it happens and what it costs. Any other line of a summary is an effect.
 const CIRCUMSTANCES = ["Operation", "Chain", "Chain id", "From", "Fee"];
 const SUMS = ["Change", "Total", "In all", "Receivers"];
@@ -75,7 +76,7 @@ function readTransfer(text) {
 
 // The call of a token says nothing more than the one line after it.
 function effectsOf(summary) {
-  const effects = summary.filter(({ label }) => !CIRCUMSTANCES.includes(label) && !SUMS.includes(label));
+  const effects = summary.filter(({ label }) => ![...CIRCUMSTANCES, ...SUMS, ...OF_RECEIVERS].includes(label));
   const isOfToken = effects[0]?.label === "Call" && TOKEN_CALL.test(effects[0].text)
     && ["Pay", "Allow"].includes(effects[1]?.label);
   return isOfToken ? effects.slice(1) : effects;
@@ -89,15 +90,7 @@ function paymentOf({ summary }) {
 
 const isTransaction = ({ summary }) => textOf(summary, "Operation") === "Sign a transaction";
 const hasAlarm = ({ summary }) => summary.some(({ label }) => ALARMS.includes(label));
-
-// Whether money goes to an address that is not the payer's, and for which the rules have no name.
-function hasUnnamedReceiver({ summary }) {
-  const payer = textOf(summary, "From").split(" ")[0];
-  return summary.filter(({ label }) => label === "Pay" || label === "Allow").some(({ text }) => {
-    const transfer = readTransfer(text);
-    return transfer ? !transfer.name && transfer.address !== payer : !/ (?:to|receiver is) \w+ \("/.test(text);
-  });
-}
+const hasUnnamedReceiver = ({ summary }) => summary.some(({ label }) => label === "Unnamed");
 
 function deedOf(approval) {
   const { summary } = approval;

@@ -52,15 +52,16 @@ function warningsOf(approval) {
   const alarms = paragraphs(approval.summary).filter(({ label }) => ALARMS.includes(label));
   const warning = (tone, ...words) => el(`p.notice.${tone}.alarm`, icon("warning"), el("span", words));
   return [
-    hasUnnamedReceiver(approval) && warning("wait", "Unnamed receiver. Check the address."),
+    hasUnnamedReceiver(approval) && !textOf(approval.summary, "LOOK-ALIKE")
+      && warning("wait", "Unnamed receiver. Check the address."),
     alarms.map(({ label, texts }) =>
-      warning("bad", el("strong", label === "WARNING" ? "Warning: " : "Delegate: "), addresses(texts.join(" ")))),
+      warning("bad", el("strong", label === "DELEGATE" ? "Delegate: " : "Warning: "), addresses(texts.join(" ")))),
   ];
 }
 
 // The lines of the summary that have no place of their own in the decision.
 function furtherLines({ summary }, isPayment) {
-  const isPlaced = ({ label, text }) => ["Chain", "Chain id", "From", ...ALARMS].includes(label)
+  const isPlaced = ({ label, text }) => ["Chain", "Chain id", "From", "Unnamed", ...ALARMS].includes(label)
     || (isPayment && (label === "Pay" || label === "Call"))
     || (label === "Operation" && text === "Sign a transaction");
   return paragraphs(summary).filter(({ label, texts }) => !isPlaced({ label, text: texts[0] }));

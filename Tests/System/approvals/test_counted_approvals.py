@@ -10,6 +10,7 @@ from approvers import Inbox, Office
 from budget_trial import DAILY, SUBJECTS, TOKEN, ether, left, load, write
 from fleet_faults import BudgetFleet, custody, fill_disk
 from instances import wait_until
+from payer import ANN, NAMES, RULES, Firm, Payer
 from rules_trial import entries, payment
 
 BY_PHONE = SUBJECTS | {"chain_ids": [1], "approvals": 1, "approvers": ["fay"], "passkeys": 1}
@@ -177,3 +178,29 @@ def test_a_lower_budget_is_marked_if_a_rule_without_approvals_then_decides_soone
     shown = load(office.members, office.instance, *rules, budgets=[DAILY | {"limit": "0.1 ETH"}, little],
                  approvers=[each.entry for each in office.people])
     assert 'PERMITS MORE  The rule "small" reads the same' in shown
+
+
+def test_an_approved_order_of_the_signer_waits_for_a_short_budget(trial, instance, members, folder, stack):
+    firm = Firm(trial, instance, members)
+    counted = RULES[-1] | {"budgets": ["dollars"]}
+
+    def limit(amount):
+        members.version += 1
+        trial.write("rules.json", members.document(
+            counted, approvers=[firm.dora.entry], budgets=[DOLLARS | {"limit": amount}], **NAMES))
+        trial.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done; "
+                                "renclave rules load rules.json")
+
+    limit("10 USD")
+    payer = Payer(firm, folder, stack).start()
+    payer.mint()
+    first, second = (payer.order(name, "6 USD")["request"] for name in ("first", "second"))
+    firm.approve(first)
+    payer.reaches("first", "sent")
+    firm.approve(second)
+    payer.until("the budget refuses", lambda: payer.payment("second").get("reason") == "over_budget")
+    assert payer.payment("second")["state"] == "waiting"
+    limit("12 USD")
+    payer.reaches("second", "sent")
+    payer.settle()
+    assert payer.dollars(ANN) == 12 * 10**6

@@ -107,6 +107,17 @@ def test_amount_receiver_cause_warning_and_button_fit_a_small_phone(browser, des
         assert all(map(browser.is_on_screen, [".sum", ".address", ".because", ".alarm", ".approve", "#freeze"]))
 
 
+def test_a_receiver_that_ends_like_a_named_one_is_marked_in_the_signed_text(browser, desk):
+    twin = "0x" + "44" * 18 + NORTHWIND[-4:]
+    request = dollars(9001, twin)
+    with browser.phone(height=664):
+        assert shown(browser, desk, request).startswith("9,001 USDC to 0x4444…")
+        assert browser.text(".alarm", 'ends like "Northwind", but is ANOTHER address')
+        assert all(map(browser.is_on_screen, [".sum", ".address", ".alarm", ".approve"]))
+    summary = desk.office.inbox.text(desk.office.ask(request))["summary"]
+    assert [line["label"] for line in summary[-2:]] == ["Unnamed", "LOOK-ALIKE"]
+
+
 def test_a_small_payment_is_not_the_face_of_something_else(browser, desk):
     payer = Pubkey.from_string(desk.office.wallet.call("/derive-address", chain="solana")["address"])
     small = transfer({"from_pubkey": payer, "to_pubkey": CONTOSO, "lamports": 10**6})
