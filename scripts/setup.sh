@@ -47,7 +47,7 @@ shellcheck|shellcheck|checks all shell scripts
 haproxy|-|balances the load in the fleet test
 docker-compose|docker-compose|checks the compose file
 python3-yaml|-|reads the compose file in its check
-bubblewrap|bwrap|runs the pods of the Helm chart
+bubblewrap|bwrap|runs the pods of the Helm chart, and the tool behind its wrappers
 systemd|systemd-analyze|checks the systemd units
 python3-seccomp|-|runs the processes under the system call filters of their units
 dpkg-dev|dpkg-shlibdeps|builds the Debian packages
