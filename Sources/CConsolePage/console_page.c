@@ -14,6 +14,7 @@ static const unsigned char style[] = {
 #embed "Page/page.css" suffix(,)
 #embed "Page/parts.css" suffix(,)
 #embed "Page/views.css" suffix(,)
+#embed "Page/payments.css" suffix(,)
     0};
 
 // They share one scope, and the last one starts the page.
@@ -28,7 +29,10 @@ static const unsigned char script[] = {
 #embed "Page/proposals.js" suffix(,)
 #embed "Page/inbox.js" suffix(,)
 #embed "Page/chains.js" suffix(,)
-#embed "Page/activity.js" suffix(,)
+#embed "Page/month.js" suffix(,)
+#embed "Page/books.js" suffix(,)
+#embed "Page/payments.js" suffix(,)
+#embed "Page/wallets.js" suffix(,)
 #embed "Page/rules.js" suffix(,)
 #embed "Page/settings.js" suffix(,)
 #embed "Page/freeze.js" suffix(,)

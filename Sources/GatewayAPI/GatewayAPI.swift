@@ -33,7 +33,7 @@ package enum GatewayAPI {
         WalletCalls.create, WalletCalls.export, WalletCalls.address, WalletCalls.namedAddress, WalletCalls.account,
         WalletCalls.sign, SignBatch.call,
         RulesCalls.load, RulesCalls.held, RulesCalls.offer, RulesCalls.offered, RulesCalls.head,
-        AuditCalls.files, AuditCalls.lines,
+        AuditCalls.files, AuditCalls.lines, PeriodCalls.period, PeriodCalls.signatures,
         BudgetCalls.show, BudgetCalls.grant, BudgetCalls.offer, BudgetCalls.offered, BudgetCalls.challenge,
         BudgetCalls.handover, BudgetCalls.freeze, BudgetCalls.freezeByApprover, BudgetCalls.offerFreeze,
         InboxCalls.list, InboxCalls.approve, InboxCalls.reject, InboxCalls.copy, ConsoleCalls.overview,

@@ -12,7 +12,11 @@ const VIEWS = {
   request: { title: "Request", below: "inbox", load: loadRequest, show: showRequest },
   proposal: { title: "Proposal", below: "inbox", load: loadProposal, show: showProposal },
 
-  payments: { title: "Payments", icon: "payments", load: () => call("/activity"), show: showActivity },
+  payments: {
+    title: "Payments", icon: "payments", load: (_, month, cause) => loadMonth(month, cause !== "timer"),
+    show: showPayments, content: monthContent,
+  },
+  wallets: { title: "Wallets", icon: "wallet", load: loadWallets, show: showWallets },
 
   // Each answer about budgets has other milliseconds, so only its words tell whether it has changed.
   rules: {

@@ -60,8 +60,11 @@ package struct EntryHead: Sendable {
     package let run: String
     /// Milliseconds since 1970.
     package let time: Int64
+    /// Such as `signature`.
+    package let kind: String
+
     /// Whether the line has the attestation of its run.
-    package let isStart: Bool
+    package var isStart: Bool { kind == "start" }
 
     /// nil if the line does not begin like an entry.
     package init?(_ line: ArraySlice<UInt8>) {
@@ -73,6 +76,6 @@ package struct EntryHead: Sendable {
         else { return nil }
         self.run = run
         self.time = Int64(clamping: time.magnitude)
-        isStart = kind == "start"
+        self.kind = kind
     }
 }

@@ -22,6 +22,8 @@ final class LogFile {
     private static let lineBytes = 65_536
     /// In a new file, the entries that the enclave still had come before the start that it repeats.
     private static let bytesBeforeStart = 20 << 20
+    /// An entry gets its time before its place, so the times in a file are only nearly in order.
+    private static let disorderMilliseconds: Int64 = 60_000
     private static let lineFeed = UInt8(ascii: "\n")
 
     let name: String
@@ -87,6 +89,21 @@ final class LogFile {
         return Part(name: name, file: identifier, start: start, from: from, to: end)
     }
 
+    /// The time of its first entry.
+    var beginsAt: Int64? { head(at: 0)?.time }
+
+    /// Whole lines, among which are those of the period; nil if it has none of them.
+    func bytes(of period: Range<Int64>) -> Range<Int>? {
+        let since = period.lowerBound - Self.disorderMilliseconds
+        let until = period.upperBound + Self.disorderMilliseconds
+        guard size > 0, changedAt >= since, beginsAt ?? 0 < until else { return nil }
+        let end = signedEnd
+        let from = lastLine(before: end) { $0.time < since }
+        let last = lastLine(before: end, isDamageEarly: true) { $0.time < until }
+        let to = read(from: last, count: Self.lineBytes).firstIndex(of: Self.lineFeed).map { last + $0 + 1 } ?? end
+        return from < to ? from..<to : nil
+    }
+
     /// No response has left for a line or a batch that is not whole.
     private var signedEnd: Int {
         let tail = read(from: max(0, size - AuditFile.tailBytes), count: AuditFile.tailBytes)
@@ -107,13 +124,15 @@ final class LogFile {
         return nil
     }
 
-    /// The offset of the last line that is early, by bisection; 0 if none is. A damaged line makes it earlier.
-    private func lastLine(before end: Int, isEarly: (EntryHead) -> Bool) -> Int {
+    /// The offset of the last line that is early, by bisection; 0 if none is.
+    ///
+    /// - Parameter isDamageEarly: whether a damaged line makes the result later, instead of earlier.
+    private func lastLine(before end: Int, isDamageEarly: Bool = false, isEarly: (EntryHead) -> Bool) -> Int {
         var (early, late) = (0, end)
         while early < late {
             let middle = early + (late - early) / 2
             let next = read(from: middle, count: Self.lineBytes).firstIndex(of: Self.lineFeed).map { middle + $0 + 1 }
-            if let next, next < end, let head = head(at: next), isEarly(head) {
+            if let next, next < end, head(at: next).map(isEarly) ?? isDamageEarly {
                 early = next
             } else {
                 late = middle
@@ -124,7 +143,8 @@ final class LogFile {
 
     private func head(at offset: Int) -> EntryHead? { EntryHead(read(from: offset, count: EntryHead.mostBytes)[...]) }
 
-    private func read(from offset: Int, count: Int) -> [UInt8] {
+    /// Fewer bytes at the end of the file.
+    func read(from offset: Int, count: Int) -> [UInt8] {
         guard offset < size, count > 0 else { return [] }
         return Array(offset..<min(size, offset + count), ofFile: descriptor)
     }

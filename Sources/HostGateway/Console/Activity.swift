@@ -4,7 +4,7 @@
 import Contract
 import TextFormats
 
-/// Recent signatures and their totals by day, for a chart. `renclave audit` has the exact and verified figures.
+/// Recent signatures and their totals by day, for `GET /activity`. `renclave audit` has the exact figures.
 struct Activity: Sendable {
     private static let mostDays = 14
     private static let mostSignatures = 50
@@ -59,7 +59,7 @@ struct Activity: Sendable {
     mutating func add(line: [UInt8]) -> Int64? {
         guard let entry = try? JSONValue(parsing: line), let time = entry.time else { return nil }
         switch entry.text("kind") {
-        case "actions": earlierActions += entry.actions
+        case "actions": earlierActions += entry.loggedActions
         case "signature": add(signature: entry, line: line, at: time)
         default: earlierActions = []
         }
@@ -70,8 +70,8 @@ struct Activity: Sendable {
         let earlier = exchange(&earlierActions, with: [])
         let day = String(Moment(milliseconds: time).rfc3339.prefix(10))
         var sums = Day(count: 1)
-        for (amount, symbol) in (earlier + entry.actions).compactMap(\.payment) { sums.add(amount, of: symbol) }
-        let identifier = entry.identifier
+        for (amount, symbol) in (earlier + entry.loggedActions).compactMap(\.payment) { sums.add(amount, of: symbol) }
+        let identifier = entry.transactionIdentity
         if let identifier {
             guard countedIdentifiers.insert(identifier).inserted else { return }
             counted.append((identifier, day, sums))
@@ -119,7 +119,7 @@ extension Activity {
         }
         signatures = try body[keys.signatures].reversed().map { line in
             let entry = try JSONValue(parsing: line)
-            return (entry.time ?? 0, entry.identifier, line)
+            return (entry.time ?? 0, entry.transactionIdentity, line)
         }
     }
 
@@ -165,17 +165,18 @@ extension JSONValue {
     fileprivate var time: Int64? { number("time_ms").flatMap { $0 < 1 << 47 ? Int64($0) : nil } }
 
     /// The same for each signature of one transaction. `FirstSignatures` of the tool compares the same facts.
-    fileprivate var identifier: String? {
+    var transactionIdentity: String? {
         guard let transaction = member("transaction_id") ?? member("operation") else { return nil }
         let intent = member("intent")
         var facts = [transaction, member("wallet_id"), intent?.member("chain"), intent?.member("chain_id")]
-        for movement in actions + [intent?.member("fee") ?? .null] {
+        for movement in loggedActions + [intent?.member("fee") ?? .null] {
             facts += ["action", "to", "asset", "amount"].map { movement.member($0) }
         }
         return Hex.encode(Array(JSONValue.array(facts.map { $0 ?? .null }).compact().sha256.prefix(16)))
     }
 
-    fileprivate var actions: [JSONValue] {
+    /// The actions in an entry's intent.
+    var loggedActions: [JSONValue] {
         if case .array(let actions) = member("intent")?.member("actions") { actions } else { [] }
     }
 
@@ -189,7 +190,7 @@ extension JSONValue {
     }
 }
 
-/// Reads the audit log only when a console asks, so that signatures cost nothing more. Each time it goes on where it
+/// Reads the audit log only when a client asks, so that signatures cost nothing more. Each time it goes on where it
 /// has stopped.
 actor ActivityReader {
     /// Of a longer stretch, only the end is read.

@@ -29,7 +29,7 @@ struct ApprovalServices: Sendable {
         routes =
             InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: group).routes
             + ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)).routes
-            + AuditRoutes(file: file, peers: peers).routes
+            + AuditRoutes(file: file, peers: peers).routes + PeriodRoutes(file: file, peers: peers).routes
         // A single instance without an audit log is a trial. There, loading rules updates the origins.
         let watches: [any Service] = file != nil || webhook != nil || peers != nil ? [watcher] : []
         services = [inbox] + (webhook.map { [$0] } ?? []) + watches

@@ -108,8 +108,7 @@ def test_a_payment_approved_by_a_touch_is_mined_after_another_took_its_nonce(bro
     browser.click("#back")
     browser.text(row(waiting), "Signed")
     browser.view("payments")
-    assert "order-17" in browser.text(".signature", signed["transaction_id"])
-    assert "in 14 days" in browser.find(".chart").accessible_name
+    assert "order-17" in browser.text(".payments li", signed["transaction_id"])
 
 
 def test_the_link_of_a_notice_shows_only_its_request_or_says_that_it_does_not_wait(browser, office, console):
@@ -219,22 +218,6 @@ def test_a_text_with_a_part_that_would_stay_unseen_cannot_be_approved(browser, o
         entry | {"text": text, "request": identifier(text.replace("\ud800", "\ufffd"))} for text in texts]}
     browser.open(console.url)
     assert browser.text("#view", "5 requests that this page cannot read") and not browser.texts(".headline")
-
-
-def test_activity_shows_the_owner_of_a_token_account(browser, console, gateway):
-    entry = {"time_ms": 1, "intent": {"actions": [{"action": "pay", "to": "AccounT", "owner": "OwneR", "name": "Ann"}]}}
-    gateway.changes["/activity"] = lambda answer: answer | {"signatures": [entry]}
-    browser.open(console.url)
-    browser.view("payments")
-    assert browser.text(".signature", "Ann OwneR")
-
-
-def test_activity_shows_the_name_of_a_wallet_and_marks_an_imported_key(browser, console, gateway):
-    entry = {"time_ms": 1, "wallet_name": "old", "imported": True}
-    gateway.changes["/activity"] = lambda answer: answer | {"signatures": [entry]}
-    browser.open(console.url)
-    browser.view("payments")
-    assert browser.text(".signature .wallet", "Wallet “old” · Imported key")
 
 
 @pytest.mark.parametrize("junk", ["__proto__", 1e300, {"constructor": [], "toString": 1}])

@@ -6,9 +6,9 @@ import concurrent.futures
 import json
 import shutil
 
-from approvers import Inbox, Office
-from instances import ROOT, ask, wait_until
-from rules_trial import SMALL, Members, information, payment
+from approvers import Inbox, Office, start_two
+from instances import ROOT, ask
+from rules_trial import SMALL, payment
 from solders.keypair import Keypair
 
 RECEIVER = {"addresses": [{"name": "Ann", "chain": "ethereum", "address": "0x" + "11" * 20}]}
@@ -131,20 +131,6 @@ def test_the_entries_of_a_stolen_key_make_room_once_it_is_replaced(own_office):
     honest = office.ask(office.payment())
     assert [name for name, entry in office.inbox.all().items() if entry["state"] != "stale"] == [honest]
     assert b"renclave_approvals_waiting 1\n" in ask(office.instance.port, "GET", "/metrics")[2]
-
-
-def start_two(trial, stack):
-    """An office at the instance that was unlocked, and a second instance."""
-    holder, other = (trial.instance(name, AUDIT_FILE=str(trial.folder / f"{name}.jsonl")) for name in ("one", "two"))
-    # The holder reaches no one else, so it cannot catch up by itself.
-    holder.settings["PEERS"] = other.settings["PEERS"] = holder.url
-    trial.unlock(stack.enter_context(holder.running()))
-    office = Office(Members(trial, holder), holder)
-    office.load()
-    other.settings["EXPECTED_QUORUM_KEY"] = office.members.quorum_key
-    stack.enter_context(other.running())
-    wait_until("it has the rules", lambda: information(other).get("rules", {}).get("version"))
-    return office, other
 
 
 def test_entries_for_one_payment_that_were_made_during_an_outage_name_each_other(trial, stack):

@@ -182,7 +182,7 @@ def check_the_log(desk, browser, case):
     assert is_whole(entry, [case.request["note"]])
     assert "CUT: the log keeps no texts or data; the caller's request has them" in entry
     browser.view("payments")
-    note = re.sub(r"\[U\+(\w+)\]", lambda escape: chr(int(escape[1], 16)), browser.text(".signature"))
+    note = re.sub(r"\[U\+(\w+)\]", lambda escape: chr(int(escape[1], 16)), browser.text(".payments .opened"))
     assert case.request["note"] in note and browser.text("#view", "The log keeps no texts or data")
 
 

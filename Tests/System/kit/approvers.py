@@ -11,8 +11,8 @@ import json
 
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
-from instances import ask
-from rules_trial import LARGE, payment
+from instances import ask, wait_until
+from rules_trial import LARGE, Members, information, payment
 
 ORIGIN = "https://console.example"
 PRESENT, VERIFIED = 1, 4
@@ -134,3 +134,17 @@ class Office:
     def ask(self, request, wallet=None):
         """The id under which it waits."""
         return (wallet or self.wallet).refuses("approval_required", "/sign", **request)["request"]
+
+
+def start_two(trial, stack):
+    """An office at the instance that was unlocked, and a second instance."""
+    holder, other = (trial.instance(name, AUDIT_FILE=str(trial.folder / f"{name}.jsonl")) for name in ("one", "two"))
+    # The holder reaches no one else, so it cannot catch up by itself.
+    holder.settings["PEERS"] = other.settings["PEERS"] = holder.url
+    trial.unlock(stack.enter_context(holder.running()))
+    office = Office(Members(trial, holder), holder)
+    office.load()
+    other.settings["EXPECTED_QUORUM_KEY"] = office.members.quorum_key
+    stack.enter_context(other.running())
+    wait_until("it has the rules", lambda: information(other).get("rules", {}).get("version"))
+    return office, other

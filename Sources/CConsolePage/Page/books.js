@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// Exact amounts, their totals, and the table for the books. A line is a payment with at most one movement.
+
+const TOTAL_LABELS = { pay: "Signed", call: "Signed", deploy: "Signed", allow: "Allowed", stake: "Staked" };
+
+const paymentLines = (payments) => payments.flatMap((payment) =>
+  (payment.movements.length ? payment.movements : [null]).map((movement) => ({ payment, movement })));
+
+function wholeUnitsOf({ amount, decimals }) {
+  const digits = String(amount).padStart(decimals + 1, "0");
+  const point = digits.length - decimals;
+  const fraction = digits.slice(point).replace(/0+$/, "");
+  return digits.slice(0, point) + (fraction && `.${fraction}`);
+}
+
+// Empty for a movement without an amount.
+function moneyWords(movement) {
+  if (movement.amount === null) return "";
+  if (movement.symbol) return `${grouped(wholeUnitsOf(movement))} ${movement.symbol}`;
+  const asset = lookUp({ coin: "the coin", token: "a token" }, movement.asset) ?? `the token ${movement.asset}`;
+  return `${grouped(String(movement.amount))} smallest units of ${asset}`;
+}
+
+// For each label, chain and asset, the most frequent first. The newest line that has a symbol names the asset.
+function totalsOf(lines) {
+  const keyOf = ({ payment, movement }) => movement?.amount > 0n && lookUp(TOTAL_LABELS, movement.action)
+    && JSON.stringify([TOTAL_LABELS[movement.action], payment.chain, payment.chainID, movement.asset]);
+  return [...groupsBy(lines, keyOf).values()].sort((a, b) => b.length - a.length).map((group) => {
+    const { payment, movement } = group.find((line) => line.movement.symbol) ?? group[0];
+    const amount = group.reduce((sum, line) => sum + line.movement.amount, 0n);
+    return { label: TOTAL_LABELS[movement.action], chain: chainTitle(payment.chain, payment.chainID),
+      count: group.length, sum: { ...movement, amount } };
+  });
+}
+
+// A spreadsheet makes a formula, a number or a date of a cell that does not begin with a letter. An apostrophe keeps
+// it text. Line ends and other hidden characters become their numbers, as on the page.
+const textCell = (text) => visible(text).replace(/^(?=\P{Alphabetic})/u, "'");
+// An address, an id or a number stays as it is, unless a gateway has put something else there.
+const plainCell = (text) => (/^[0-9A-Za-z][\w.:/ -]*$/.test(text) ? text : textCell(text));
+// Some spreadsheets also divide cells at semicolons and spaces.
+const quotedCell = (cell) => (/[,;" ]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell);
+
+// The columns have the names of those of `renclave audit show --payments --csv`.
+function csvCells({ payment, movement: given }) {
+  const movement = given ?? readMovement({});
+  const hasAmount = movement.amount !== null;
+  return {
+    time: `${new Date(payment.time).toISOString().slice(0, 19).replace("T", " ")} UTC`,
+    payment_id: textCell(payment.id), note: textCell(payment.note), caller: textCell(payment.caller),
+    wallet_id: plainCell(payment.walletID), chain: plainCell(payment.chain), chain_id: plainCell(payment.chainID),
+    from: plainCell(payment.from),
+    action: plainCell(payment.isCancellation ? "cancel" : movement.action || payment.kind),
+    to: plainCell(movement.to), owner: plainCell(movement.owner), name: textCell(movement.name),
+    asset: plainCell(movement.asset), symbol: textCell(movement.symbol),
+    amount: hasAmount && movement.symbol ? wholeUnitsOf(movement) : "",
+    smallest_units: hasAmount ? String(movement.amount) : "", approved_by: textCell(payment.approvers.join(", ")),
+    transaction_ids: plainCell(payment.transactions.join(" ")), warning: payment.warning,
+    entry: plainCell(payment.entry), wallet_name: textCell(payment.walletName),
+    imported: payment.isImported ? "yes" : "",
+  };
+}
+
+// The oldest first. Without the byte order mark, Excel does not read UTF-8.
+function saveCSV(lines, name) {
+  const rows = lines.map(csvCells).reverse();
+  const table = [Object.keys(rows[0]), ...rows.map(Object.values)];
+  const text = table.map((cells) => `${cells.map(quotedCell).join(",")}\r\n`).join("");
+  const href = URL.createObjectURL(new Blob(["\uFEFF", text], { type: "text/csv" }));
+  el("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), PATIENCE_MS);
+}

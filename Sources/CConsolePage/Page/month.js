@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// A month's payments: reading them from the audit logs of the fleet, and counting each once.
+
+// A transaction that was first signed this shortly before a month belongs to the earlier one.
+const LOOK_BACK_MS = 3 * 86_400_000;
+// Each page is 1 MiB of a log.
+const MOST_LOG_PAGES = 32;
+// The timer reads a month again only if that is cheap.
+const MOST_POLLED_PAGES = 4;
+const TOKEN_METHODS =
+  ["transfer(address,uint256)", "approve(address,uint256)", "transferFrom(address,address,uint256)"];
+const NETWORKS_WITH_CANCELLATIONS = ["ethereum"];
+
+// `name` is such as "2027-01"; any other text gives this month. Months are in UTC.
+function monthOf(name) {
+  const start = new Date(`${/^2\d{3}-(0[1-9]|1[0-2])$/.test(name) ? name : new Date().toISOString().slice(0, 7)}-01`);
+  const shifted = (months) => new Date(Date.UTC(start.getUTCFullYear(), start.getUTCMonth() + months));
+  const [earlier, own, later] = [-1, 0, 1].map((months) => shifted(months).toISOString().slice(0, 7));
+  return { name: own, earlier, later, since: start.getTime(), until: shifted(1).getTime() };
+}
+
+function readMovement(action) {
+  const digits = asText(action.amount);
+  const isNamed = asText(action.symbol) !== "" && isCount(action.decimals) && action.decimals <= 255;
+  return {
+    action: asText(action.action), to: asText(action.to), owner: asText(action.owner), name: asText(action.name),
+    method: asText(action.method ?? action.selector), asset: asText(action.asset),
+    amount: /^\d{1,100}$/.test(digits) ? BigInt(digits) : null,
+    symbol: isNamed ? asText(action.symbol) : "", decimals: isNamed ? action.decimals : 0,
+  };
+}
+
+// Change, a memo, and the call of a token, whose transfer follows.
+function accompaniesPayment({ action, amount, method }) {
+  return action === "call" ? amount === null && TOKEN_METHODS.includes(method) : ["change", "memo"].includes(action);
+}
+
+function readSignature(signature) {
+  const [entry, intent] = [asObject(signature.entry), asObject(signature.entry?.intent)];
+  const actions = [...asObjects(signature.earlier_actions, 1 << 16), ...asObjects(intent.actions)].map(readMovement);
+  const movements = actions.filter((movement) => !accompaniesPayment(movement));
+  const [chain, from, only] = [asText(intent.chain), asText(intent.from), movements.length === 1 && movements[0]];
+  const place = `${asText(entry.run).slice(0, 8)}/${asNumber(entry.number)}`;
+  return {
+    identity: asText(signature.id) || place, entry: place, time: isCount(entry.time_ms) ? entry.time_ms : 0,
+    kind: asText(intent.kind), type: asText(intent.primary_type), text: asText(entry.text),
+    chain, chainID: chainIDText(intent.chain_id), from, movements,
+    isCancellation: NETWORKS_WITH_CANCELLATIONS.includes(chain) && only.action === "pay" && only.asset === "coin"
+      && only.amount === 0n && only.to === from,
+    fee: readMovement(asObject(intent.fee)), nonce: asText(entry.replacement_key),
+    caller: asText(entry.caller), rule: asText(entry.rule), note: asText(entry.note), id: asText(entry.payment_id),
+    walletID: asText(entry.wallet_id), walletName: asText(entry.wallet_name), isImported: entry.imported === true,
+    approvers: asList(entry.approved_by, 255).map(asText), transactions: [asText(entry.transaction_id)].filter(Boolean),
+    warning: "",
+  };
+}
+
+// From the newest signature back. `reached` is set if older ones are left: the time up to which they are.
+async function readLog(log, month) {
+  const cursors = asList(log.cursors).map(asText);
+  const found = { signatures: [], pages: 0, hasGaps: false, hasFailed: !asText(log.gateway), reached: null };
+  try {
+    while (cursors.length && found.pages < MOST_LOG_PAGES) {
+      found.pages += 1;
+      const page = await call("/audit/signatures", { cursor: cursors.shift() });
+      found.signatures.push(...asObjects(page.signatures).map(readSignature));
+      found.hasGaps ||= page.gaps !== false;
+      if (asText(page.next)) cursors.unshift(asText(page.next));
+    }
+  } catch {
+    return { ...found, hasFailed: true };
+  }
+  const oldest = found.signatures.at(-1)?.time ?? month.until;
+  return cursors.length && oldest >= month.since ? { ...found, reached: oldest } : found;
+}
+
+// Whatever may be missing, as sentences.
+function gapsOfLog(log, { hasFailed, hasGaps, reached }) {
+  const name = asText(log.peer) ? `the instance ${shortened(asText(log.peer), 100)}` : "this instance";
+  return [
+    hasFailed && `The log of ${name} could not be read.`,
+    hasGaps && `The log of ${name} has entries that could not be read.`,
+    reached !== null && `The log of ${name} is too long for this page, and was read back to ${moment(reached)}.`,
+  ].filter(Boolean);
+}
+
+// A repeat has the same identity. A replacement, such as with a higher fee, moves the same with the same nonce.
+// The chain executes only one of them. Two ids are two payments, as in `renclave audit show --payments`.
+function joinSignatures(signatures) {
+  const [seen, payments] = [new Set(), new Map()];
+  for (const signature of signatures.sort((a, b) => a.time - b.time)) {
+    if (seen.has(signature.identity)) continue;
+    seen.add(signature.identity);
+    const moved = signature.movements.map((each) => [each.action, each.method, each.to, each.asset, `${each.amount}`]);
+    const key = JSON.stringify([signature.nonce || signature.identity, signature.id, signature.walletID, moved]);
+    const first = payments.get(key);
+    if (!first) {
+      payments.set(key, signature);
+      continue;
+    }
+    first.transactions.push(...signature.transactions);
+    first.approvers = [...new Set([...first.approvers, ...signature.approvers])];
+    if (signature.fee.amount > first.fee.amount) first.fee = signature.fee;
+  }
+  return [...payments.values()];
+}
+
+// A map from each key to its members. Those with an empty key are left out.
+function groupsBy(members, keyOf) {
+  const groups = new Map();
+  for (const member of members) {
+    const key = keyOf(member);
+    if (key && !groups.has(key)) groups.set(key, []);
+    groups.get(key)?.push(member);
+  }
+  return groups;
+}
+
+// What only the chain can settle.
+function markDoubts(payments) {
+  const idOf = (payment) => payment.id && !payment.isCancellation && JSON.stringify([payment.caller, payment.id]);
+  for (const rivals of groupsBy(payments, (payment) => payment.nonce).values()) {
+    if (rivals.length < 2) continue;
+    const warning = rivals.some((payment) => payment.isCancellation)
+      ? "May be cancelled: a cancellation was signed for its nonce."
+      : "Same nonce as another payment: the chain executes at most one.";
+    for (const payment of rivals) payment.warning = payment.isCancellation ? "" : warning;
+  }
+  for (const namesakes of groupsBy(payments, idOf).values()) {
+    if (new Set(namesakes.map((payment) => payment.nonce || payment.identity)).size < 2) continue;
+    for (const payment of namesakes) payment.warning = "Same id as another payment: the chain can execute both.";
+  }
+}
+
+let lastMonth = null;
+
+// Returns the month's payments, the newest first.
+async function loadMonth(name, isAsked) {
+  const month = monthOf(name);
+  const last = !isAsked && lastMonth?.month.name === month.name ? lastMonth : null;
+  if (last?.pages > MOST_POLLED_PAGES) return last;
+  const period = await call("/audit/period", { since_ms: month.since - LOOK_BACK_MS, until_ms: month.until });
+  const [logs, source] = [asObjects(period.logs, 256), JSON.stringify(period)];
+  if (last?.source === source && !last.gaps.length) return last;
+
+  const read = await Promise.all(logs.map((log) => readLog(log, month)));
+  const all = joinSignatures(read.flatMap((each) => each.signatures));
+  markDoubts(all);
+  lastMonth = {
+    month, source, pages: Math.max(0, ...read.map((each) => each.pages)),
+    payments: all.filter(({ time }) => time >= month.since && time < month.until).reverse(),
+    gaps: logs.flatMap((log, place) => gapsOfLog(log, read[place])),
+    begins: Math.min(...logs.map((log) => asNumber(log.begins_ms) ?? Infinity)),
+  };
+  return lastMonth;
+}
+
+// Entries of the logs never change, so their number tells whether a month has.
+const monthContent = ({ month, payments, gaps }) => JSON.stringify([month.name, gaps,
+  payments.map((payment) => payment.transactions.length + payment.warning.length)]);

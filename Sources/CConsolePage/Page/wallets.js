@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+// The view Wallets: those that the rules name, with their addresses and their rules.
+
+// A browser has few connections, and each address costs the enclave a derivation.
+const ADDRESS_CALLS_AT_ONCE = 4;
+
+// The same rules give the same addresses, so the timer asks for none again.
+let knownAddresses = { hash: "", byWallet: new Map() };
+
+function isRuleForWallet(rule, wallet) {
+  const listedWallets = asList(rule.wallets).map(asText);
+  const bareID = (text) => text.toLowerCase().replace(/^0x/, "");
+  if (listedWallets.includes(asText(wallet.name))) return true;
+  if (asText(wallet.wallet_id)) return listedWallets.map(bareID).includes(bareID(asText(wallet.wallet_id)));
+  return asList(rule.seed_types).includes(wallet.seed_type);
+}
+
+// One account for each network. Its chains share the address.
+function readNamedWallet(wallet, allRules) {
+  const networkOfKey = /^rk1_([a-z]+)_/.exec(asText(wallet.wallet))?.[1];
+  const rules = allRules.filter((rule) => isRuleForWallet(rule, wallet));
+  const byNetwork = groupsBy(rules, (rule) => asText(rule.chain));
+  const accounts = (networkOfKey ? [networkOfKey] : [...byNetwork.keys()].slice(0, 32)).map((network) => {
+    const ids = byNetwork.get(network)?.flatMap((rule) => asList(rule.chain_ids ?? [""]).map(chainIDText)) ?? [""];
+    return { network, chains: [...new Set(ids)].map((id) => chainTitle(network, id)) };
+  });
+  return { name: asText(wallet.name), id: asText(wallet.wallet_id), isImported: Boolean(networkOfKey),
+    type: asText(wallet.seed_type), data: asText(wallet.seed_data), accounts,
+    rules: rules.map((rule) => asText(rule.name)) };
+}
+
+// Empty if the gateway does not give it.
+async function firstAddressOf(name, network, hash) {
+  if (knownAddresses.hash !== hash) knownAddresses = { hash, byWallet: new Map() };
+  const [known, key] = [knownAddresses.byWallet, JSON.stringify([name, network])];
+  if (!known.get(key)) {
+    const answer = await call("/wallets/address", { wallet_name: name, chain: network, rules_hash: hash })
+      .catch(() => ({}));
+    known.set(key, asText(answer.address));
+  }
+  return known.get(key);
+}
+
+async function loadWallets() {
+  const inForce = await rulesDocument();
+  const wallets = asObjects(inForce?.fields.wallets, 256)
+    .map((wallet) => readNamedWallet(wallet, asObjects(inForce.fields.rules)));
+  const wanted = wallets.flatMap(({ name, accounts }) => accounts.map((account) => [name, account])).values();
+  await Promise.all(Array.from({ length: ADDRESS_CALLS_AT_ONCE }, async () => {
+    for (const [name, account] of wanted) account.address = await firstAddressOf(name, account.network, inForce.hash);
+  }));
+  return wallets;
+}
+
+function walletAccount({ chains, address }) {
+  return el("li", el("p.muted", listed(chains)),
+    address ? command(address) : el("p.notice.wait", "The gateway did not give this address."));
+}
+
+function namedWalletCard({ name, id, isImported, type, data, accounts, rules }) {
+  const kind = id ? [isImported ? "Single key" : "Sealed wallet", " · ", el("code", id.slice(0, 16))]
+    : ["Derived from “", foreign(type), "” and “", foreign(data), "”"];
+  return el("li.card.named",
+    el("div.head", avatar(isImported ? "key" : "wallet", isImported ? "wait" : "accent"),
+      el("div", el("h2", foreign(name)), el("p.muted", kind)), isImported && badge("wait", "Imported key")),
+    isImported && el("p.notice.wait", "Old copies of this key obey no rule."),
+    accounts.length > 0 && el("ul.accounts", accounts.map(walletAccount)),
+    el("p.muted.used", rules.length
+      ? [rules.length === 1 ? "Rule" : "Rules", rules.map((rule) => [" ", badge("plain", foreign(rule))])]
+      : "No rule uses it."));
+}
+
+function showWallets(wallets) {
+  if (!wallets.length) {
+    return [empty("No wallet has a name", "Members name one in the rules with `renclave rules add wallet`.", "wallet"),
+      unchecked()];
+  }
+  return [
+    el("p.notice.proof", prose("Addresses are reported by the gateway. Before you send money to one, prove it with "
+      + "`renclave wallet list`.")),
+    el("ul.stack", wallets.map(namedWalletCard)),
+  ];
+}

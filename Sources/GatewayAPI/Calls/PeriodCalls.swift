@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+
+/// The calls with which the console reads the signatures of a period, from the audit logs of a fleet. Nothing in them
+/// is verified.
+package enum PeriodCalls {
+    /// The start of the period.
+    package static let since = Field("since_ms", Whole<Int64>(0...1 << 47), "Its start, in milliseconds since 1970.")
+    /// The end of the period.
+    package static let until = Field("until_ms", Whole<Int64>(0...1 << 47), "The first time after it.")
+    /// Names a page.
+    package static let cursor = Field("cursor", Text(1...256), "From `cursors`, or `next`.")
+
+    /// The audit log of one instance.
+    package struct Log: FieldSet {
+        /// The fields.
+        package static let keys = Log()
+
+        package let peer = AuditCalls.Log.keys.peer
+        package let gateway = AuditCalls.Log.keys.gateway
+        package let begins = Field(
+            "begins_ms", Whole<Int64>().optional, "The time of its oldest entry. Absent if it has none.")
+        package let cursors = Field(
+            "cursors", List(Text(1...256)), "The first page of each file that the period is in, the newest first.")
+    }
+
+    /// The logs of a fleet.
+    package static let logs = Field("logs", List(Object(Log.keys), 1...256), "This instance first, then its peers.")
+
+    /// `POST /audit/period`.
+    package static let period = Call(
+        .post, "/audit/period", "Finds a period in the audit logs here and at all peers.",
+        body: .required(Fields([since, until])), sample: #"'{"since_ms":1798761600000,"until_ms":1801440000000}'"#,
+        answer: .object(Fields([logs])), access: .gateway, reasons: [.outOfRange], roles: [.approver, .member, .peer],
+        needsEntry: false)
+
+    /// One signature.
+    package struct Signature: FieldSet {
+        /// The fields.
+        package static let keys = Signature()
+
+        package let identifier = Field(
+            "id", Text().optional, "Equal for all signatures of one transaction, also in other logs.")
+        package let entry = Field("entry", Sealed(), "Its entry in the audit log.")
+        package let earlierActions = Field(
+            "earlier_actions", List(Sealed()), "Its first actions, if they have entries of their own.")
+    }
+
+    /// A page of signatures.
+    package struct Page: FieldSet {
+        /// The fields.
+        package static let keys = Page()
+
+        package let signatures = Field(
+            "signatures", List(Object(Signature.keys)), "The newest first. It can be empty before the last page.")
+        package let hasGaps = Field("gaps", Truth(), "Whether something is missing, such as a damaged line.")
+        package let next = Field("next", Text().optional, "The cursor of the earlier page. Absent after the last.")
+    }
+
+    /// `POST /audit/signatures`.
+    package static let signatures = Call(
+        .post, "/audit/signatures", "Gives a page of the signatures that `POST /audit/period` has found.",
+        body: .required(Fields([cursor])), sample: "@cursor.json", answer: .object(Fields(Page.keys)),
+        access: .gateway, reasons: [.outOfRange, .auditUnavailable], roles: [.approver, .member, .peer],
+        needsEntry: false)
+}
