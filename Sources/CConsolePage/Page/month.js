@@ -3,8 +3,9 @@
 
 // A month's payments: reading them from the audit logs of the fleet, and counting each once.
 
+const DAY_MS = 86_400_000;
 // A transaction that was first signed this shortly before a month belongs to the earlier one.
-const LOOK_BACK_MS = 3 * 86_400_000;
+const LOOK_BACK_MS = 3 * DAY_MS;
 // Each page is 1 MiB of a log.
 const MOST_LOG_PAGES = 32;
 // The timer reads a month again only if that is cheap.

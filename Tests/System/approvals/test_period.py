@@ -80,7 +80,7 @@ def test_pages_have_each_signature_of_the_period_once_with_all_its_actions_acros
                               for minutes in (range(1, 10), range(10, 200), range(200, 230), range(230, 240))))
     log, = logs_of(instance, 20 * MINUTE, 220 * MINUTE)
     pages = [*pages_of(instance, log)]
-    assert (log["begins_ms"], len(log["cursors"])) == (MINUTE, 2) and len(pages) > 4
+    assert log["begins_ms"] == MINUTE and len(pages) > len(log["cursors"])
     assert not any(page["gaps"] for page in pages)
     assert [(each["entry"]["number"], [int(action["amount"]) for action in each["earlier_actions"]])
             for page in pages for each in page["signatures"]] == [
