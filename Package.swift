@@ -59,6 +59,7 @@ let package = Package(
     targets: [
         // MARK: System libraries and C
 
+        .systemLibrary(name: "CQRCode"),
         .systemLibrary(name: "CSodium"),
         .systemLibrary(name: "CSQLite"),
         .systemLibrary(name: "CUTF8Proc"),
@@ -301,8 +302,8 @@ let package = Package(
         .target(
             name: "Console",
             dependencies: [
-                "CConsolePage", "Client", "Contract", "GatewayAPI", "LocalServer", "Primitives", "SecretMemory",
-                "TextFormats",
+                "CConsolePage", "CQRCode", "Client", "Contract", "GatewayAPI", "LocalServer", "Primitives",
+                "SecretMemory", "TextFormats",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),

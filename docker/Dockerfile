@@ -121,7 +121,8 @@ COPY docker/prebuilt/ /app/
 
 FROM ${SWIFT_IMAGE} AS toolchain
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        binutils git libp11-kit-dev libsecp256k1-dev libsodium-dev libsqlite3-dev libssl-dev libutf8proc-dev python3 \
+        binutils git libp11-kit-dev libqrcodegen-dev libsecp256k1-dev libsodium-dev libsqlite3-dev libssl-dev \
+        libutf8proc-dev python3 \
     && rm -rf /var/lib/apt/lists/*
 # The executables contain paths, so this path must not change.
 WORKDIR /source

@@ -30,6 +30,7 @@ libsecp256k1-dev|-|keys and signatures of Bitcoin and Ethereum
 libutf8proc-dev|-|Unicode normalisation of seed phrases and passphrases
 libsqlite3-dev|-|the journal of payments in the signer
 libp11-kit-dev|-|the header of PKCS#11, for keys on hardware tokens
+libqrcodegen-dev|-|the QR code of an invitation, in the tool
 curl|curl|sends the first requests of the README
 jq|jq|reads their answers
 '
@@ -57,6 +58,7 @@ opensc|pkcs11-tool|creates and lists keys on that token
 litecoind|litecoind|accepts the spends of Litecoin in a test
 chromium|chromium|shows the console in its tests
 chromium-driver|chromedriver|controls that browser
+zbar-tools|zbarimg|reads the QR code of an invitation in a test
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_bench='

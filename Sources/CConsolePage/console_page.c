@@ -15,6 +15,7 @@ static const unsigned char style[] = {
 #embed "Page/parts.css" suffix(,)
 #embed "Page/views.css" suffix(,)
 #embed "Page/payments.css" suffix(,)
+#embed "Page/register.css" suffix(,)
     0};
 
 // They share one scope, and the last one starts the page.
@@ -22,6 +23,7 @@ static const unsigned char script[] = {
 #embed "Page/text.js" suffix(,)
 #embed "Page/parts.js" suffix(,)
 #embed "Page/gateway.js" suffix(,)
+#embed "Page/authenticator.js" suffix(,)
 #embed "Page/passkey.js" suffix(,)
 #embed "Page/approval.js" suffix(,)
 #embed "Page/signed.js" suffix(,)

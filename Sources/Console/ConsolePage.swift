@@ -27,7 +27,8 @@ package struct ConsolePage: Sendable {
         // Each of these is a constant that ends with a zero byte.
         let html = unsafe String(cString: renclave_console_html())
         let style = unsafe String(cString: renclave_console_style())
-        let script = unsafe String(cString: renclave_console_script())
+        let code = unsafe String(cString: renclave_console_script())
+        let script = code.replacing("{{words}}", with: SpokenWords.vocabulary)
         let policy = [
             "default-src 'none'", "script-src \(Self.hash(script))", "style-src \(Self.hash(style))",
             "connect-src \(source)", "img-src data:", "base-uri 'none'", "form-action 'none'",

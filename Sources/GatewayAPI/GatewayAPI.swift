@@ -38,6 +38,7 @@ package enum GatewayAPI {
         BudgetCalls.handover, BudgetCalls.freeze, BudgetCalls.freezeByApprover, BudgetCalls.offerFreeze,
         InboxCalls.list, InboxCalls.approve, InboxCalls.reject, InboxCalls.copy, ConsoleCalls.overview,
         ConsoleCalls.activity,
+        PasskeyCalls.offer, PasskeyCalls.offered,
         GenesisBoot.call, GenesisBoot.again, InjectShares.call, BootStandard.call, ManifestKeys.call,
         ShareManifest.call, GenerateAttestation.call, ExportChallengeCall.call, ExportKey.call, InjectKey.call,
         ChangeMembers.call, PresentMembers.call, PresentMembers.tell,

@@ -185,7 +185,8 @@ package enum Gateway {
                     isLoopbackOnly: settings.isLoopbackOnly,
                     allowedNames: settings.allowedNames
                 ),
-                pages: approvals.inbox.pages
+                pages: approvals.inbox.pages,
+                console: approvals.console
             ),
             conventions: ConventionsConfiguration(
                 timeout: .milliseconds(settings.requestTimeout),

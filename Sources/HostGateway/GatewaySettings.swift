@@ -29,6 +29,7 @@ package struct GatewaySettings: Sendable {
     let network: NetworkTargets
     let lock: LockSettings
     let webhook: WebhookSettings?
+    let console: ConsoleSettings
     package let logLevel: LogLevel
     package let logLevelWarning: String?
     package let logFormat: LogFormat
@@ -56,6 +57,7 @@ package struct GatewaySettings: Sendable {
         drainTime = .milliseconds(try reader.value(Self.drainTime, default: 0))
         lock = try LockSettings(from: reader)
         webhook = try WebhookSettings(from: reader)
+        console = try ConsoleSettings(from: reader)
         network = try NetworkSettings.targets(from: reader)
         (logLevel, logLevelWarning) = try LogLevelSetting.read(from: reader)
         logFormat = try reader.value(LogFormat.setting, default: .text)

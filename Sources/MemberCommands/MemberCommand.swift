@@ -55,7 +55,7 @@ extension ParsableCommand {
 
     /// Refuses a phrase in the arguments before the parser sees it, because the parser's errors repeat unknown words.
     private static func refusePhrase(in arguments: [String]) throws(CommandFailure) {
-        let words = withoutSentence(withoutShareNames(withoutInvited(arguments))).flatMap {
+        let words = withoutSentence(withoutShareNames(withoutInvited(withoutPasskeyWords(arguments)))).flatMap {
             $0.split(whereSeparator: { $0.isWhitespace || $0 == "=" || $0 == "," })
         }
         // The shortest phrase has 12 words; no correct command line has nearly as many.
@@ -65,6 +65,15 @@ extension ParsableCommand {
                 hint: "Delete it from the history, then run: renclave seed validate"
             )
         }
+    }
+
+    /// The arguments without the eight words of a passkey.
+    private static func withoutPasskeyWords(_ arguments: [String]) -> [String] {
+        guard arguments.starts(with: ["rules", "add", "approver"]) else { return arguments }
+        return zip([""] + arguments, arguments).filter { before, argument in
+            let isOption = before == "--words" || argument.hasPrefix("--words=")
+            return !isOption || argument.split(whereSeparator: { $0.isWhitespace || $0 == "," }).count >= 12
+        }.map(\.1)
     }
 
     /// The arguments without the names that `server init` invites, of which there may be many.

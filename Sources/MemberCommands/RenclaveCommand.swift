@@ -78,7 +78,9 @@ struct InboxCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "inbox", abstract: "List, approve and reject the operations that wait for approvals.",
         discussion: "renclave inbox lists what waits, and with --all also what is decided.",
-        subcommands: [InboxListCommand.self, InboxApproveCommand.self, InboxRejectCommand.self],
+        subcommands: [
+            InboxListCommand.self, InboxApproveCommand.self, InboxRejectCommand.self, InboxInviteCommand.self,
+        ],
         defaultSubcommand: InboxListCommand.self)
 }
 

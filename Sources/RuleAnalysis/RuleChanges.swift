@@ -14,11 +14,19 @@ package struct RuleChange: Sendable {
     package let lines: [Statement]
     /// False only if it is certain that nothing more is permitted.
     package let permitsMore: Bool
+    /// The approver who gets a passkey, or another one. Members compare its words with that person.
+    package fileprivate(set) var newPasskeyHolder: Approver?
 
     fileprivate init(_ text: String, _ lines: [Statement] = [], permitsMore: Bool) {
         self.text = text
         self.lines = lines
         self.permitsMore = permitsMore
+    }
+
+    fileprivate func notingPasskey(of person: Approver, after before: Approver?) -> RuleChange {
+        var change = self
+        if person.passkey != nil, person.passkey != before?.passkey { change.newPasskeyHolder = person }
+        return change
     }
 }
 
@@ -58,12 +66,14 @@ extension SigningRules {
                 let name = "The approver \(quote(person.name))"
                 guard let before = old.approvers.first(where: { $0.name == person.name }) else {
                     return RuleChange("\(name) is new", [("+", person.words.text)], permitsMore: true)
+                        .notingPasskey(of: person, after: nil)
                 }
                 guard before != person else { return nil }
                 let gain = person.gain(over: before)
                 return RuleChange(
                     "\(name) \(gain.map { "has \($0)" } ?? "changes")", Self.difference([before.words], [person.words]),
-                    permitsMore: gain != nil)
+                    permitsMore: gain != nil
+                ).notingPasskey(of: person, after: before)
             }
     }
 

@@ -103,7 +103,7 @@ struct HostFlags: ParsableCommand {
     @Option(help: ArgumentHelp(WebhookSettings.format.help, valueName: "format"))
     var webhookFormat: String?
 
-    @Option(help: ArgumentHelp(WebhookSettings.console.help, valueName: "url"))
+    @Option(help: ArgumentHelp(ConsoleSettings.url.help, valueName: "url"))
     var consoleUrl: String?
 
     @Option(help: ArgumentHelp(NetworkSettings.interface.help, valueName: "name"))
@@ -170,7 +170,7 @@ struct HostFlags: ParsableCommand {
             WebhookSettings.url.name: webhookUrl,
             WebhookSettings.secret.name: webhookSecretFile,
             WebhookSettings.format.name: webhookFormat,
-            WebhookSettings.console.name: consoleUrl,
+            ConsoleSettings.url.name: consoleUrl,
             NetworkSettings.interface.name: networkTapInterface,
             NetworkSettings.guest.name: networkGuestCidr,
             NetworkSettings.gateway.name: networkGateway,

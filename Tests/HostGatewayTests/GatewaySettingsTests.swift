@@ -90,7 +90,7 @@ struct GatewaySettingsTests {
     func names() {
         let names: Set<String> = [
             WebhookSettings.url.name, WebhookSettings.secret.name, WebhookSettings.format.name,
-            WebhookSettings.console.name,
+            ConsoleSettings.url.name,
             GatewaySettings.port.name, GatewaySettings.address.name, GatewaySettings.allowedNames.name,
             EnclaveAddress.ofGateway.name, GatewaySettings.enclaveUser.name, GatewaySettings.readyState.name,
             GatewaySettings.expectedKey.name, GatewaySettings.peers.name, SharedSettings.maximumBodyBytes.name,

@@ -25,7 +25,7 @@ from urllib.parse import quote
 VERSION = pathlib.Path("Sources/Protocol/Version.swift")
 BUILD_STATUS = pathlib.Path("/var/lib/dpkg/status")
 # Other libraries are loaded from the image.
-LINKED = r"libc6-dev|libgcc-\d+-dev|libstdc\+\+-\d+-dev|lib(secp256k1|sodium|ssl|utf8proc)-dev"
+LINKED = r"libc6-dev|libgcc-\d+-dev|libstdc\+\+-\d+-dev|lib(qrcodegen|secp256k1|sodium|ssl|utf8proc)-dev"
 
 
 def main():

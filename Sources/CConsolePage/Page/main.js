@@ -115,6 +115,7 @@ function finish() {
 }
 
 function navigate() {
+  acceptInvitation();
   // The secret leaves the address bar, so that it is not shared by mistake.
   const secret = !GATEWAY && /^#secret=([0-9a-f]+)$/.exec(location.hash);
   if (secret) {

@@ -4,9 +4,9 @@
 // WebAuthn, as the enclave verifies it: ES256, with the person verified, for this host name.
 
 const ES256 = -7;
-const USER_IS_VERIFIED = 0b100;
-// In the authenticator's data, the flags follow the hash of the host name.
-const FLAGS = 32;
+const RS256 = -257;
+// The English list of BIP39, which the tool puts in.
+const VOCABULARY = "{{words}}".split(" ");
 
 const fromBase64URL = (text) =>
   Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
@@ -35,15 +35,29 @@ async function createPasskey(name) {
     // With an id that it knows, an authenticator would replace a passkey that may be in the rules.
     user: { id: randomBytes(16), name, displayName: name },
     challenge: randomBytes(32),
-    pubKeyCredParams: [{ type: "public-key", alg: ES256 }],
+    // RS256 never counts. But without it, a device that has nothing else fails as if the person had cancelled.
+    pubKeyCredParams: [ES256, RS256].map((alg) => ({ type: "public-key", alg })),
     authenticatorSelection: { userVerification: "required", residentKey: "preferred" },
   };
   const failure = "No passkey was created. The device must verify you, such as by a PIN or a fingerprint.";
   const { id, response } = await askAuthenticator(() => navigator.credentials.create({ publicKey }), failure);
-  if (!(new Uint8Array(response.getAuthenticatorData())[FLAGS] & USER_IS_VERIFIED)) throw new Failure(failure);
-  const curve = { name: "ECDSA", namedCurve: "P-256" };
-  const key = await crypto.subtle.importKey("spki", response.getPublicKey(), curve, true, ["verify"]);
-  return { origin: location.origin, id, public_key: hex(await crypto.subtle.exportKey("raw", key)) };
+  const { isVerified, algorithm, point } = readAttestation(response.attestationObject);
+  if (algorithm !== ES256) {
+    throw new Failure(`This device made a passkey of ${algorithm === RS256 ? "the kind RS256" : "another kind"}, but `
+      + "only ES256 counts. You can delete it. Use a phone or a security key, or update the device’s system.");
+  }
+  if (!isVerified) throw new Failure(failure);
+  // It throws unless the point is on the curve.
+  await crypto.subtle.importKey("raw", point, { name: "ECDSA", namedCurve: "P-256" }, false, ["verify"]);
+  return { origin: location.origin, id, public_key: hex(point) };
+}
+
+// The eight words that the tool shows for an entry (Client/Rules/NamedPasskey.swift).
+async function passkeyWords({ name, passkey }) {
+  const parts = ["renclave/passkey-words/v1", name, passkey.origin, passkey.id, passkey.public_key];
+  const digest = new Uint8Array(await sha256(parts.join("\0")));
+  const bits = Array.from(digest, (byte) => byte.toString(2).padStart(8, "0")).join("");
+  return bits.match(/.{11}/g).slice(0, 8).map((number) => VOCABULARY[parseInt(number, 2)]);
 }
 
 // Signs as one of these people: the passkey tells who it is. Returns the fields of the call.

@@ -1,64 +1,243 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// Registering a passkey. It needs no gateway.
+// Setting up a passkey: the link, the button, the words, and whether it counts. Creating one needs no gateway.
 
 // A device never tells a public key a second time.
 const LAST_ENTRY = "renclave entry";
+// The id of the passkey that this device has seen in the rules.
+const SEEN_IN_FORCE = "renclave in force";
+const INVITED = "renclave invited";
 const MOST_NAME_BYTES = 64;
 
-function entryCard(entry) {
-  const text = el("pre.code", { id: "entry" });
+// Puts back the token that a link has replaced, if there was one.
+let restoreToken = null;
+
+const isName = (name) => name !== "" && utf8(name).length <= MOST_NAME_BYTES && visible(name) === name;
+const wasInForce = (entry) => recall(SEEN_IN_FORCE) === entry.passkey.id;
+const shellWord = (text) => (/^[\w.][\w.-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+function isKept(key) {
+  try {
+    return localStorage.getItem(key) !== null;
+  } catch {
+    return false;
+  }
+}
+
+// Takes the name and the token of a link, and removes them from the address bar and the tab's history.
+function acceptInvitation() {
+  if (!location.hash.startsWith("#invite=")) return;
+  const fields = new URLSearchParams(location.hash.slice(1));
+  history.replaceState(null, "", "#passkey");
+  const [name, token] = [fields.get("invite"), fields.get("token") ?? ""];
+  remember(INVITED, isName(name) ? name : "");
+  if (!GATEWAY || !/^[!-~]{1,256}$/.test(token)) return;
+  const [before, wasLasting] = [recall(TOKEN), isKept(TOKEN)];
+  restoreToken = before && before !== token ? () => remember(TOKEN, before, wasLasting) : null;
+  remember(TOKEN, token, true);
+}
+
+// An old or forged link must not lock a person out.
+async function askOverview() {
+  const restore = restoreToken;
+  restoreToken = null;
+  try {
+    return await call("/overview");
+  } catch (error) {
+    if (!restore || !needsToken(error)) throw error;
+    restore();
+    return call("/overview");
+  }
+}
+
+const whyNoAnswer = (error) => (needsToken(error)
+  ? "The gateway does not admit this device. Open your newest link, or ask for a new one." : sentence(error));
+
+function ownEntry() {
+  try {
+    const { name, passkey: { origin, id, public_key: key } } = JSON.parse(recall(LAST_ENTRY));
+    return { name, passkey: { origin, id, public_key: key } };
+  } catch {
+    return null;
+  }
+}
+
+// What an entry of `approvers` in these rules may do with its passkey.
+function rightsOf(approver, fields) {
+  const counts = (rule) => asNumber(rule.passkeys) > 0
+    && (Array.isArray(rule.approvers) ? rule.approvers.includes(approver.name) : Boolean(approver.member));
+  const rules = asObjects(fields.rules).filter(counts)
+    .map((rule) => ({ name: asText(rule.name), approvals: asNumber(rule.approvals) ?? 0 }));
+  return { rules, mayFreeze: approver.may_freeze === true };
+}
+
+// Where a passkey stands, as reported by the gateway. Until it is in the rules, the gateway gets it each time, because
+// a restart erases it there.
+async function standingOf(entry, overview) {
+  const isLocked = !overview.rules;
+  const fields = isLocked ? null : (await rulesDocument())?.fields;
+  const known = readPeople(overview).find((person) => person.name === entry.name);
+  const approver = asObjects(fields?.approvers, 512).find((each) => each.name === entry.name);
+  const isSame = Object.entries(entry.passkey).every(([key, value]) => asObject(approver?.passkey)[key] === value);
+  if (isSame && known?.passkey) {
+    remember(SEEN_IN_FORCE, entry.passkey.id, true);
+    return { state: "inForce", ...rightsOf(approver, fields) };
+  }
+  if (wasInForce(entry)) return { state: fields ? "removed" : "locked" };
+  await call("/passkeys", entry);
+  return { state: isLocked ? "locked" : "waiting", isKnown: Boolean(known), hasOther: Boolean(approver?.passkey) };
+}
+
+const setupHead = (symbol, tone, heading, ...words) =>
+  el("div.setup-head", avatar(symbol, tone), el("h2", { tabindex: -1 }, heading), el("p", words));
+
+function wordList(entry) {
+  const all = el("ol.eight", { "aria-label": "The eight words" });
+  passkeyWords(entry).then((words) => fill(all, words.map((word) => el("li", word))));
+  return all;
+}
+
+const folded = (label, isOpen, ...content) =>
+  el("details.details", isOpen ? { open: "" } : {}, el("summary", label), el("div.stack", content));
+
+// The way without a gateway.
+function entryToCopy(entry, isOpen) {
+  const text = JSON.stringify(entry, null, 2);
+  const block = el("pre.passkey-entry", { id: "entry" });
   // Its line breaks must stay, and the page has made it.
-  text.textContent = entry;
-  const copied = el("span.muted", { role: "status" });
-  const copy = async () => {
-    getSelection().selectAllChildren(text);
-    const isCopied = await navigator.clipboard.writeText(entry).then(() => true, () => false);
-    fill(copied, isCopied ? "Copied." : "Copy the selected text.");
+  block.textContent = text;
+  return folded("Send it by hand", isOpen, el("p.muted", "This entry is public. A member saves it as a file, and runs ",
+    el("code", `renclave rules add approver ${shellWord(entry.name)} FILE`), "."),
+  copyButton(text, "Copy entry"), block);
+}
+
+function inForceParts(entry, { rules, mayFreeze }) {
+  const approving = rules.map((rule) => item({
+    lead: icon("check"), first: ["Approve under “", foreign(rule.name), "”"],
+    second: rule.approvals > 1 ? `Yours is one of ${rule.approvals} approvals.` : "Your approval is enough.",
+  }));
+  const freezing = mayFreeze && item({
+    lead: icon("freeze"), first: "Freeze all signing", second: "Only members can lift a freeze.",
+  });
+  return [
+    setupHead("check", "good", "Your passkey is in force", "The rules have it under the name ",
+      el("strong", foreign(entry.name)), "."),
+    (rules.length > 0 || mayFreeze) && el("ul.rows.rights", approving, freezing),
+    rules.length === 0 && el("p.notice.wait", "No rule counts its approvals yet. Members can change that."),
+    el("a.button.primary", { href: "#inbox" }, "Open the inbox"), folded("Show its words", false, wordList(entry)),
+  ];
+}
+
+// The words always come from this device, and never from the gateway.
+function waitingParts(entry, { state, problem, isKnown, hasOther }) {
+  const head = state === "waiting" ? ["clock", "wait", "Waiting for members"] : ["key", "plain", "Your passkey"];
+  const adding = `renclave rules add approver ${shellWord(entry.name)}${isKnown ? " --new-passkey" : ""}`;
+  return [
+    setupHead(...head, "Members add it as ", el("strong", foreign(entry.name)),
+      ". Read these words to each of them, in person or by phone. They are not secret."),
+    wordList(entry),
+    state === "waiting" && el("p.muted", "Keep this page open until your passkey counts."),
+    hasOther && el("p.notice.wait", "The rules have another passkey in your name. If it is not yours, tell members."),
+    state === "locked" && el("p.notice.wait", "While the enclave is locked, this page cannot tell whether it counts."),
+    problem && el("p.notice.bad", { role: "alert" }, `This page cannot tell whether members have it. ${problem}`),
+    el("div", isKnown !== undefined && folded("What a member runs", false, command(adding)),
+      entryToCopy(entry, state === "silent")),
+  ];
+}
+
+function standingParts(entry, standing) {
+  const name = el("strong", foreign(entry.name));
+  if (standing.state === "inForce") return inForceParts(entry, standing);
+  if (standing.state === "removed") {
+    return setupHead("cross", "bad", "Your passkey does not count", "Members have removed or replaced it. ",
+      "To approve as ", name, " again, create another one.");
+  }
+  if (!wasInForce(entry)) return waitingParts(entry, standing);
+  const cause = standing.state === "locked" ? "The enclave is locked, or has no rules." : standing.problem;
+  return [setupHead("key", "plain", "Your passkey", "It was in force for ", name, " at the last check."),
+    cause && el("p.notice.wait", { role: "alert" }, cause)];
+}
+
+// It follows the gateway for as long as it is on the page.
+function passkeyCard(entry) {
+  const card = el("div.card.setup", { "aria-live": "polite" });
+  let [last, isBusy] = ["", false];
+  const draw = (standing) => {
+    if (JSON.stringify(standing) === last) return;
+    last = JSON.stringify(standing);
+    const hadFocus = card.contains(document.activeElement);
+    card.dataset.state = standing.state;
+    fill(card, standingParts(entry, standing));
+    if (hadFocus) card.querySelector("h2").focus();
   };
-  return el("div.card.stack", el("h2", { tabindex: -1 }, "Send this entry to a member"),
-    el("p", "It is public. The passkey counts once members have approved and loaded rules with it."), text,
-    el("div.head", button(".primary", "Copy", copy), copied),
-    el("ol.steps",
-      el("li", prose("Members add the entry to `approvers` in the rules.")),
-      el("li", prose('They give a rule `"passkeys": 1` or more. If you hold no share, its `approvers` must name you.')),
-      el("li", "They confirm with you that the key is yours, then approve and load the rules.")));
+  const ask = async () => {
+    isBusy = true;
+    try {
+      const overview = await askOverview();
+      draw(await standingOf(entry, overview));
+      if (card.isConnected) showBanners(bannersOf(overview));
+    } catch (error) {
+      draw({ state: "silent", problem: whyNoAnswer(error) });
+    }
+    isBusy = false;
+  };
+  const follow = () => {
+    if (card.isConnected) return isBusy || document.hidden || ask();
+    clearInterval(timer);
+    return document.removeEventListener("visibilitychange", follow);
+  };
+  const timer = setInterval(follow, POLL_MS);
+  document.addEventListener("visibilitychange", follow);
+  draw({ state: "asking" });
+  ask();
+  return card;
+}
+
+// `invited` is the name in a link; without one, the person types it.
+function creationCard(invited, created) {
+  const [input, nameField] = field("name", "Your name", "As the rules will call you.", { required: "" });
+  const [note, problem] = [el("div", { role: "status" }), el("div", { role: "alert" })];
+  askOverview().then((overview) => {
+    if (note.isConnected) showBanners(bannersOf(overview));
+    if (!readPeople(overview).some((person) => person.name === invited && person.passkey)) return;
+    fill(note, el("p.notice.accent", "You already have a passkey in the rules. If this device has it, ",
+      el("a", { href: "#inbox" }, "open the inbox"), "."));
+  }, (error) => invited && fill(note, el("p.notice.wait", whyNoAnswer(error))));
+  const create = async () => {
+    const name = invited || input.value.trim();
+    fill(problem);
+    try {
+      if (!isName(name)) {
+        throw new Failure(`Give a name of at most ${MOST_NAME_BYTES} bytes, without invisible characters.`);
+      }
+      const entry = { name, passkey: await createPasskey(name) };
+      remember(LAST_ENTRY, JSON.stringify(entry), true);
+      remember(INVITED, "");
+      created(entry);
+    } catch (error) {
+      const words = error instanceof Failure ? error.message : "The console cannot read this device’s passkey.";
+      fill(problem, el("p.notice.bad", words));
+    }
+  };
+  return el("div.card.setup",
+    setupHead("key", "accent", invited ? ["Welcome, ", foreign(invited)] : "Set up a passkey",
+      "With a passkey, you approve payments by your fingerprint, face or PIN."),
+    el("ol.setup-steps", el("li", "Create the passkey on this device."), el("li", "Read eight words to the members."),
+      el("li", "They add it to the rules.")), note, problem,
+    passkeyObstacle() ? el("p.notice.bad", passkeyObstacle())
+      : form(create, !invited && nameField, el("button.primary", { id: "create" }, "Create passkey")),
+    el("p.muted", "It works only on ", el("strong", location.host), "."));
 }
 
 function showRegistration() {
-  const [name, nameField] = field("name", "Your name", "As the rules will call you.", { required: "" });
-  const [member, memberField] = field("member", "Fingerprint of your key, if you are a member",
-    "`renclave key show` prints it. Leave it empty if you hold no share.", { pattern: "\\s*[0-9a-fA-F]{64}\\s*" });
-  const [problem, result] = [el("div", { role: "alert" }), el("div")];
-  let [people, suggested] = [[], ""];
-  const suggest = () => {
-    if (member.value !== suggested) return;
-    member.value = suggested = people.find((person) => person.name === name.value.trim())?.member ?? "";
-  };
-  name.addEventListener("input", suggest);
-  call("/overview").then((overview) => {
-    people = readPeople(overview);
-    if (name.isConnected) showBanners(bannersOf(overview));
-  }).then(suggest, () => {});
-  const register = async () => {
-    const [person, fingerprint] = [name.value.trim(), member.value.trim().toLowerCase()];
-    fill(problem);
-    try {
-      if (!person || utf8(person).length > MOST_NAME_BYTES || visible(person) !== person) {
-        throw new Failure(`Give a name of at most ${MOST_NAME_BYTES} bytes, without invisible characters.`);
-      }
-      const passkey = await createPasskey(person);
-      const entry = JSON.stringify({ name: person, member: fingerprint || undefined, passkey }, null, 2);
-      remember(LAST_ENTRY, entry, true);
-      fill(result, entryCard(entry)).querySelector("h2").focus();
-    } catch (error) {
-      fill(problem, el("p.notice.bad", error instanceof Failure ? error.message : "This passkey has no key on P-256."));
-    }
-  };
-  if (recall(LAST_ENTRY)) fill(result, entryCard(recall(LAST_ENTRY)));
-  return el("div.grid.loose", el("div.card.stack", el("h2", "Register a passkey"),
-    el("p", "With it you approve by a touch. It counts only on ", el("code", location.origin), "."),
-    passkeyObstacle() ? el("p.notice.bad", passkeyObstacle())
-      : form(register, nameField, memberField, el("button.primary", "Create passkey")), problem), result);
+  const place = el("div.stack.setup-place");
+  const show = (...parts) => fill(place, parts).querySelector("h2").focus();
+  const offer = (name) => creationCard(name, (entry) => show(standing(entry)));
+  const standing = (entry) => [
+    passkeyCard(entry), button(".link.another", "Create another passkey", () => show(offer(recall(INVITED) ?? ""))),
+    unchecked("Only the words come from this device."),
+  ];
+  const [entry, invited] = [ownEntry(), recall(INVITED) ?? ""];
+  return fill(place, entry && (!invited || invited === entry.name) ? standing(entry) : offer(invited));
 }

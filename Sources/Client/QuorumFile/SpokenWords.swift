@@ -9,10 +9,10 @@ import SecretMemory
 import SeedWords
 import TextFormats
 
-/// Eight words by which people compare a key or a manifest, aloud.
+/// Eight words by which people compare a key, a manifest or a passkey, aloud.
 ///
 /// They are the first 88 bits of Argon2id over the bytes, in the English list of BIP39. The costly function keeps an
-/// attacker from searching for two keys or manifests with the same words.
+/// attacker from searching for two keys or manifests with the same words. ``NamedPasskey`` has its own hash.
 package struct SpokenWords: Equatable, Sendable {
     private static let salt = Array("renclave words 1".utf8)
     private static let passes: UInt32 = 3
@@ -41,10 +41,20 @@ package struct SpokenWords: Equatable, Sendable {
         } catch {
             throw .failed("There is not enough memory for the words. They need 256 MB.")
         }
+        self.init(digest: digest)
+    }
+
+    /// The words for the first bits of a hash.
+    init(digest: [UInt8]) {
         words = (0..<Self.count).map { position in
             let range = Self.list.range(of: Mnemonic.wordNumber(position, in: digest.span))
             return String(decoding: Self.list.published[range], as: UTF8.self)
         }
+    }
+
+    /// The whole list with spaces between its words, for the console's page.
+    package static var vocabulary: String {
+        String(decoding: list.published, as: UTF8.self).replacing("\n", with: " ")
     }
 
     /// The words with spaces between them.

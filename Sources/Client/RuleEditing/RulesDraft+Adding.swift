@@ -105,7 +105,7 @@ extension JSONValue {
     }
 }
 
-// MARK: Callers and approvers
+// MARK: Callers
 
 extension RulesDraft {
     /// Lets a caller use rules. Those for exports must be named.
@@ -116,35 +116,6 @@ extension RulesDraft {
         let chosen = try places(choice) { !$0.kind.allowed.contains(.export) }
         try requireAlike(chosen, in: ["callers"], choice)
         add(name, to: "callers", of: chosen)
-    }
-
-    /// Lets a person approve under rules. Only members approve exports and hand-overs.
-    ///
-    /// - Parameters:
-    ///   - entry: for `approvers`; nil for a member, or if the document has it.
-    ///   - passkeys: the new value of that field; nil to leave it.
-    package mutating func addApprover(
-        _ name: String, entry: JSONValue?, passkeys: Int?, to choice: Choice
-    ) throws(CommandFailure) {
-        if let entry { text.append(entry, to: "approvers") }
-        let chosen = try places(choice) { $0.approvals > 0 && $0.kind.allowed.isDisjoint(with: [.export, .delegate]) }
-        try requireAlike(chosen, in: ["approvers"], choice)
-        if chosen.isEmpty { remarks.append("Note: No rule counts the approvals of \(name.quoted) yet.") }
-        if let passkeys {
-            for place in chosen { text.set("passkeys", to: .number(passkeys), in: ["rules", .element(place)]) }
-        }
-        let withList = chosen.filter { before.rules[$0].approvalTerms.names != nil }
-        add(name, to: "approvers", of: withList)
-        let ofMembers = chosen.filter { !withList.contains($0) }
-        guard !ofMembers.isEmpty else { return }
-        guard let members = manifest?.manifestSet.people.map(\.0) else {
-            throw .misuse("The rules must then list the members too. Name your quorum file with --quorum.")
-        }
-        guard !members.contains(name) else { return }
-        for person in members + [name] { add(person, to: "approvers", of: ofMembers) }
-        remarks.append(
-            "Note: Today's members are now listed by name in \(names(of: ofMembers)). "
-                + "A later member counts there after: renclave rules add approver NAME")
     }
 }
 

@@ -38,12 +38,7 @@ package struct InstalledServer {
     ///
     /// - Parameter role: nil for that of the token that is renewed, or else a member's.
     package func invite(_ name: String, as role: Role?, renewing: Bool) throws(CommandFailure) -> Role {
-        var tokens = try Self.tokens(in: session)
-        guard tokens.has(name) == renewing else {
-            throw renewing
-                ? Self.noToken(name)
-                : .failed("\(name) already has a token. Nothing was changed.", hint: "To replace it, add --renew.")
-        }
+        var tokens = try self.tokens(toInvite: name, renewing: renewing)
         let usualRole = tokens.role(of: name) ?? .member
         let role = role ?? usualRole
         var change = try ServerChange(in: session)
@@ -52,6 +47,31 @@ package struct InstalledServer {
         try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
         try change.publish()
         return role
+    }
+
+    /// Returns a new token for the console, and lets that page call the gateway.
+    package func admit(_ name: String, from console: ConsoleAddress, renewing: Bool) async throws -> String {
+        var tokens = try self.tokens(toInvite: name, renewing: renewing)
+        let token = try tokens.create(name, .approver)
+        var settings = try UnitSettings(ServerFiles.settings, in: session)
+        let isNewConsole = settings["CONSOLE_URL"] != console.text
+        settings["CONSOLE_URL"] = console.text
+        var change = try ServerChange(in: session)
+        try change.write(tokens.text, to: ServerFiles.tokens, for: .everyone)
+        try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
+        try change.publish()
+        if isNewConsole { try await units.restartGateway() }
+        return token
+    }
+
+    private func tokens(toInvite name: String, renewing: Bool) throws(CommandFailure) -> TokenList {
+        let tokens = try Self.tokens(in: session)
+        guard tokens.has(name) == renewing else {
+            throw renewing
+                ? Self.noToken(name)
+                : .failed("\(name) already has a token. Nothing was changed.", hint: "To replace it, add --renew.")
+        }
+        return tokens
     }
 
     /// Ends the token of an invitation.

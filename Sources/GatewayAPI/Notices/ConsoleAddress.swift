@@ -10,6 +10,13 @@ package struct ConsoleAddress: Sendable {
     /// The URL.
     package let text: String
 
+    /// As a browser writes it in `Origin`.
+    package var origin: String {
+        let parts = text.lowercased().split(separator: "/")
+        let usualPort = parts[0] == "https:" ? ":443" : ":80"
+        return "\(parts[0])//\(parts[1].dropLast(parts[1].hasSuffix(usualPort) ? usualPort.count : 0))"
+    }
+
     /// nil unless the text follows ``rule``.
     package init?(_ text: String) {
         let isPlain = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-._~:/%".contains($0)) }

@@ -11,12 +11,6 @@ final class PinnedOrigins: Sendable {
 
     func replace(with new: [String]) { origins.withLock { $0 = new } }
 
-    /// The page that sends a request; nil unless it is one of these.
-    func page(of head: ClientHead) -> String? {
-        guard head.fields.origins.count == 1, let origin = head.fields.origins.first else { return nil }
-        return origins.withLock { $0.contains(origin) } ? origin : nil
-    }
-
     /// The header fields that let a page read an answer.
     ///
     /// - Parameter isPreflight: whether the browser asks before it sends the request.

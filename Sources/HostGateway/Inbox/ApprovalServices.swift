@@ -11,6 +11,8 @@ struct ApprovalServices: Sendable {
     let inbox: SharedInbox
     let webhook: Webhook?
     let watcher: EnclaveWatcher
+    /// The origin of `CONSOLE_URL`.
+    let console: String?
     let routes: [Route]
     let services: [any Service]
 
@@ -21,6 +23,7 @@ struct ApprovalServices: Sendable {
         if file != nil, file?.inbox == nil {
             logger.warning("the inbox will not outlive this gateway, because no file can be made beside AUDIT_FILE")
         }
+        console = try settings.console.origin()
         webhook = try settings.webhook.map { settings throws(FileProblem) in
             try Webhook(settings, on: group, registry: registry, logger: logger)
         }
@@ -29,6 +32,7 @@ struct ApprovalServices: Sendable {
         routes =
             InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: group).routes
             + ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)).routes
+            + PasskeyOffers(peers: peers).routes
             + AuditRoutes(file: file, peers: peers).routes + PeriodRoutes(file: file, peers: peers).routes
         // A single instance without an audit log is a trial. There, loading rules updates the origins.
         let watches: [any Service] = file != nil || webhook != nil || peers != nil ? [watcher] : []

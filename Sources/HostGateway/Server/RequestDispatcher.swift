@@ -12,6 +12,8 @@ struct RequestDispatcher: Sendable {
     let table: RouteTable
     let origins: OriginRules
     var pages = PinnedOrigins()
+    /// The origin of `CONSOLE_URL`. It may call before the rules have a passkey from it, to leave the first one.
+    var console: String?
 
     /// The result of reading the head of a request.
     enum Reception: Sendable {
@@ -21,9 +23,11 @@ struct RequestDispatcher: Sendable {
         case otherMethods([Route])
     }
 
-    /// The page of a passkey that makes one of the console's calls; nil for any other request.
+    /// The console that makes one of the console's calls; nil for any other request.
     func page(of head: ClientHead) -> String? {
-        guard let page = pages.page(of: head) else { return nil }
+        guard head.fields.origins.count == 1, let page = head.fields.origins.first,
+            page == console || pages.all.contains(page)
+        else { return nil }
         return table.routes.contains { $0.path == head.path && $0.call.isForConsole } ? page : nil
     }
 

@@ -59,7 +59,7 @@ final class Webhook: ServiceLifecycle.Service {
     {
         _ = try settings.keys()
         target = try settings.target()
-        console = try settings.console()
+        console = try settings.console.address()
         self.settings = settings
         self.logger = logger
         http = HTTPClient(on: group, connectTimeout: .seconds(5), bodyLimit: 65_536)

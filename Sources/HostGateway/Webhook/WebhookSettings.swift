@@ -31,14 +31,14 @@ package struct WebhookSettings: Sendable {
     /// It may be a secret, so no error and no log repeats it.
     private let url: String
     private let secretFile: String?
-    /// No error repeats it either: the URL that `renclave console` prints has a secret.
-    private let consoleURL: String?
+    /// For the links in notices.
+    let console: ConsoleSettings
     let format: WebhookFormat
 
     /// nil without a URL.
     init?(from reader: SettingsReader) throws(SettingsError) {
         secretFile = try reader.optionalValue(Self.secret)
-        consoleURL = try reader.optionalValue(Self.console)
+        console = try ConsoleSettings(from: reader)
         format = try reader.value(Self.format, default: .standard)
         guard let url = try reader.optionalValue(Self.url) else { return nil }
         self.url = url
@@ -50,15 +50,6 @@ package struct WebhookSettings: Sendable {
         guard Target(url) != nil else { throw FileProblem(Self.url, "must be \(Self.url.allowed)") }
         guard let target = Target(url, format: format) else { throw FileProblem(Self.url, "must be \(format.urlRule)") }
         return target
-    }
-
-    /// nil if notices have no links.
-    func console() throws(FileProblem) -> ConsoleAddress? {
-        guard let consoleURL else { return nil }
-        guard let address = ConsoleAddress(consoleURL) else {
-            throw FileProblem(Self.console, "must be \(Self.console.allowed)")
-        }
-        return address
     }
 
     /// The keys of the signatures: none, one, or two during a change. They are read for each event.
@@ -90,10 +81,6 @@ package struct WebhookSettings: Sendable {
         name: "WEBHOOK_FORMAT", summary: "The body of those events: for a program, or for a chat",
         allowed: WebhookFormat.allCases.map(\.rawValue).joined(separator: ", "),
         defaultText: WebhookFormat.standard.rawValue, parse: { WebhookFormat(rawValue: $0) })
-    /// `CONSOLE_URL`.
-    package static let console = Setting<String>(
-        name: "CONSOLE_URL", summary: "Where people open the console; a chat's notice then links to its request",
-        allowed: ConsoleAddress.rule, parse: { $0 })
     /// `WEBHOOK_SECRET_FILE`.
     package static let secret = Setting<String>(
         name: "WEBHOOK_SECRET_FILE", summary: "The secret that signs those events, as Standard Webhooks describes",

@@ -134,56 +134,6 @@ struct RulesAddWalletCommand: MemberCommand {
     }
 }
 
-/// `renclave rules add approver`
-struct RulesAddApproverCommand: MemberCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "approver", abstract: "Add a person whose approvals count under the rules with approvals.",
-        discussion: "A member needs no file. Only members approve exports and hand-overs.")
-
-    @Argument(help: "The person's name.")
-    var name: String
-
-    @Argument(
-        help: ArgumentHelp(
-            "Their public key, or the entry for their passkey from the console. (default: NAME.pub)", valueName: "key"),
-        completion: .file())
-    var key: String?
-
-    @Option(help: ArgumentHelp("Let this many approvals under those rules come from passkeys.", valueName: "number"))
-    var passkeys: Int?
-
-    @OptionGroup var rules: RuleChoiceOptions
-    @OptionGroup var edit: RulesEditOptions
-
-    func run(in session: CommandSession) async throws -> CommandStatus {
-        var draft = try edit.draft(in: session)
-        let members = try edit.own.manifest(in: session)?.manifestSet.people.map(\.0) ?? []
-        let hasEntry = draft.before.approvers.contains { $0.isNamed(name) }
-        guard !hasEntry || key == nil else {
-            throw CommandFailure.failed(
-                "The rules already have a key for \(name.quoted).",
-                hint: "Leave out the file, or remove that approver first.")
-        }
-        let needsEntry = key != nil || !hasEntry && !members.contains(name)
-        try draft.addApprover(name, entry: needsEntry ? entry(in: session) : nil, passkeys: passkeys, to: rules.choice)
-        return try edit.finish(draft, in: session)
-    }
-
-    private func entry(in session: CommandSession) throws -> JSONValue {
-        let bytes = try MemberFiles.read(key ?? "\(name).pub", "approver's key", in: session)
-        if PublicKeyFile.isOne(bytes.span) {
-            let key = try PublicKeyFile.key(in: bytes.span, "approver's key")
-            return .fields(["name": .string(name), "public_key": .hex(key.bytes)])
-        }
-        guard let entry = try? JSONValue(parsing: bytes), entry.member("name") == .string(name) else {
-            throw CommandFailure.failed(
-                "The file has neither a public key, nor an entry for \"approvers\" with the name \(name.quoted).",
-                hint: "That person runs renclave key generate NAME, and sends you NAME.pub.")
-        }
-        return entry
-    }
-}
-
 /// `renclave rules add limit`
 struct RulesAddLimitCommand: MemberCommand {
     static let configuration = CommandConfiguration(

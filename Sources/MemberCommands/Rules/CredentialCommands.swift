@@ -54,6 +54,14 @@ struct TokenCreateCommand: MemberCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
+        try session.output.lines([TokenList.create(name, role, inFile: file, in: session)])
+        return .done
+    }
+}
+
+extension TokenList {
+    /// Creates a token, and adds its hash to a gateway's file.
+    static func create(_ name: String, _ role: Role, inFile file: String, in session: CommandSession) throws -> String {
         var added = TokenList()
         let token = try added.create(name, role)
         let before = MemberFiles.exists(file) ? try MemberFiles.read(file, "file of tokens", in: session) : []
@@ -71,8 +79,7 @@ struct TokenCreateCommand: MemberCommand {
         else {
             throw CommandFailure.system("\(file) cannot be written", errno)
         }
-        try session.output.lines([token])
-        return .done
+        return token
     }
 }
 

@@ -105,7 +105,10 @@ struct RulesApproveCommand: MemberCommand {
 extension RuleChange {
     /// Its lines on a screen.
     var page: [String] {
-        ["\(permitsMore ? "PERMITS MORE" : "            ")  \(text)"]
-            + lines.map { "                \($0.label) \($0.text)" }
+        var below = lines.map { "\($0.label) \($0.text)" }
+        if let new = newPasskeyHolder.flatMap(NamedPasskey.init) {
+            below.append("Compare with \(new.name.quoted), in person or by phone: \(new.words.text)")
+        }
+        return ["\(permitsMore ? "PERMITS MORE" : "            ")  \(text)"] + below.map { "                \($0)" }
     }
 }

@@ -3,6 +3,7 @@
 
 import ArgumentParser
 import Client
+import Console
 import Contract
 import GatewayAPI
 import Quorum
@@ -29,13 +30,22 @@ struct StopOptions: ParsableArguments {
 struct ServerInviteCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "invite", abstract: "Invite a person or a program to this gateway.",
-        discussion: "It writes NAME.invitation, with the gateway's address, its certificate and a new token.")
+        discussion: """
+            It writes NAME.invitation, with the gateway's address, its certificate and a new token. With --console, \
+            it prints a link and its QR code instead, with which a person sets up a passkey.
+            """)
 
     @Argument(help: "Who is invited. The gateway's log shows this name.")
     var name: String
 
     @Option(help: "What the token may call. A paying program needs seed. (default: member, or as before)")
     var role: Role?
+
+    @Option(
+        help: ArgumentHelp(
+            "Where the console is hosted. If that is new, the gateway restarts; the enclave keeps running.",
+            valueName: "url"))
+    var console: String?
 
     @Flag(help: "Replace the token that this name has.")
     var renew = false
@@ -53,6 +63,9 @@ struct ServerInviteCommand: MemberCommand {
     func validate() throws {
         try Self.validate(name: name)
         if revoke, renew || role != nil { throw ValidationError("--revoke excludes --renew and --role.") }
+        guard let console else { return }
+        if revoke || role != nil { throw ValidationError("--console excludes --revoke and --role.") }
+        _ = try ConsoleInvitation(name, console: console)
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -60,6 +73,11 @@ struct ServerInviteCommand: MemberCommand {
         if revoke {
             try server.revoke(name)
             try session.output.lines(["Revoked: the token of \(name) on this machine"])
+            return .done
+        }
+        if let invitation = try console.map({ try ConsoleInvitation(name, console: $0) }) {
+            let token = try await server.admit(invitation.tokenName, from: invitation.console, renewing: renew)
+            try invitation.show(token: token, on: session.output)
             return .done
         }
         let role = try server.invite(name, as: role, renewing: renew)

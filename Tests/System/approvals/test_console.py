@@ -255,8 +255,7 @@ def test_an_authenticator_that_verifies_no_one_neither_registers_nor_approves(br
     with browser.other_device(hasUserVerification=False, isUserVerified=False):
         browser.click(".approve")
         assert "Nothing was signed" in browser.text(".outcome")
-        browser.view("passkey")
-        browser.find("#name").send_keys("gus", Keys.ENTER)
+        browser.create_passkey("gus")
         browser.text("[role=alert]", "No passkey was created")
     assert "/inbox/approve" not in dict(gateway.bodies)
 
@@ -319,14 +318,6 @@ def test_the_written_page_runs_in_no_frame_and_with_no_other_script_or_server(br
         browser.open(origin)
         assert browser.script("return fetch('/frame.html').then(() => 'read', () => 'refused')") == "refused"
     assert all("Content Security Policy" in error for error in browser.errors())
-
-
-def test_a_members_fingerprint_is_filled_in(browser, office, console):
-    browser.open(console.url)
-    browser.view("passkey")
-    browser.find("#name").send_keys("bob")
-    member = hashlib.sha256(bytes.fromhex(office.trial.public_key("bob"))).hexdigest()
-    browser.wait("it has the fingerprint", lambda: browser.find("#member").get_property("value") == member)
 
 
 @pytest.mark.parametrize(("method", "path", "fields", "status"), [

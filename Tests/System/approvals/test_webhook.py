@@ -160,7 +160,7 @@ def test_a_receiver_that_hangs_delays_no_signature_and_the_queue_is_bounded(offi
     ({"WEBHOOK_URL": "http://127.0.0.1:9/secret-path", "WEBHOOK_FORMAT": "irc"}, "WEBHOOK_FORMAT"),
     ({"WEBHOOK_URL": "http://127.0.0.1:9/secret-path/sendMessage", "WEBHOOK_FORMAT": "telegram"}, "chat_id=ID"),
     ({"WEBHOOK_URL": "http://127.0.0.1:9/?secret-path", "WEBHOOK_FORMAT": "ntfy"}, "the name of a topic"),
-    ({"WEBHOOK_URL": "http://127.0.0.1:9", "CONSOLE_URL": "http://localhost/#secret-path"}, "CONSOLE_URL must be"),
+    ({"CONSOLE_URL": "http://localhost/#secret-path"}, "CONSOLE_URL must be"),
     ({"WEBHOOK_URL": "http://127.0.0.1:9", "WEBHOOK_SECRET_FILE": "/dev/null"}, "WEBHOOK_SECRET_FILE must hold")])
 def test_a_bad_setting_stops_the_gateway_and_is_not_repeated(trial, settings, words):
     instance = trial.instance("first", **settings)

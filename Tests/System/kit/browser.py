@@ -140,10 +140,16 @@ class Browser:
         return [line["message"] for line in self.driver.get_log("browser")
                 if line["level"] == "SEVERE" and line["source"] != "network" and "CORS" not in line["message"]]
 
+    def create_passkey(self, name):
+        self.script("location.hash = 'passkey'")
+        self.find(".setup")
+        if self.texts(".another"):
+            self.click(".another")
+        self.find("#name").send_keys(name, Keys.ENTER)
+
     def register(self, name):
         """Return the entry for the rules."""
-        self.view("passkey")
-        self.find("#name").send_keys(name, Keys.ENTER)
+        self.create_passkey(name)
         return json.loads(self.text("#entry", json.dumps(name)))
 
 

@@ -9,7 +9,7 @@ import pytest
 from instances import ROOT
 
 TO_RUN = {"git", "binutils", "libsodium-dev", "libssl-dev", "libsecp256k1-dev", "libutf8proc-dev",
-          "libsqlite3-dev", "libp11-kit-dev", "curl", "jq"}
+          "libsqlite3-dev", "libp11-kit-dev", "libqrcodegen-dev", "curl", "jq"}
 
 
 def installed_by(target, folder):

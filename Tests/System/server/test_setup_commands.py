@@ -116,6 +116,20 @@ def test_an_invitation_can_be_given_renewed_and_revoked(one):
     wait_until("it has ended", lambda: one.get("/metrics", one.invitation("watch"))[0] == 401, 0.1)
 
 
+def test_a_link_to_the_console_has_its_own_token_and_admits_that_page(one):
+    one.init("--no-tpm --member alice")
+    alice, invite = one.invitation("alice"), "renclave server invite alice --console https://console.example"
+    enclave = one.information()["enclave_id"]
+    token = one.run(invite).split("https://console.example/#invite=alice&token=")[1].split()[0]
+    assert [one.get(path, alice | {"token": token})[0] for path in ("/inbox", "/info")] == [200, 403]
+    assert "CONSOLE_URL=https://console.example/\0" in one.run("cat /proc/$(</run/renclave-host)/environ")
+    one.refuses(invite, "add --renew")
+    one.refuses(f"{invite} --role member", "excludes", 2)
+    one.run("renclave server invite alice.console --revoke")
+    wait_until("it has ended", lambda: one.get("/inbox", alice | {"token": token})[0] == 401, 0.1)
+    assert one.get("/inbox", alice)[0] == 200 and one.information()["enclave_id"] == enclave
+
+
 def test_the_gateway_gets_a_webhook_while_its_enclave_keeps_running(one):
     one.init()
     enclave, url = one.information()["enclave_id"], f"http://127.0.0.1:{one.port}/hook?a=1&b=2"

@@ -85,7 +85,7 @@ webhook:
   signed: false
   # For a chat: slack, discord, teams, mattermost, telegram or ntfy. Empty: the standard body, for programs.
   format: ""
-  # Where people open the console. A chat's notice then links to its request.
+  # Where people open the console. It can then set up a first passkey, and a chat's notice links to its request.
   consoleUrl: ""
 
 # A private root for development attestation (docs/containers.md): the name of a secret, and the key in it that holds

@@ -219,10 +219,10 @@ spec:
             - name: WEBHOOK_FORMAT
               value: {{ . | quote }}
             {{- end }}
+            {{- end }}
             {{- with $webhook.consoleUrl }}
             - name: CONSOLE_URL
               value: {{ . | quote }}
-            {{- end }}
             {{- end }}
             {{- if $signsEvents }}
             - name: WEBHOOK_SECRET_FILE

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Intent
+import Quorum
+import Rules
+package import TextFormats
+
+extension RulesDraft {
+    /// How a person approves.
+    package enum Credential {
+        /// As the document or the manifest already says.
+        case known
+        /// An entry for `approvers`, from a file.
+        case entry(JSONValue)
+        /// It replaces any passkey that they have.
+        case passkey(NamedPasskey)
+    }
+
+    /// Lets a person approve under rules. Only members approve exports and hand-overs.
+    ///
+    /// - Parameter passkeys: the new value of that field; nil to leave it, unless a new passkey would count nowhere.
+    package mutating func addApprover(
+        _ name: String, _ credential: Credential, passkeys: Int?, to choice: Choice
+    ) throws(CommandFailure) {
+        let chosen = try places(choice) { $0.approvals > 0 && $0.kind.allowed.isDisjoint(with: [.export, .delegate]) }
+        try requireAlike(chosen, in: ["approvers"], choice)
+        if chosen.isEmpty { remarks.append("Note: No rule counts the approvals of \(name.quoted) yet.") }
+        switch credential {
+        case .known: break
+        case .entry(let entry): text.append(entry, to: "approvers")
+        case .passkey(let new):
+            set(new.json, as: "passkey", of: name)
+            if passkeys == nil { countOnePasskey(of: name, in: chosen) }
+        }
+        nameKeyOfMember(name)
+        if let passkeys { setPasskeys(passkeys, in: chosen) }
+        try list(name, in: chosen)
+    }
+
+    /// Lets a person freeze with their passkey, or ends that.
+    package mutating func setMayFreeze(_ mayFreeze: Bool, of name: String) throws(CommandFailure) {
+        guard let entry = text.entry(in: "approvers", name), text.has(entry + ["passkey"]) else {
+            throw .failed(
+                "\(name.quoted) has no passkey with which to freeze. Nothing was written.",
+                hint: "Invite them with: renclave inbox invite \(name.shellWord)")
+        }
+        guard mayFreeze else { return text.remove(entry + ["may_freeze"]) }
+        text.set("may_freeze", to: .bool(true), in: entry)
+    }
+
+    private mutating func set(_ value: JSONValue, as field: String, of name: String) {
+        if text.entry(in: "approvers", name) == nil { text.append(.fields(["name": .string(name)]), to: "approvers") }
+        if let entry = text.entry(in: "approvers", name) { text.set(field, to: value, in: entry) }
+    }
+
+    /// A member's passkey counts only if its entry has the fingerprint of their key.
+    private mutating func nameKeyOfMember(_ name: String) {
+        guard let key = manifest?.manifestSet.people.first(where: { $0.0 == name })?.1,
+            let entry = text.entry(in: "approvers", name), !before.approvers.contains(where: { $0.isNamed(name) }),
+            !text.has(entry + ["member"]), !text.has(entry + ["public_key"])
+        else { return }
+        text.set("member", to: .hex(key.fingerprint), in: entry)
+        remarks.append("Note: \(name.quoted) is a member, so this passkey approves in that member's name.")
+    }
+
+    /// A rule that says `"passkeys": 0` stays as it is, and so does one that a passkey could then meet alone.
+    private mutating func countOnePasskey(of name: String, in chosen: [Int]) {
+        guard !chosen.isEmpty, chosen.allSatisfy({ before.rules[$0].approvalTerms.mostPasskeys == 0 }) else { return }
+        let open = chosen.filter { before.rules[$0].approvals > 1 && !text.has(["rules", .element($0), "passkeys"]) }
+        setPasskeys(1, in: open)
+        remarks.append(
+            open.isEmpty
+                ? "Note: To count passkeys in \(names(of: chosen)): "
+                    + "renclave rules add approver \(name.shellWord) --passkeys 1"
+                : "Note: One of the approvals may now come from a passkey in \(names(of: open)). "
+                    + "--passkeys chooses another number.")
+    }
+
+    private mutating func setPasskeys(_ count: Int, in places: [Int]) {
+        for place in places { text.set("passkeys", to: .number(count), in: ["rules", .element(place)]) }
+    }
+
+    /// A rule without a list counts all members. To count another person, it must list them all.
+    private mutating func list(_ name: String, in chosen: [Int]) throws(CommandFailure) {
+        let withList = chosen.filter { before.rules[$0].approvalTerms.names != nil }
+        add(name, to: "approvers", of: withList)
+        let ofMembers = chosen.filter { !withList.contains($0) }
+        guard !ofMembers.isEmpty else { return }
+        guard let members = manifest?.manifestSet.people.map(\.0) else {
+            throw .misuse("The rules must then list the members too. Name your quorum file with --quorum.")
+        }
+        guard !members.contains(name) else { return }
+        for person in members + [name] { add(person, to: "approvers", of: ofMembers) }
+        remarks.append(
+            "Note: Today's members are now listed by name in \(names(of: ofMembers)). "
+                + "A later member counts there after: renclave rules add approver NAME")
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Client
+package import GatewayAPI
+import TextFormats
+
+/// The link with which a person sets up the hosted console (`docs/approvers.md`).
+package struct ConsoleInvitation {
+    private static let tokenEnding = ".console"
+    /// What ``init(for:to:)`` demands, for errors.
+    package static let nameRule = "1 to 56 letters, digits, points, hyphens or underscores"
+
+    /// Where the link leads.
+    package let console: ConsoleAddress
+    private let name: String
+
+    /// The name of the link's token. It is not the person's, so that a member keeps their own.
+    package var tokenName: String { name + Self.tokenEnding }
+
+    /// nil unless the name follows ``nameRule``.
+    package init?(for name: String, to console: ConsoleAddress) {
+        guard name.isPlainName, (name + Self.tokenEnding).isPlainName else { return nil }
+        self.name = name
+        self.console = console
+    }
+
+    /// Prints the link, and at a terminal also its QR code.
+    ///
+    /// - Parameter token: nil for a gateway without tokens. It is in the fragment, which a browser sends to no server.
+    package func show(token: String?, on output: CommandOutput) throws(OutputError) {
+        let link = "\(console.text)#invite=\(name)" + (token.map { "&token=\($0)" } ?? "")
+        if output.isTerminal, let code = QRCode(link) { try output.page(code.picture) }
+        try output.lines([link])
+        if token != nil {
+            output.remark("Give it only to \(name). Its token, \(tokenName), reads payments and rules until revoked.")
+        }
+        output.remark("\(name) opens it and creates a passkey. Then a member runs: renclave rules add approver \(name)")
+        output.remark("If \(name) is a member or an approver already, add --new-passkey.")
+    }
+}
