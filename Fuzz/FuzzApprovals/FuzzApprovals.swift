@@ -14,8 +14,8 @@ private let entry = """
     """
 private let passkey = try? Passkey(JSONNode(parsing: Array(entry.utf8)))
 
-/// Reads the bytes as the data of WebAuthn, as the text of an approval, and as an entry of the inbox. No assertion is
-/// accepted for a message that the passkey has not signed, and a text or an entry has one meaning.
+/// Reads the bytes as the data of WebAuthn, as the text of an approval, as an entry of the inbox, and as a proposal. No
+/// assertion is accepted for a message that the passkey has not signed, and each of the others has one meaning.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
@@ -40,6 +40,10 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     if var entry = try? InboxEntry(JSONBody(bytes, InboxEntry.fields)) {
         entry.isStale = entry.state == .stale
         precondition((try? InboxEntry(JSONBody(entry.json, InboxEntry.fields))) == entry)
+    }
+    if var proposal = try? RulesProposal(JSONBody(bytes, RulesProposal.fields)) {
+        proposal.isOutdated = proposal.state == .outdated
+        precondition((try? RulesProposal(JSONBody(proposal.json, RulesProposal.fields))) == proposal)
     }
     return 0
 }

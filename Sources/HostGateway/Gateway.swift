@@ -44,8 +44,8 @@ package enum Gateway {
         let peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
         let budgets = BudgetServices(enclave: own, peers: peers, file: file?.freeze, audit: audit, settings: settings)
         let approvals = try ApprovalServices(
-            settings, file: file, audit: audit, enclave: own, peers: peers, on: eventLoopGroup, registry: registry,
-            logger: logger)
+            settings, file: file, audit: audit, enclave: own, peers: peers, freeze: budgets.freeze, on: eventLoopGroup,
+            registry: registry, logger: logger)
         let table = routes(
             settings, networkRoutes(settings, network, eventLoopGroup.next(), registry, logger), registry,
             enclaveMetrics, joining, peers, drain, readiness(settings, audit, reports), budgets, approvals,

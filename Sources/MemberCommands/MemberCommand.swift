@@ -82,11 +82,11 @@ extension ParsableCommand {
         return Array(arguments.prefix { $0 != "--member" && $0 != "--caller" })
     }
 
-    /// The arguments without the reason of a rejection and the note of a payment, which are sentences.
+    /// The arguments without the reason of a rejection and a note, which are sentences.
     private static func withoutSentence(_ arguments: [String]) -> [String] {
-        let isPayment = arguments.first == "send"
-        guard isPayment || arguments.starts(with: ["inbox", "reject"]) else { return arguments }
-        let option = isPayment ? "--note" : "--reason"
+        let hasNote = arguments.first == "send" || arguments.starts(with: ["rules", "propose"])
+        guard hasNote || arguments.starts(with: ["inbox", "reject"]) else { return arguments }
+        let option = hasNote ? "--note" : "--reason"
         return zip([""] + arguments, arguments).filter { $0 != option && !$1.hasPrefix("\(option)=") }.map(\.1)
     }
 

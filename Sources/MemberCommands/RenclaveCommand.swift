@@ -67,8 +67,9 @@ struct RulesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rules", abstract: "Decide who may sign what.",
         subcommands: [
-            RulesNewCommand.self, RulesCheckCommand.self, RulesExposureCommand.self, RulesApproveCommand.self,
-            RulesLoadCommand.self, RulesShowCommand.self, RulesAddCommand.self, RulesRemoveCommand.self,
+            RulesNewCommand.self, RulesCheckCommand.self, RulesExposureCommand.self, RulesProposeCommand.self,
+            RulesApproveCommand.self, RulesLoadCommand.self, RulesShowCommand.self, RulesGetCommand.self,
+            RulesAddCommand.self, RulesRemoveCommand.self,
             RulesBudgetCommand.self, RulesRenewCommand.self, RulesForgetCommand.self,
         ])
 }
@@ -76,7 +77,7 @@ struct RulesCommand: ParsableCommand {
 /// `renclave inbox …`
 struct InboxCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "inbox", abstract: "List, approve and reject the operations that wait for approvals.",
+        commandName: "inbox", abstract: "List, approve and reject the operations and rules that wait for approvals.",
         discussion: "renclave inbox lists what waits, and with --all also what is decided.",
         subcommands: [
             InboxListCommand.self, InboxApproveCommand.self, InboxRejectCommand.self, InboxInviteCommand.self,

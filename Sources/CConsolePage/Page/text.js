@@ -80,9 +80,3 @@ function duration(milliseconds) {
 const utf8 = (text) => new TextEncoder().encode(text);
 const hex = (bytes) => Array.from(new Uint8Array(bytes), (byte) => byte.toString(16).padStart(2, "0")).join("");
 const sha256 = (text) => crypto.subtle.digest("SHA-256", utf8(text));
-
-// The name that the rules give a wallet, and the mark of an imported key.
-function walletLine(name, isImported) {
-  return (name !== "" || isImported) && el("p.muted.wallet", name && ["Wallet “", foreign(name), "”"],
-    name && isImported && " · ", isImported && "Imported key: its old copies obey no rule");
-}

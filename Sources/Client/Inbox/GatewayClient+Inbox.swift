@@ -55,11 +55,15 @@ extension [InboxEntry] {
             throw .failed(
                 "The inbox has no request \(digits). Its time may be over.", hint: "Run renclave inbox --all.")
         }
-        guard found.count == 1 else {
-            throw .failed(
-                "Several ids begin with \(digits).", hint: "Give more digits. renclave inbox --all lists them.")
-        }
+        guard found.count == 1 else { throw .severalIdentifiers(beginningWith: digits) }
         return entry
+    }
+}
+
+extension CommandFailure {
+    /// The digits fit more than one request or proposal.
+    package static func severalIdentifiers(beginningWith digits: String) -> Self {
+        .failed("Several ids begin with \(digits).", hint: "Give more digits. renclave inbox --all lists them.")
     }
 }
 

@@ -110,6 +110,16 @@ extension OwnKeyChoices {
         "The members are \(people.map(\.0.quoted).joined(separator: ", "))."
     }
 
+    /// The name under which a member proposes or drops rules. It proves nothing, so no key is opened unless the options
+    /// name only that.
+    package func name(among members: CheckedMembers, in session: CommandSession) throws(CommandFailure) -> String {
+        if let alias { return alias }
+        if key != nil { return try read(for: members, in: session).alias }
+        let names = Set(try MemberKeyring(in: session).entries(of: members.people, in: session).map(\.alias))
+        guard let name = names.first, names.count == 1 else { throw .misuse("Add --as with your name.") }
+        return name
+    }
+
     /// A member of the manifest set. Without a manifest, the options must say who it is.
     package func approver(under manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) -> OwnKey
     {

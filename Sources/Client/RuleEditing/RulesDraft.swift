@@ -39,15 +39,17 @@ package struct RulesDraft {
     /// Lets the rules end at a day or a time.
     package mutating func renew(until end: String) { text.set("valid_until", to: .string(end)) }
 
-    /// Raises the version, and checks the result.
-    package mutating func finish(in session: CommandSession) throws(CommandFailure) -> SigningRules {
+    /// Raises the version, at least to `lowest`, and checks the result.
+    package mutating func finish(
+        lowest: UInt64 = 0, in session: CommandSession
+    ) throws(CommandFailure) -> SigningRules {
         let memory = RulesMemory(quorumKey: before.quorumKey, in: session)
         if memory.highest > before.version {
             remarks.append(
                 "Warning: You have seen version \(memory.highest), but \(path) had version \(before.version). "
                     + "It may lack later changes; renclave rules approve shows them.")
         }
-        text.set("version", to: .number(max(before.version + 1, memory.nextVersion(in: session))))
+        text.set("version", to: .number(max(before.version + 1, memory.nextVersion(in: session), lowest)))
         let old = before
         let manifest = manifest
         do {

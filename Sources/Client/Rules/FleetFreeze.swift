@@ -30,7 +30,7 @@ package struct FleetFreeze: Sendable {
         self.manifest = manifest
         self.session = session
         memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
-        version = max(memory.highest, UInt64(clamping: memory.voidVersion(in: session) ?? 0))
+        version = max(memory.highestWithProposals, UInt64(clamping: memory.voidVersion(in: session) ?? 0))
         do {
             runs = try await ask { try await $0.runs(of: manifest.quorumKey) }
         } catch {

@@ -27,9 +27,7 @@ package struct RulesFile: Sendable {
     package init(
         draft path: String, under manifest: CheckedManifest?, in session: CommandSession
     ) throws(CommandFailure) {
-        rules = try RulesMistakes.read(Self.bytes(of: path, in: session), under: manifest) {
-            $0.objectionsToEnd(in: session) + $0.objections(toDraftUnder: manifest)
-        }
+        rules = try SigningRules.draft(Self.bytes(of: path, in: session), under: manifest, in: session)
         approvalsPath = "\(path).approvals"
     }
 
@@ -50,17 +48,6 @@ package struct RulesFile: Sendable {
         let remarks = rules.remarks
         for remark in remarks.all { output.remark(remark) }
         return remarks.areRulesReachable
-    }
-
-    /// Says so if the grant for the budgets needs more members than the rules do.
-    package func remarkOnGrant(under manifest: CheckedManifest?, to output: CommandOutput) {
-        guard !rules.budgets.isEmpty, let set = manifest?.manifestSet, set.neededForGrant > set.threshold else {
-            return
-        }
-        output.remark(
-            "Note: Budgets need a grant by more than half of the members, "
-                + "so \(set.neededForGrant) of them must run renclave rules approve."
-        )
     }
 
     /// All approvals in the file, also those of earlier versions.
@@ -142,6 +129,27 @@ extension OperationApproval {
 }
 
 extension SigningRules {
+    /// Reads rules that are not approved yet.
+    ///
+    /// - Throws: all their mistakes at once.
+    static func draft(
+        _ bytes: [UInt8], under manifest: CheckedManifest?, in session: CommandSession
+    ) throws(CommandFailure) -> SigningRules {
+        try RulesMistakes.read(bytes, under: manifest) {
+            $0.objectionsToEnd(in: session) + $0.objections(toDraftUnder: manifest)
+        }
+    }
+
+    /// Says so if the grant for the budgets needs more members than the rules do.
+    package func remarkOnGrant(
+        under manifest: CheckedManifest?, by command: String = "renclave rules approve", to output: CommandOutput
+    ) {
+        guard !budgets.isEmpty, let set = manifest?.manifestSet, set.neededForGrant > set.threshold else { return }
+        output.remark(
+            "Note: Budgets need a grant by more than half of the members, "
+                + "so \(set.neededForGrant) of them must run \(command).")
+    }
+
     /// Sentences on assets that differ from the known ones, on wallets that cannot sign, and on rules that permit more
     /// or less than they seem to, share operations, or can never decide.
     package var remarks: (all: [String], areRulesReachable: Bool) {

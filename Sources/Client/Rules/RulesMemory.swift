@@ -12,9 +12,12 @@ import TextFormats
 ///
 /// Each version has files of its own, so two commands at once lose nothing: `7` has the hash, and `7.json` the body of
 /// `POST /rules` with the approvals that are known. `7.in-force` is there if an enclave has held that version.
+/// `7.proposal` is the same body for a proposal that this user has approved. It may never be loaded, so it goes with no
+/// share until ``OpenProposals`` has settled it.
 package struct RulesMemory: Sendable {
     /// More than a date or the seconds since 1970 need as a version, and a millionth of all versions.
     private static let largestStep: UInt64 = 10_000_000_000
+    private static let proposal = ".proposal"
 
     let directory: String?
 
@@ -28,8 +31,20 @@ package struct RulesMemory: Sendable {
 
     package var highest: UInt64 { versions.max() ?? 0 }
 
+    /// The versions of the proposals that this user has approved.
+    var proposalVersions: [UInt64] {
+        let names = directory.map { Directory.files(in: $0) } ?? []
+        return names.filter { $0.hasSuffix(Self.proposal) }.compactMap { UInt64($0.dropLast(Self.proposal.count)) }
+    }
+
+    /// The highest version that this user has seen, or has approved in any way.
+    var highestWithProposals: UInt64 { max(highest, proposalVersions.max() ?? 0) }
+
+    /// The highest version that this user has seen an enclave hold; 0 if there is none.
+    var highestInForce: UInt64 { versions.filter(wasInForce).max() ?? 0 }
+
     /// Whether this version is in the record.
-    package func knows(_ version: UInt64) -> Bool { versions.contains(version) }
+    package func knows(_ version: UInt64) -> Bool { versions.contains(version) || proposalVersions.contains(version) }
 
     /// Whether this user has seen an enclave hold a version. One that they only approved may have been in force too.
     package func wasInForce(_ version: UInt64) -> Bool { markOfForce(version).map(MemberFiles.exists) ?? false }
@@ -49,6 +64,12 @@ package struct RulesMemory: Sendable {
             throw .failed(
                 "A member or an approver has frozen version \(void) of the rules, and all before it.",
                 hint: "Give these version \(nextVersion(in: session)) or higher.")
+        }
+        if rules.version > highest, rules.version <= highestWithProposals, !hasApproved(proposal: rules, in: session) {
+            throw .failed(
+                "These rules have version \(rules.version), but you have approved a proposal of other rules with "
+                    + "version \(highestWithProposals). That approval cannot be taken back.",
+                hint: "Give these version \(nextVersion(in: session)) or higher. renclave rules propose does that.")
         }
         guard rules.version > highest || read("\(highest)", in: session) == Array(Hex.encode(rules.hash).utf8) else {
             throw .failed(
@@ -70,7 +91,21 @@ package struct RulesMemory: Sendable {
 
     /// The rules of a version, with the approvals that this user has seen.
     package func approved(version: UInt64, in session: CommandSession) -> ApprovedRules? {
-        guard let bytes = read("\(version).json", in: session) else { return nil }
+        rules(in: "\(version).json", session)
+    }
+
+    /// The proposal of a version that this user has approved.
+    func proposal(version: UInt64, in session: CommandSession) -> ApprovedRules? {
+        rules(in: "\(version)\(Self.proposal)", session)
+    }
+
+    /// Whether this user has approved these very rules as a proposal.
+    package func hasApproved(proposal rules: SigningRules, in session: CommandSession) -> Bool {
+        proposal(version: rules.version, in: session)?.rules.hash == rules.hash
+    }
+
+    private func rules(in name: String, _ session: CommandSession) -> ApprovedRules? {
+        guard let bytes = read(name, in: session) else { return nil }
         return try? ApprovedRules(JSONBody(bytes, RulesCalls.load.request))
     }
 
@@ -82,7 +117,7 @@ package struct RulesMemory: Sendable {
     package func predecessors(
         of new: SigningRules, under manifest: CheckedManifest?, at address: GatewayAddress?, in session: CommandSession
     ) async -> [(rules: SigningRules, isInForce: Bool)] {
-        let earlier = versions.filter { $0 < new.version }
+        let earlier = (versions + proposalVersions).filter { $0 < new.version }
         var inForce = earlier.filter(wasInForce).max().flatMap { approved(version: $0, in: session)?.rules }
         if let manifest, let address, let held = await ApprovedRules.held(at: address, in: session),
             held.rules.quorumKey == new.quorumKey, held.isComplete(under: manifest),
@@ -91,16 +126,14 @@ package struct RulesMemory: Sendable {
             inForce = held.rules
         }
         let newer = earlier.filter { $0 > inForce?.version ?? 0 }.max().flatMap {
-            approved(version: $0, in: session)?.rules
+            (approved(version: $0, in: session) ?? proposal(version: $0, in: session))?.rules
         }
         return [inForce.map { ($0, true) }, newer.map { ($0, false) }].compactMap(\.self)
     }
 
     /// Records a version with its approvals.
     package func remember(_ approved: ApprovedRules, in session: CommandSession) throws(CommandFailure) {
-        guard let directory else {
-            throw .misuse("There is no home directory to remember the rules in.", hint: "Set XDG_STATE_HOME.")
-        }
+        let directory = try requiredDirectory()
         var approved = approved
         if let known = self.approved(version: approved.rules.version, in: session) { approved.add(known) }
         try Directory.make(directory)
@@ -110,6 +143,19 @@ package struct RulesMemory: Sendable {
         ] {
             try StagedFile(text.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
         }
+    }
+
+    /// Records this user's approval of a proposal.
+    package func remember(proposal: ApprovedRules) throws(CommandFailure) {
+        _ = try requiredDirectory()
+        try write(proposal.json, to: "\(proposal.rules.version)\(Self.proposal)")
+    }
+
+    private func requiredDirectory() throws(CommandFailure) -> String {
+        guard let directory else {
+            throw .misuse("There is no home directory to remember the rules in.", hint: "Set XDG_STATE_HOME.")
+        }
+        return directory
     }
 
     /// Records rules that an enclave holds.
@@ -141,7 +187,9 @@ package struct RulesMemory: Sendable {
     }
 
     /// The version for new rules.
-    func nextVersion(in session: CommandSession) -> UInt64 { max(highest + 1, lowestAllowed(in: session)) }
+    func nextVersion(in session: CommandSession) -> UInt64 {
+        max(highestWithProposals + 1, lowestAllowed(in: session))
+    }
 
     /// Records a freeze among verified runs.
     package func rememberFreeze(among runs: [ProvenRun], in session: CommandSession) throws(CommandFailure) {
@@ -149,24 +197,28 @@ package struct RulesMemory: Sendable {
             let frozen = runs.filter(\.status.isFrozen).max(by: { $0.status.rulesVersion < $1.status.rulesVersion }),
             frozen.status.rulesVersion > freeze(in: session)?.status.rulesVersion ?? -1
         else { return }
-        try write(frozen.signed, to: "freeze.json")
+        try write(frozen.signed.json, to: "freeze.json")
     }
 
     /// Records an order that voids at least ``voidVersion(in:)``.
-    func remember(freezeOrder: SignedText) throws(CommandFailure) { try write(freezeOrder, to: "freeze-order.json") }
+    func remember(freezeOrder: SignedText) throws(CommandFailure) {
+        try write(freezeOrder.json, to: "freeze-order.json")
+    }
 
-    private func write(_ signed: SignedText, to name: String) throws(CommandFailure) {
+    private func write(_ bytes: [UInt8], to name: String) throws(CommandFailure) {
         guard let directory else { return }
         try Directory.make(directory)
         let path = Directory.path(of: name, in: directory)
-        try StagedFile(signed.json.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+        try StagedFile(bytes.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
     }
 
     /// Removes a version from the record.
     package func forget(_ version: UInt64) throws(CommandFailure) {
         guard let path = directory.map({ Directory.path(of: "\(version)", in: $0) }) else { return }
         // The paths are copied for the calls.
-        guard unsafe unlink(path) == 0 else { throw .system("\(path) cannot be removed", errno) }
+        for path in [path, path + Self.proposal] where MemberFiles.exists(path) {
+            guard unsafe unlink(path) == 0 else { throw .system("\(path) cannot be removed", errno) }
+        }
         unsafe unlink("\(path).json")
         if let mark = markOfForce(version) { unsafe unlink(mark) }
     }

@@ -91,6 +91,7 @@ package struct RulesRestoring: Sendable {
         session.output.remark(
             "To end the freeze, members run renclave rules approve FILE with version \(void + 1) or higher, and then "
                 + "renclave rules load FILE. If such rules were already in force, only load them again.")
+        session.output.suggest("Or through the inbox: renclave rules propose FILE")
     }
 
     private func load(under manifest: CheckedManifest, with client: GatewayClient) async throws(CommandFailure) {

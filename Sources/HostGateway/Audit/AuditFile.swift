@@ -28,6 +28,7 @@ package final class AuditFile: Sendable {
     let last: Receipt?
     let freeze: FreezeFile?
     let inbox: InboxFile?
+    let proposals: MirroredFile<ProposalList>?
 
     /// nil if the gateway keeps no audit log.
     package init?(_ settings: GatewaySettings) throws(FileProblem) {
@@ -56,6 +57,7 @@ package final class AuditFile: Sendable {
         self.size = Atomic(size - torn)
         freeze = FreezeFile(beside: path)
         inbox = InboxFile(beside: path)
+        proposals = MirroredFile(beside: path)
         // The name of a new file must reach the disk too.
         let directory = unsafe open(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_CLOEXEC)
         if directory >= 0 { _ = (fsync(directory), close(directory)) }

@@ -52,7 +52,6 @@ final class SharedInbox: ServiceLifecycle.Service {
     private let enclave: any JoiningEnclave
     private let file: InboxFile?
     private let logger: Logger
-    private let saved = Mutex<InboxFile.Content?>(nil)
     /// Ends when the enclave is first seen with rules.
     private let firstRules = AsyncStream.makeStream(of: Void.self)
     private let disk = NIOThreadPool(numberOfThreads: 1)
@@ -176,10 +175,7 @@ final class SharedInbox: ServiceLifecycle.Service {
         do {
             try await disk.runIfActive { [self] in
                 // One write serves all who have waited for it.
-                let content = InboxFile.Content(entries: own.entries, origins: pages.all)
-                guard saved.withLock({ $0 }) != content else { return }
-                try file.write(content)
-                saved.withLock { $0 = content }
+                try file.write(StoredInbox(entries: own.entries, origins: pages.all))
             }
         } catch {
             logger.error("\(error)")

@@ -18,13 +18,15 @@ final class EnclaveWatcher: ServiceLifecycle.Service {
     private let enclave: any JoiningEnclave
     private let webhook: Webhook?
     private let inbox: SharedInbox
+    private let proposals: SharedProposals
     private let seen: Mutex<Seen>
 
     /// - Parameter hadKey: whether an enclave had the key before this gateway started.
-    init(enclave: any JoiningEnclave, webhook: Webhook?, inbox: SharedInbox, hadKey: Bool) {
+    init(enclave: any JoiningEnclave, webhook: Webhook?, inbox: SharedInbox, proposals: SharedProposals, hadKey: Bool) {
         self.enclave = enclave
         self.webhook = webhook
         self.inbox = inbox
+        self.proposals = proposals
         seen = Mutex(Seen(withKey: hadKey ? [] : nil))
     }
 
@@ -37,6 +39,7 @@ final class EnclaveWatcher: ServiceLifecycle.Service {
     func look() async {
         let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: "watcher")
         await inbox.note(info?.rules)
+        await proposals.note(info)
         guard let webhook, !Task.isCancelled else { return }
         if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }

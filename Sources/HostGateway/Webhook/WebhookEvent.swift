@@ -11,10 +11,12 @@ struct WebhookEvent: Sendable {
     /// What an event links to in the console.
     enum Subject: Sendable {
         case request([UInt8])
+        case proposal([UInt8])
 
         var label: String {
             switch self {
             case .request: "Open the request"
+            case .proposal: "Open the proposal"
             }
         }
 
@@ -22,6 +24,7 @@ struct WebhookEvent: Sendable {
         var fragment: String {
             switch self {
             case .request(let identifier): "request=\(Hex.encode(identifier))"
+            case .proposal(let identifier): "proposal=\(Hex.encode(identifier))"
             }
         }
     }
@@ -178,5 +181,60 @@ extension WebhookEvent {
                 "Its log has the cause, such as a full disk.",
             ],
             data: ["host": .string(host)])
+    }
+}
+
+// MARK: Proposals
+
+extension WebhookEvent {
+    static func waiting(_ proposal: RulesProposal) -> WebhookEvent {
+        // What permits more must not be cut off.
+        let changes = proposal.changes.filter(\.permitsMore) + proposal.changes.filter { !$0.permitsMore }
+        var lines = ["\(proposal.proposer) proposes version \(proposal.version) of the rules."]
+        if let note = proposal.note { lines.append("The note, unchecked: \"\(note)\"") }
+        lines += changes.prefix(mostLines).map {
+            "\($0.permitsMore ? "PERMITS MORE" : "Change"), unchecked: \($0.text)"
+        }
+        if changes.count > mostLines { lines.append("(The inbox has further lines.)") }
+        return WebhookEvent("proposal.waiting", proposal, lines + [howToApprove(proposal)]).repeatable(for: proposal)
+    }
+
+    static func approved(_ proposal: RulesProposal, by member: String) -> WebhookEvent {
+        let count = proposal.approvals.count
+        let head = "\(member) has approved version \(proposal.version) of the rules."
+        let next = count < proposal.needed ? [howToApprove(proposal)] : []
+        return WebhookEvent(
+            "proposal.approved", proposal, [head, "It has \(count) of \(proposal.needed) approvals."] + next)
+    }
+
+    static func loaded(_ proposal: RulesProposal) -> WebhookEvent {
+        let names = proposal.approvals.map(\.given.memberAlias).joined(separator: ", ")
+        let head = "Version \(proposal.version) of the rules is in force, approved by \(names)."
+        return WebhookEvent("proposal.loaded", proposal, [head]).repeatable(for: proposal)
+    }
+
+    static func dropped(_ proposal: RulesProposal, _ drop: RulesProposal.Drop) -> WebhookEvent {
+        let head = "\(drop.name) has dropped the proposal of version \(proposal.version): \"\(drop.reason)\""
+        return WebhookEvent("proposal.dropped", proposal, [head])
+    }
+
+    private static func howToApprove(_ proposal: RulesProposal) -> String {
+        "To read and approve it, members run: renclave inbox approve \(proposal.name)"
+    }
+
+    private init(_ type: String, _ proposal: RulesProposal, _ lines: [String]) {
+        self.init(
+            type, about: .proposal(proposal.identifier), lines: lines,
+            data: [
+                "proposal": .hex(proposal.identifier), "version": .number(proposal.version),
+                "proposed_by": .string(proposal.proposer),
+            ])
+    }
+
+    /// A restarted gateway, or a peer, can tell it again. By this id, a receiver can drop the repeats.
+    private func repeatable(for proposal: RulesProposal) -> WebhookEvent {
+        var event = self
+        event.identifier = "msg_\(proposal.name)\(proposal.state.rawValue)"
+        return event
     }
 }

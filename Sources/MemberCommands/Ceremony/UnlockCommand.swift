@@ -34,6 +34,7 @@ struct UnlockCommand: MemberCommand {
 
     @OptionGroup var additions: AdditionOptions
     @OptionGroup var lost: LostGrantOptions
+    @OptionGroup var proposals: OpenProposalOptions
 
     @Option(help: ArgumentHelp("Get the key from the enclave of this gateway.", valueName: "url"))
     var from: String?
@@ -85,6 +86,7 @@ struct UnlockCommand: MemberCommand {
         switch try await unlocking.prepare(quorum) {
         case .loaded(let report):
             try say(report, to: session.output)
+            _ = try await OpenProposals(at: address, under: quorum.present.manifest.checked, in: session)
             if !added.isEmpty {
                 await rules.offer(under: quorum.present.manifest.checked, with: added)
             }
@@ -106,7 +108,10 @@ struct UnlockCommand: MemberCommand {
         let session = unlocking.session
         let member = try own.find(for: place.manifest.checked.shareSet, in: session)
         if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
-        if member != nil { try confirm(place, in: session) }
+        if member != nil {
+            try confirm(place, in: session)
+            try await proposals.settle(at: rules.address, under: place.manifest.checked, in: session)
+        }
         let shares = try place.shares(of: member, beside: added, nonces, in: session)
         await rules.offer(under: place.manifest.checked, with: added)
         let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
@@ -127,6 +132,7 @@ struct UnlockCommand: MemberCommand {
         let session = rules.session
         let member = try own.read(for: place.manifest.checked.shareSet, in: session)
         try confirm(place, in: session)
+        try await proposals.settle(at: nil, under: place.manifest.checked, in: session)
         guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { return }
         let approval = await grant.approval(by: member, setupKey: place.key)
         session.output.remark("The gateway cannot be reached. Send this line to the member who sent you the file:")

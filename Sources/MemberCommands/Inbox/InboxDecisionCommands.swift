@@ -12,22 +12,59 @@ import TextFormats
 /// `renclave inbox approve`
 struct InboxApproveCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "approve", abstract: "Show an operation that waits, and approve it.",
+        commandName: "approve", abstract: "Show an operation or a proposal that waits, and approve it.",
         discussion: """
             You sign the text that you see. The enclave makes the same text from the transaction, so the approval of \
             a false text fits nothing. Only the gateway vouches for who has approved, and for its warnings.
             Without a share, name the key from renclave key generate with --key FILE, or with --as NAME if \
             NAME.secret is in this directory.
+            For a proposal, a member reads what it changes against the rules in force, and also approves or renews \
+            the grant for its budgets. The last approval loads it. If that fails, run the command again.
             """)
 
     @OptionGroup var decision: InboxDecisionOptions
     @OptionGroup var recipient: RecipientOptions
+    @OptionGroup var reading: ProposalOptions
 
     @Flag(help: "With --yes: approve also if the payment may have been signed before.")
     var despiteWarning = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (entry, manifest) = try await decision.show(in: session)
+        let manifests = try decision.manifests(in: session)
+        switch try await decision.subject(in: session) {
+        case .request(let entry): try await approve(entry, under: manifests.present, in: session)
+        case .proposal(let proposal):
+            let exchange = GrantExchange(
+                address: try decision.gateway.address(in: session), manifest: manifests.present, among: manifests.all,
+                session: session)
+            try await approve(proposal, at: exchange)
+        }
+        return .done
+    }
+
+    private func approve(_ proposal: RulesProposal, at exchange: GrantExchange) async throws {
+        let (manifest, session) = (exchange.manifest, exchange.session)
+        let rules = try proposal.draft(under: manifest, in: session)
+        let proven = try await ProvenRules(at: exchange.address, under: manifest, in: session)
+        if proven.areInForce(rules) {
+            guard proven.lackGrant(rules) else {
+                return try session.output.lines(["Version \(rules.version) of the rules is already in force."])
+            }
+        } else if let drop = proposal.drop {
+            throw CommandFailure.failed(
+                "\(drop.name.quoted) has dropped this proposal: \(drop.reason.quoted)",
+                hint: RulesProposal.howToRepeat(proposal.identifier))
+        }
+        let review = ProposalReview(rules: rules, proven: proven, options: reading, exchange: exchange)
+        try review.requireApprovable()
+        await review.show(proposal)
+        try review.confirm(isGiven: decision.yes)
+        try await review.approve(proposal, as: decision.member.approver(under: manifest, in: session))
+    }
+
+    private func approve(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws
+    {
+        try decision.show(entry, under: manifest, in: session)
         let receiver = entry.text.recipientFingerprint
         guard !decision.yes || receiver == nil || recipient.recipient != nil else {
             throw CommandFailure.misuse("--yes needs --recipient. Otherwise no one would check who gets the phrase.")
@@ -48,17 +85,17 @@ struct InboxApproveCommand: MemberCommand {
         try session.output.lines([
             "Approved as \(person.alias.quoted). It has \(after.count()) of \(entry.text.needed) approvals.\(next)"
         ])
-        return .done
     }
 }
 
 /// `renclave inbox reject`
 struct InboxRejectCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reject", abstract: "Show an operation that waits, and reject it.",
+        commandName: "reject", abstract: "Show an operation or a proposal that waits, and reject it.",
         discussion: """
             Any member can reject, and any approver of the rule. The gateway then refuses the caller. A rejection \
             takes no approval back: against a hostile gateway, use renclave freeze.
+            A proposal is dropped with a member's token. Its approvals stay valid too.
             """)
 
     @OptionGroup var decision: InboxDecisionOptions
@@ -75,21 +112,51 @@ struct InboxRejectCommand: MemberCommand {
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        let (entry, manifest) = try await decision.show(in: session)
+        let manifest = try decision.manifests(in: session).present
+        switch try await decision.subject(in: session) {
+        case .request(let entry): try await reject(entry, under: manifest, in: session)
+        case .proposal(let proposal): try await drop(proposal, under: manifest, in: session)
+        }
+        return .done
+    }
+
+    private func drop(
+        _ proposal: RulesProposal, under manifest: CheckedManifest, in session: CommandSession
+    ) async throws {
+        var page = InboxPage(for: session.output)
+        page.addOverview(of: proposal)
+        for line in page.lines + [""] { session.output.remark(line) }
+        let name = try decision.member.name(among: manifest.manifestSet, in: session)
+        try Confirmation.ask("Drop this proposal?", isGiven: decision.yes, in: session)
+        let after = try await GatewayClient.withClient(of: decision.gateway.address(in: session), in: session) {
+            [reason] in try await $0.drop(proposal, by: name, reason: reason)
+        }
+        try session.output.lines(["Dropped as \(name.quoted)."])
+        guard !after.approvals.isEmpty else { return }
+        session.output.remark("Note: This takes no approval back. They stay valid until a higher version is loaded.")
+    }
+
+    private func reject(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) async throws {
+        try decision.show(entry, under: manifest, in: session)
         let person = try await decision.person(under: manifest, in: session)
         try Confirmation.ask("Reject this?", isGiven: decision.yes, in: session)
         _ = try await decision.send(entry, as: person, rejectingFor: reason, in: session)
         try session.output.lines(["Rejected as \(person.alias.quoted). The caller gets your reason when it asks again."]
         )
-        return .done
     }
 }
 
 /// Which entry is decided, and by whom.
 struct InboxDecisionOptions: ParsableArguments {
+    /// What an id names.
+    enum Subject {
+        case request(InboxEntry)
+        case proposal(RulesProposal)
+    }
+
     private static let digits = 32
 
-    @Argument(help: "The id of the request, or its first digits.")
+    @Argument(help: "The id of the request or the proposal, or its first digits.")
     var id: String
 
     @OptionGroup var member: OwnKeyOptions
@@ -99,26 +166,48 @@ struct InboxDecisionOptions: ParsableArguments {
     @Flag(help: "Do not ask. Needs the whole id, which stands for the text.")
     var yes = false
 
-    func validate() throws {
+    static func requireDigits(_ id: String) throws {
         guard (1...Self.digits).contains(id.utf8.count), id.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
             throw ValidationError("The id has up to \(Self.digits) hexadecimal digits. renclave inbox lists the ids.")
         }
+    }
+
+    func validate() throws {
+        try Self.requireDigits(id)
         guard !yes || id.count == Self.digits else {
             throw ValidationError("--yes needs the whole id. Otherwise the gateway could choose what you sign.")
         }
     }
 
-    /// Fetches the entry, checks it, and shows it.
-    func show(in session: CommandSession) async throws -> (InboxEntry, CheckedManifest) {
+    /// Those that the members stand behind.
+    func manifests(in session: CommandSession) throws -> (present: CheckedManifest, all: [CheckedManifest]) {
         try MemberFiles.demandOneStandardInput(member.files + [own.quorum])
-        guard let manifest = try own.manifest(in: session) else {
+        let all = try own.manifests(in: session)
+        guard let present = all.last else {
             throw CommandFailure.misuse(
                 QuorumOptions.missing.sentence, hint: "Without a share, ask a member for a copy. It holds no secret.")
         }
+        return (present, all)
+    }
+
+    /// Fetches what the id names, unchecked.
+    func subject(in session: CommandSession) async throws -> Subject {
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        let entry = try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
-            try await $0.inbox()
-        }.entry(beginningWith: id.lowercased())
+        let (entries, proposals) = try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
+            (try await $0.inbox(), try await $0.proposals())
+        }
+        let digits = id.lowercased()
+        guard let proposal = try proposals.proposal(beginningWith: digits) else {
+            return .request(try entries.entry(beginningWith: digits))
+        }
+        guard !entries.contains(where: { $0.name.hasPrefix(digits) }) else {
+            throw CommandFailure.severalIdentifiers(beginningWith: digits)
+        }
+        return .proposal(proposal)
+    }
+
+    /// Checks an entry, and shows it.
+    func show(_ entry: InboxEntry, under manifest: CheckedManifest, in session: CommandSession) throws {
         try entry.check(against: manifest, at: session.clock())
         var page = InboxPage(for: session.output)
         page.addWhole(entry)
@@ -126,7 +215,6 @@ struct InboxDecisionOptions: ParsableArguments {
         guard entry.state != .signed, entry.state != .rejected else {
             throw CommandFailure.failed("This request is already \(entry.state.rawValue).")
         }
-        return (entry, manifest)
     }
 
     /// A member, or a person without a share.

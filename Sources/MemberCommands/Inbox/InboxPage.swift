@@ -6,6 +6,8 @@ import Contract
 import GatewayAPI
 import Intent
 import Protocol
+import Quorum
+import Rules
 import TextFormats
 
 /// Entries of the inbox for a person. A hostile gateway can put anything into any part of one. So only the tool's own
@@ -48,6 +50,41 @@ struct InboxPage {
         if let cause = entry.because { add("Why it waits, reported by the gateway", [("", cause.text)]) }
         add("What it does", text.summary.map { ($0.label, $0.text) })
         if let warning = entry.warning { add("WARNING from the gateway", [("", warning)]) }
+    }
+
+    /// Adds a proposal as the list shows it.
+    mutating func addOverview(of proposal: RulesProposal) {
+        var rows: [Statement] = [("Proposal", "version \(proposal.version) of the rules")] + Self.origin(of: proposal)
+        let changes = proposal.changes.map { ($0.permitsMore ? "PERMITS MORE: " : "") + $0.text }
+        rows += changes.enumerated().map { ($0 == 0 ? "Their summary" : "", $1) }
+        rows.append(Self.progress(proposal.approvals.map(\.given), needed: proposal.needed))
+        if let drop = proposal.drop { rows.append(("Dropped", "by \(drop.name): \(ForeignText.quoted(drop.reason))")) }
+        if !proposal.isNamedByItsDocument {
+            rows.append(("WARNING", "The id is not that of this document. The gateway lies."))
+        }
+        if !lines.isEmpty { lines.append("") }
+        add("\(proposal.name)  \(proposal.state.rawValue)", rows)
+    }
+
+    /// Adds what stands above the changes that a member approves.
+    mutating func addHead(
+        of proposal: RulesProposal, as rules: SigningRules, approvals: [RulesApproval], under manifest: CheckedManifest
+    ) {
+        let progress = Self.progress(approvals, needed: manifest.manifestSet.threshold)
+        add(
+            "Proposal \(Hex.encode(rules.proposalIdentifier)): version \(rules.version) of the rules",
+            Self.origin(of: proposal) + [progress])
+    }
+
+    private static func origin(of proposal: RulesProposal) -> [Statement] {
+        let by = "\(ForeignText.quoted(proposal.proposer)), \(Moment(milliseconds: proposal.proposedAt).text)"
+        let note: [Statement] = proposal.note.map { [("Their note", ForeignText.quoted($0))] } ?? []
+        return [("By, unchecked", by)] + note
+    }
+
+    private static func progress(_ approvals: [RulesApproval], needed: Int) -> Statement {
+        let names = approvals.isEmpty ? "" : ": " + approvals.map(\.memberAlias).joined(separator: ", ")
+        return ("Approvals", "\(approvals.count) of \(needed)\(names)")
     }
 
     private static func terms(of text: ApprovalText) -> [Statement] {

@@ -43,7 +43,7 @@ struct RulesEditOptions: ParsableArguments {
         let new = after.remarks.all.filter { $0.hasPrefix("Warning") && !known.contains($0) }
         for remark in draft.remarks + new { session.output.remark(remark) }
         session.warnIfRulesEnd(at: after.validUntil)
-        session.output.suggest("To put it in force, members run: renclave rules approve \(file.shellWord)")
+        session.output.suggest("To ask the members for their approval: renclave rules propose \(file.shellWord)")
         return .done
     }
 }

@@ -56,7 +56,7 @@ struct RulesNewCommand: MemberCommand {
         try session.output.lines([""] + LabelledLines(summary).lines)
         let written = try RulesFile(file, in: session)
         for remark in written.rules.assetRemarks { session.output.remark(remark) }
-        written.remarkOnGrant(under: manifest, to: session.output)
+        written.rules.remarkOnGrant(under: manifest, to: session.output)
         for line in [""] + nextSteps(paysAnyone: terms.receivers.isEmpty) { session.output.remark(line) }
         return .done
     }
@@ -71,7 +71,7 @@ struct RulesNewCommand: MemberCommand {
         let option = file == RulesEditOptions.usualFile ? "" : " --file \(file.shellWord)"
         let narrowing = "To pay only listed receivers: renclave rules add receiver NAME ADDRESS --only\(option)"
         return (paysAnyone ? [narrowing] : []) + [
-            "Members run: renclave rules approve \(file.shellWord)", "Then: renclave rules load \(file.shellWord)",
+            "To ask the members for their approval: renclave rules propose \(file.shellWord)"
         ]
     }
 }

@@ -40,9 +40,9 @@ struct RulesCheckCommand: MemberCommand {
         let file = try RulesFile(draft: file, under: own.manifest(in: session), in: session)
         guard let request else {
             try session.output.lines(LabelledLines(file.rules.page).lines)
-            file.remarkOnGrant(under: try own.manifest(in: session), to: session.output)
+            file.rules.remarkOnGrant(under: try own.manifest(in: session), to: session.output)
             guard file.remarkOnOrder(to: session.output) else { return .failed }
-            session.output.suggest("If this is right, members run: renclave rules approve \(self.file.shellWord)")
+            session.output.suggest("If this is right, run: renclave rules propose \(self.file.shellWord)")
             return .done
         }
         let body = try file.rules.resolvingWallet(in: MemberFiles.read(request, "request", in: session))

@@ -61,6 +61,8 @@ struct ShareSealCommand: MemberCommand {
 
     @OptionGroup var nonces: NonceOptions
 
+    @OptionGroup var proposals: OpenProposalOptions
+
     @OptionGroup var target: OutputOptions
 
     @Flag(help: "Seal for a key that may be anyone's: no attestation document is verified. For experiments only.")
@@ -121,6 +123,7 @@ struct ShareSealCommand: MemberCommand {
         }
         let enclave = try await enclave(under: checked, by: vouching, in: session)
         let pair = try member.read(for: checked.shareSet, "share set", in: session)
+        try await proposals.settle(at: asksGateway ? gateway.address(in: session) : nil, under: checked, in: session)
         let sealing = try seal(with: pair, checked, enclave, in: session)
         try memory.remember(checked, in: session)
         try levels.rememberShare(under: checked, in: session)

@@ -50,7 +50,7 @@ struct WalletListCommand: MemberCommand {
         if wallets.isEmpty {
             session.output.remark("Version \(rules.version) of the rules names no wallets.")
             session.output.remark(
-                "To name one: renclave rules add wallet FILE. Then members run renclave rules approve and load.")
+                "To name one: renclave rules add wallet FILE. Then: renclave rules propose rules.json")
         }
         return .done
     }

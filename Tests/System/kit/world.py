@@ -40,6 +40,7 @@ class World(Company):
         self.stops_machines = lambda: "no"  # or "planned", or "kill"
         self.has_copies, self.accepts_pause = lambda: False, lambda: False
         self.said = ""
+        self.proposals, self.loaded_proposals = {}, set()  # the version of each id; ids
         self.enclaves_at_change = set()  # of members
         self.version_of_former_members = None  # peers refuse these rules
         for machine in self.machines:
@@ -134,6 +135,8 @@ class World(Company):
     def answer(self, person, machine, text, has_named_files):
         """It also knows the questions of earlier releases, so that their executables can be tried."""
         files = " ".join(log for each in self.machines for log in each.logs)
+        if "Was it never loaded" in text:
+            return "no" if re.search(r"approved the proposal (\w+)", text)[1] in self.loaded_proposals else "yes"
         if "Are they all" in text:
             running = self._unlisted(person, machine, text)
             if "gone or restarted?" in text and person in self.enclaves_at_approval:
@@ -176,14 +179,33 @@ class World(Company):
     def grant(self, machine, person):
         return self.tool(person, machine, "budget", "grant", "--yes")
 
-    def draft_rules(self, machine, *people, budgets=(DAILY, QUICK), rules=(PAYOUTS, TOKENS), valid_until=None,
-                    **fields):
-        """The last person has all approvals."""
+    def _write_rules(self, person, budgets=(DAILY, QUICK), rules=(PAYOUTS, TOKENS), valid_until=None, **fields):
         self.version += 1
-        (people[0].home / "rules.json").write_text(json.dumps({
+        (person.home / "rules.json").write_text(json.dumps({
             "format": "renclave/rules/v1", "quorum_key": self.quorum_key, "namespace": "treasury",
             "version": self.version, "valid_until": valid_until or f"{2100 + self.version}-01-01",
             "callers": [self.caller], "assets": ASSETS, "budgets": budgets, "rules": rules} | fields))
+
+    def propose(self, machine, person):
+        """The person approves at once."""
+        self._write_rules(person)
+        shown = self.tool(person, machine, "rules", "propose")
+        self.version = json.loads((person.home / "rules.json").read_text())["version"]
+        if proposed := re.search(r"Members run: renclave inbox approve (\w+)", shown):
+            self.proposals[proposed[1]] = self.version
+
+    def approve_proposal(self, machine, person, proposal):
+        """Only an approval that has asked about the freeze may end it."""
+        shown = self.tool(person, machine, "inbox", "approve", proposal)
+        versions = [information(each).get("rules", {}).get("version") for each in self.machines]
+        if self.proposals[proposal] in versions:
+            self.loaded_proposals.add(proposal)
+            if "END THE FREEZE" in shown:
+                self.freeze_knowers = set()
+
+    def draft_rules(self, machine, *people, **fields):
+        """The last person has all approvals."""
+        self._write_rules(people[0], **fields)
         (people[0].home / "rules.json.approvals").write_text("")
         for before, person in zip([people[0], *people], people):
             before.send("rules.json", person)
@@ -248,9 +270,12 @@ class World(Company):
 
     def _have_rules_spread(self):
         statuses = [status for each in self.machines if (status := each.status)]
-        in_force = [status["rules_version"] == self.version and not status["frozen"]
+        newest = max((status["rules_version"] for status in statuses), default=0)
+        # A proposal that waits has the highest version, so the newest rules in force can be older.
+        wanted = newest if self.version in self.proposals.values() else self.version
+        in_force = [status["rules_version"] == wanted and not status["frozen"]
                     and "rules_valid_until_ms" in status for status in statuses]
-        return all(in_force) or not any(in_force) or self.version == self.version_of_former_members
+        return all(in_force) or not any(in_force) or wanted <= (self.version_of_former_members or 0)
 
     def _follow(self, machine, refusal, places):
         """Return whether members had anything to do, other than to wait."""

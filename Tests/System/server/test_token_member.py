@@ -6,7 +6,8 @@ import json
 
 from approvers import Inbox
 from people import FILE, restart
-from rules_trial import payment
+from proposals import NORTHWIND, Board
+from rules_trial import information, payment
 from server_company import ServerCompany
 from token_holder import TokenHolder
 
@@ -65,3 +66,28 @@ def test_a_member_on_a_token_does_all_that_a_member_does(folder, stack, subtests
         company.load_rules(alice, bob)
         bob.run(server, "freeze", "--quorum", FILE, "--yes")
         assert company.wallet(server).ask("/sign", payment())[1]["reason"] == "frozen"
+
+
+def test_a_member_on_a_token_approves_a_proposal_that_has_outlived_a_reboot(folder, stack):
+    company = TokenCompany(folder, stack)
+    board, (alice, bob, _), server = Board(company).open(), company.people, company.first
+
+    def reboot():
+        server.kill("gateway", "enclave")
+        server.start("enclave")
+        server.start("gateway")
+        server.wait(lambda: "state" in information(server))
+
+    board.edit(alice, "add", "receiver", "Northwind", NORTHWIND)
+    alice.run(None, "rules", "renew", "--days", 200)
+    proposal = board.propose(alice, "--approve")
+    reboot()
+    alice.run(server, "unlock", FILE, "--skip-proposals")
+    company.unlock(server, bob)
+    assert board.pay(NORTHWIND) == "approval_required"
+    end = board.call("/budgets")[1]["grant"]["valid_until_ms"]
+    assert "Version 3 of the rules is in force" in board.approve(bob, proposal)
+    assert board.call("/budgets")[1]["grant"]["valid_until_ms"] > end
+    reboot()
+    company.unlock(server, alice, bob)
+    assert board.pay(NORTHWIND) == "signed"

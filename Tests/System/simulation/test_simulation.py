@@ -26,12 +26,15 @@ STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "10"))
 SERVER_STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "6"))
 FAULTS = "kill_gateway", "kill_enclave", "stop", "hide", "fill_disk", "restart", "crash"
 OTHERS = ("blackout", "rolling_restart", "rotate_log", "lose_freeze_file", "revive", "grant", "unlock", "draft_rules",
-          "change_rules", "change_member", "freeze", "alarm", "recover")
+          "change_rules", "change_member", "freeze", "alarm", "recover", "propose", "approve_proposal",
+          "drop_proposal")
 # Steps are slow, and chance seldom puts the right ones in a row. So each seed has a fleet's size, and most have a plot
 # that repeats between random steps. Who acts, where, and what breaks during a question is always random.
 THEMES = [
     (3, ["rolling_restart", "alarm", "recover"]), (1, ["freeze", "change_rules", "freeze", "blackout", "recover"]),
-    (3, ["crash", "recover"]), (3, []), (2, ["draft_rules", "freeze", "blackout", "recover"]), (2, [])]
+    (2, ["propose", "blackout", "freeze", "approve_proposal", "recover"]), (3, ["crash", "recover"]), (3, []),
+    (2, ["draft_rules", "freeze", "blackout", "recover"]), (2, []),
+    (3, ["propose", "approve_proposal", "propose", "drop_proposal", "blackout", "recover"])]
 # Their number is odd, so each comes with and without AUTO_UNLOCK.
 SERVER_THEMES = [
     (2, ["tear_state", "alarm", "recover"]), (1, ["blackout", "freeze", "long_blackout", "recover"]),
@@ -145,6 +148,25 @@ class Day:
 
     def change_rules(self):
         self.world.change_rules(self._gateway(), *self._members())
+
+    def propose(self):
+        self.world.propose(self._gateway(), self._members()[0])
+
+    def _proposal(self):
+        """Mostly the newest."""
+        if not self.world.proposals:
+            self.propose()
+        proposals = [*self.world.proposals]
+        return proposals[-1:] if self.random.random() < 0.8 else self.random.sample(proposals, len(proposals[:1]))
+
+    def approve_proposal(self):
+        for proposal in self._proposal():
+            for person in self._members():
+                self.world.approve_proposal(self._gateway(), person, proposal)
+
+    def drop_proposal(self):
+        for proposal in self._proposal():
+            self.world.tool(self._members()[0], self._gateway(), "inbox", "reject", proposal, "--reason", "no")
 
     def change_member(self):
         machine, leaving = self._gateway(), self._members()[0]

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+
+/// The calls by which a change of rules travels through the inbox. ``RulesProposal`` has the fields of one proposal.
+package enum ProposalCalls {
+    /// The proposals.
+    package static let proposals = Field("proposals", List(Object(RulesProposal.fields)), "The oldest first.")
+
+    /// A member's approval of the grant, beside that of the rules.
+    package static let grant = Field(
+        "grant", Object(SignedText.Keys.keys).optional, "The member's approval of the grant for the budgets, unchecked."
+    )
+
+    /// The approval of a file would end any freeze, so the gateway takes none.
+    package static let liftsFreeze = RulesApproval.liftsFreeze.required()
+
+    /// Why the enclave would not load a document.
+    private static let flaws: [Reason] = [
+        .wrongState, .badRules, .olderRules, .rulesExpired, .otherQuorumKey, .otherNamespace,
+    ]
+
+    private static var keys: RulesProposal.Keys { .keys }
+
+    /// `GET /proposals`.
+    package static let list = Call(
+        .get, "/proposals", "Lists the proposed rules, here and at all peers.", answer: .object(Fields([proposals])),
+        access: .gateway, roles: [.approver, .member, .peer], needsEntry: false)
+
+    /// `POST /proposals`.
+    package static let propose = Call(
+        .post, "/proposals", "Puts rules into the inbox, if the enclave would load them with enough approvals.",
+        body: .required(Fields([keys.document, keys.proposer, keys.note, keys.changes, keys.needed])),
+        sample: "@proposal.json", answer: .object(RulesProposal.fields),
+        reasons: flaws + [.proposalClosed, .inboxFull],
+        roles: [.member], needsEntry: false)
+
+    /// `POST /proposals/approve`.
+    package static let approve = Call(
+        .post, "/proposals/approve", "Adds a member's approval of a proposal, after the enclave has verified it.",
+        body: .required(Fields([keys.identifier] + Fields(SealedSeed.Approval.keys).all + [liftsFreeze, grant])),
+        sample: "@approval.json", answer: .object(RulesProposal.fields),
+        reasons: flaws + [
+            .unknownProposal, .proposalClosed, .inboxFull, .unknownMember, .badApproval, .frozen, .stateUnwritable,
+        ], roles: [.member], needsEntry: false)
+
+    /// `POST /proposals/drop`.
+    package static let drop = Call(
+        .post, "/proposals/drop", "Closes a proposal. Its approvals stay valid.",
+        body: .required(Fields([keys.identifier, RulesProposal.Drop.Keys.keys.name, InboxCalls.reason])),
+        sample: "@drop.json", answer: .object(RulesProposal.fields), access: .gateway,
+        reasons: [.unknownProposal, .proposalClosed, .inboxFull], roles: [.member], needsEntry: false)
+
+    /// `POST /proposals/copy`.
+    package static let copy = Call(
+        .post, "/proposals/copy", "Takes a peer's copy of a proposal, so that it outlives that peer.",
+        body: .required(RulesProposal.fields), sample: "@proposal.json", answer: .object(.none), access: .gateway,
+        roles: [.peer], needsEntry: false)
+}

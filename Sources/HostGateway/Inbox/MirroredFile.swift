@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import CTokenHash
+import Glibc
+import ProcessStart
+import Synchronization
+
+/// What a ``MirroredFile`` holds: a head, then a line of JSON for each entry.
+protocol StoredLines: Equatable, Sendable {
+    /// The end of the file's name, after that of `AUDIT_FILE`.
+    static var suffix: String { get }
+    /// What it is, for errors, such as "an inbox".
+    static var noun: String { get }
+    /// No more is read.
+    static var mostBytes: Int { get }
+
+    /// The entries that can be read in damaged copies. An entry can be there twice.
+    init(salvaging lines: [[UInt8]])
+    /// nil if the copy is damaged.
+    init?(head: [UInt8], lines: [[UInt8]])
+
+    /// The entries of two whole copies, which differ after a crash between their writes.
+    func joined(with other: Self) -> Self
+
+    /// With the head.
+    var lines: [[UInt8]] { get }
+}
+
+/// A file beside `AUDIT_FILE`, and the same bytes in a second one that ends with `.copy`. They are opened before the
+/// sandbox forbids that. All pointers are valid for their counts during the calls.
+///
+/// The sandbox also forbids renaming and cutting files, so they are written in place, one after the other, and filled
+/// with empty lines. A crash or a full disk tears at most one.
+final class MirroredFile<Content: StoredLines>: Sendable {
+    /// How much was found cut or torn.
+    enum Damage {
+        case oneCopy, allCopies
+    }
+
+    private static var lineFeed: UInt8 { UInt8(ascii: "\n") }
+
+    /// In the order of writing. If only one is whole, it is last.
+    private let descriptors: Mutex<[Int32]>
+    private let written = Mutex<Content?>(nil)
+    /// When the files were opened.
+    let content: Content
+    let damage: Damage?
+
+    /// nil if the folder takes no new file.
+    init?(beside auditFile: String) {
+        let paths: [String] = ["\(auditFile)\(Content.suffix)", "\(auditFile)\(Content.suffix).copy"]
+        let opened = paths.map { unsafe open($0, O_RDWR | O_CREAT | O_CLOEXEC, 0o640) }.filter { $0 >= 0 }
+        guard !opened.isEmpty else { return nil }
+        let copies = opened.map { Copy([UInt8](0..<Self.size(of: $0), ofFile: $0)) }
+        let isTorn = copies.contains { !$0.isEmpty && $0.whole == nil }
+        descriptors = Mutex(copies[0].whole == nil ? opened : opened.reversed())
+        guard let whole = copies.compactMap(\.whole).first else {
+            content = Content(salvaging: copies.flatMap(\.lines))
+            damage = isTorn ? .allCopies : nil
+            return
+        }
+        content = copies.compactMap(\.whole).dropFirst().reduce(whole) { $0.joined(with: $1) }
+        // An inbox of version 1 has no second file, so only the first one must not be empty.
+        damage = isTorn || copies[0].isEmpty ? .oneCopy : nil
+    }
+
+    private struct Copy {
+        let isEmpty: Bool
+        let lines: [[UInt8]]
+        let whole: Content?
+
+        init(_ bytes: [UInt8]) {
+            let lines = bytes.split(separator: MirroredFile.lineFeed).map { Array($0) }
+            isEmpty = bytes.isEmpty
+            self.lines = lines
+            whole = lines.first.flatMap { Content(head: $0, lines: Array(lines.dropFirst())) }
+        }
+    }
+
+    private static func size(of descriptor: Int32) -> Int {
+        min(max(0, lseek(descriptor, 0, SEEK_END)), Content.mostBytes)
+    }
+
+    /// Replaces the content unless it is the same, and flushes it; this blocks.
+    func write(_ content: Content) throws(FileProblem) {
+        guard written.withLock({ $0 }) != content else { return }
+        let text = content.lines.flatMap { $0 + [Self.lineFeed] }
+        let error: Int32? = descriptors.withLock { descriptors in
+            for (place, descriptor) in descriptors.enumerated() {
+                let bytes = text + repeatElement(Self.lineFeed, count: max(0, Self.size(of: descriptor) - text.count))
+                errno = ENOSPC
+                guard unsafe pwrite(descriptor, bytes, bytes.count, 0) == bytes.count, fdatasync(descriptor) == 0 else {
+                    defer { descriptors.swapAt(0, place) }
+                    return errno
+                }
+            }
+            return nil
+        }
+        guard let error else { return written.withLock { $0 = content } }
+        throw FileProblem(LockSettings.audit, "has \(Content.noun) that cannot be written: \(SystemError(error))")
+    }
+}
+
+extension [UInt8] {
+    /// The gateway links no `Primitives`.
+    var sha256: [UInt8] {
+        var hash = [UInt8](repeating: 0, count: 32)
+        // The array has its count, and the hash 32 bytes.
+        unsafe renclave_token_hash(self, count, &hash)
+        return hash
+    }
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import GatewayAPI
+import Logging
+import NIOPosix
+import Protocol
+import ServiceLifecycle
+import Synchronization
+import TextFormats
+
+/// The fleet's proposals: this gateway's copy, its file, and the copies of its peers. As in the inbox, each change goes
+/// to all peers, and each look asks them. Nothing here is trusted: members' tools and the enclave verify all again.
+final class SharedProposals: ServiceLifecycle.Service {
+    /// What the enclave would do with rules and one approval, or none.
+    enum Finding {
+        case lacksOnlyApprovals
+        /// It had them already, or one member is enough.
+        case inForce
+    }
+
+    /// What the enclave said when it last had its key.
+    private struct Floor {
+        /// Of the versions that a proposal can have.
+        var lowest: Int64 = 0
+        var frozen: UInt64?
+    }
+
+    /// The rules that one run has held in one version.
+    private struct Held {
+        let run: [UInt8]
+        let version: UInt64
+        let identifier: [UInt8]
+        let approvals: [RulesApproval]
+    }
+
+    private static let identifier = "proposals"
+
+    let own: Mutex<ProposalList>
+    private let floor = Mutex<Floor?>(nil)
+    private let held = Mutex<Held?>(nil)
+    private let file: MirroredFile<ProposalList>?
+    private let enclave: any JoiningEnclave
+    private let freeze: FreezeKeeper
+    private let peers: Peers?
+    private let webhook: Webhook?
+    private let logger: Logger
+    private let disk = NIOThreadPool(numberOfThreads: 1)
+
+    init(
+        file: MirroredFile<ProposalList>?, enclave: any JoiningEnclave, freeze: FreezeKeeper, peers: Peers?,
+        webhook: Webhook?, logger: Logger
+    ) {
+        own = Mutex(file?.content ?? ProposalList())
+        self.file = file
+        self.enclave = enclave
+        self.freeze = freeze
+        self.peers = peers
+        self.webhook = webhook
+        self.logger = logger
+        if file != nil { disk.start() }
+    }
+
+    /// As people see them, the oldest first.
+    var all: [RulesProposal] {
+        let floor = floor.withLock { $0 } ?? Floor()
+        return own.withLock { $0.all }.map { proposal in
+            var proposal = proposal
+            proposal.isOutdated = proposal.version < floor.lowest
+            if let frozen = floor.frozen, proposal.state == .waiting {
+                proposal.approvals.removeAll { !$0.given.lifts(freezeOf: frozen) }
+            }
+            return proposal
+        }
+    }
+
+    subscript(identifier: [UInt8]) -> RulesProposal? { all.first { $0.identifier == identifier } }
+
+    /// - Returns: false if there is no room.
+    func add(_ proposal: RulesProposal) -> Bool {
+        let lowest = floor.withLock { $0?.lowest } ?? 0
+        return own.withLock { $0.add(proposal, lowest: lowest) }
+    }
+
+    // MARK: The enclave
+
+    /// Offers the enclave a document. The gateway can neither read rules nor verify a signature, but the enclave finds
+    /// every flaw in them before it counts the approvals.
+    ///
+    /// - Throws: the enclave's refusal for any other reason.
+    func check(_ document: String, with approval: RulesApproval?, requestIdentifier: String) async throws -> Finding {
+        var body = JSONObject()
+        body.write(RulesCalls.document, document)
+        if let approval { body.write(RulesCalls.approvals, [approval]) { $1.write(to: &$0) } }
+        // A restarted enclave must hear of a freeze before it gets the rules that are void.
+        await freeze.show()
+        do {
+            let rules = RulesText(json: body.finished())
+            _ = try await enclave.answer(of: .loadRules, rules, requestIdentifier: requestIdentifier)
+            return .inForce
+        } catch  where Refusal(error).reason == Reason.notEnoughApprovals.rawValue {
+            return .lacksOnlyApprovals
+        }
+    }
+
+    /// Takes note of the enclave's rules. While it has no key, the last ones count.
+    func note(_ info: EnclaveInfo?) async {
+        guard let info, info.phase == .applicationReady, let rules = info.rules else { return }
+        if let version = rules.version, let run = rules.approving?.run { await noteLoaded(version, in: run) }
+        let lowest = max(Int64(clamping: rules.lowestVersion ?? 0), Int64(clamping: rules.version ?? 0) + 1)
+        let frozen = info.run.flatMap { $0.isFrozen ? UInt64($0.rulesVersion) : nil }
+        let before = floor.withLock { exchange(&$0, with: Floor(lowest: lowest, frozen: frozen)) }
+        guard before == nil else { return }
+        // A stop drops the events that the webhook has not taken.
+        for proposal in all where proposal.state == .waiting && file?.content[proposal.identifier] != nil {
+            webhook?.send(.waiting(proposal))
+        }
+    }
+
+    /// Closes the proposal that is in force, and gives it the approvals with which it was loaded.
+    private func noteLoaded(_ version: UInt64, in run: [UInt8]) async {
+        guard own.withLock({ $0.all.contains { $0.version == version } }), let held = await rules(version, in: run)
+        else { return }
+        let now = Moment.now.milliseconds
+        let (before, after) = own.withLock { list in
+            let before = list[held.identifier]
+            list.change(held.identifier) { proposal in
+                let known = proposal.approvals
+                proposal.loadedAt = proposal.loadedAt ?? now
+                proposal.approvals = held.approvals.map { given in
+                    known.first { $0.given == given } ?? RulesProposal.Approval(given, at: now)
+                }
+            }
+            return (before, list[held.identifier])
+        }
+        guard let after, before != after else { return }
+        guard before?.loadedAt == nil else { return await save() }
+        webhook?.send(.loaded(after))
+        await publish(after.identifier)
+    }
+
+    private func rules(_ version: UInt64, in run: [UInt8]) async -> Held? {
+        if let known = held.withLock({ $0 }), known.run == run, known.version == version { return known }
+        guard let text = try? await enclave.ask(.rules, NoFields(), requestIdentifier: Self.identifier),
+            let body = try? JSONBody(answer: text.json, RulesCalls.held), let document = try? body[RulesCalls.document],
+            let approvals = try? body[RulesCalls.approvals].map(RulesApproval.init)
+        else { return nil }
+        let rules = Held(
+            run: run, version: version, identifier: RulesProposal.identifier(of: document), approvals: approvals)
+        held.withLock { $0 = rules }
+        return rules
+    }
+
+    // MARK: Peers and the disk
+
+    /// Catches up with the peers and the enclave.
+    func look(asksPeers: Bool, requestIdentifier: String) async {
+        let copies = await (asksPeers ? peers : nil)?.collect(requestIdentifier: requestIdentifier) { peer in
+            try? JSONBody(answer: await peer.ask(ProposalCalls.list), ProposalCalls.list)[ProposalCalls.proposals]
+                .suffix(ProposalList.mostProposals).compactMap { try? RulesProposal($0) }
+        }
+        await take((copies ?? []).flatMap(\.self), requestIdentifier: requestIdentifier)
+        await note(try? await enclave.ask(.info, NoFields(), requestIdentifier: requestIdentifier))
+    }
+
+    /// Takes peers' copies, with those approvals that this enclave verifies.
+    func take(_ copies: [RulesProposal], requestIdentifier: String) async {
+        for copy in copies where copy.identifier == RulesProposal.identifier(of: copy.document) {
+            var bare = copy
+            bare.approvals = []
+            bare.grants = []
+            guard add(bare) else { continue }
+            own.withLock { list in
+                list.change(copy.identifier) { proposal in
+                    proposal.drop = proposal.drop ?? copy.drop
+                    proposal.loadedAt = proposal.loadedAt ?? copy.loadedAt
+                }
+                list.add(grants: copy.grants, to: copy.identifier)
+            }
+            for approval in copy.approvals {
+                guard self[copy.identifier]?.state == .waiting,
+                    own.withLock({ $0[copy.identifier] })?.gains(from: approval) == true
+                else { continue }
+                let found = try? await check(copy.document, with: approval.given, requestIdentifier: requestIdentifier)
+                guard found == .lacksOnlyApprovals else { continue }
+                own.withLock { _ = $0.change(copy.identifier) { $0.add(verified: approval) } }
+            }
+        }
+        if !copies.isEmpty { await save() }
+    }
+
+    /// Returns when a changed proposal is on the disk, and with all peers that answer.
+    func publish(_ identifier: [UInt8]) async {
+        await save()
+        guard let body = own.withLock({ $0[identifier] })?.json else { return }
+        await peers?.withEach(requestIdentifier: Self.identifier) { peer in
+            _ = try? await peer.ask(ProposalCalls.copy, body: body)
+        }
+    }
+
+    private func save() async {
+        guard let file else { return }
+        do {
+            try await disk.runIfActive { [self] in try file.write(own.withLock { $0 }) }
+        } catch {
+            logger.error("\(error)")
+        }
+    }
+
+    func run() async {
+        if let damage = file?.damage {
+            let outcome = damage == .oneCopy ? "the other is whole" : "members may have to propose and approve again"
+            logger.warning("a file of the proposals beside AUDIT_FILE is damaged; \(outcome)")
+            await save()
+        }
+        try? await gracefulShutdown()
+        try? await disk.shutdownGracefully()
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Quorum
+import Rules
+import TextFormats
+
+/// What a member who gives a share says of a proposal that they have approved, and that may never have been loaded.
+struct OpenProposalOptions: ParsableArguments {
+    @Flag(
+        inversion: .prefixedNo,
+        help: "Say that the proposals that you approved were never loaded, so older rules may return. (default: ask)")
+    var skipProposals: Bool?
+
+    /// Lets the member's record have the version that must go with their share.
+    func settle(at address: GatewayAddress?, under manifest: CheckedManifest, in session: CommandSession) async throws {
+        let open = try await OpenProposals(at: address, under: manifest, in: session)
+        guard let rules = open.newest else { return }
+        let finding = "You approved the proposal \(Hex.encode(rules.proposalIdentifier)), version \(rules.version)."
+        guard skipProposals != nil || session.input.isTerminal else {
+            throw CommandFailure.failed(
+                "\(finding) \(open.reportedState) No share was given.",
+                hint: "If it was never loaded, add --skip-proposals. Otherwise add --no-skip-proposals.")
+        }
+        session.output.remark("\(finding) \(open.reportedState)")
+        if skipProposals ?? wasNeverLoaded(in: session) { return }
+        try open.keepNewest()
+        session.output.remark("An enclave that you unlock accepts no rules below version \(rules.version).")
+    }
+
+    private func wasNeverLoaded(in session: CommandSession) -> Bool {
+        session.output.remark("A gateway could hide it to bring older rules back. If in doubt, ask the other members.")
+        let question = "Was it never loaded, so that the rules before it may return?"
+        return (try? Confirmation.ask(question, isGiven: false, in: session)) != nil
+    }
+}

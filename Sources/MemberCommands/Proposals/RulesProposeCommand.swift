@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Contract
+import GatewayAPI
+import Quorum
+import Rules
+import TextFormats
+
+/// `renclave rules propose`
+struct RulesProposeCommand: MemberCommand {
+    /// The gateway reports the versions of other proposals, so it could use up all versions.
+    private static let largestStep: UInt64 = 1000
+
+    static let configuration = CommandConfiguration(
+        commandName: "propose", abstract: "Put rules into the inbox, where members approve them.",
+        discussion: """
+            It needs a member's token. It checks the rules, and shows what they change. If their version is taken, it \
+            writes a higher one into the file. Members then run renclave inbox approve ID, and the last approval \
+            loads the rules. At a terminal, you are asked for your own approval at once.
+            """)
+
+    @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
+    var file = RulesEditOptions.usualFile
+
+    @Option(help: ArgumentHelp("Tell the members why.", valueName: "text"))
+    var note: String?
+
+    @Flag(help: "Also approve the rules, without asking.")
+    var approve = false
+
+    @OptionGroup var member: OwnKeyOptions
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var reading: ProposalOptions
+    @OptionGroup var gateway: GatewayOptions
+
+    func validate() throws {
+        var object = JSONObject()
+        let field = RulesProposal.Keys.keys.note
+        object.write(field, note)
+        do {
+            _ = try JSONBody(object.finished(), Fields([field]))[field]
+        } catch {
+            throw ValidationError("--note must be one line of visible text, with 1 to 256 bytes.")
+        }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let manifests = try own.manifests(in: session)
+        guard let manifest = manifests.last else { throw QuorumOptions.missing }
+        let written = try RulesFile(draft: file, under: manifest, in: session)
+        guard written.rules.remarks.areRulesReachable else {
+            _ = written.remarkOnOrder(to: session.output)
+            throw CommandFailure.failed("A rule can never decide. Nothing was proposed.", hint: "Move or remove it.")
+        }
+        let (name, address) = try (member.name(among: manifest.manifestSet, in: session), gateway.address(in: session))
+        let proven = try await ProvenRules(at: address, under: manifest, in: session)
+        guard !proven.areInForce(written.rules) else {
+            try session.output.lines(["Version \(written.rules.version) is already in force. Nothing was proposed."])
+            return .done
+        }
+        let others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
+        let rules = try numbered(written.rules, after: others, proven, under: manifest, in: session)
+        let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
+        let review = ProposalReview(rules: rules, proven: proven, options: reading, exchange: exchange)
+        try review.requireApprovable()
+        let proposal = try await GatewayClient.withClient(of: address, in: session) { [note] in
+            try await $0.propose(rules, replacing: proven.current, by: name, note: note, under: manifest)
+        }
+        let identifier = Hex.encode(rules.proposalIdentifier)
+        try session.output.lines([
+            "Proposed version \(rules.version). Members run: renclave inbox approve \(identifier)"
+        ])
+        for other in others where other.state == .waiting && other.identifier != rules.proposalIdentifier {
+            session.output.remark(
+                "Warning: The proposal \(other.name) waits too. The rules that are loaded last replace all others.")
+        }
+        await review.show(proposal)
+        guard try wantsToApprove(review, in: session) else { return .done }
+        try await review.approve(proposal, as: member.approver(under: manifest, in: session))
+        return .done
+    }
+
+    private func wantsToApprove(_ review: ProposalReview, in session: CommandSession) throws(CommandFailure) -> Bool {
+        guard !approve else {
+            try review.confirm(isGiven: true)
+            return true
+        }
+        guard session.input.isTerminal else { return false }
+        session.output.remark("As a member, you can approve it now.")
+        if (try? review.confirm(isGiven: false)) != nil { return true }
+        session.output.remark("It waits without your approval.")
+        return false
+    }
+
+    /// The rules with a version above all that members may have approved. A proposal that waits keeps its own.
+    private func numbered(
+        _ rules: SigningRules, after others: [RulesProposal], _ proven: ProvenRules, under manifest: CheckedManifest,
+        in session: CommandSession
+    ) throws(CommandFailure) -> SigningRules {
+        let next = proven.nextVersion(for: rules, in: session)
+        let taken = others.map { UInt64($0.version) }.filter { $0 < max(next, rules.version) + Self.largestStep }
+        let lowest = max(next, (taken.max() ?? 0) + 1)
+        guard rules.version < lowest else { return rules }
+        let isWaiting = others.contains { $0.identifier == rules.proposalIdentifier && $0.state == .waiting }
+        let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
+        if isWaiting, (try? memory.demandNewest(rules, in: session)) != nil { return rules }
+        var draft = try RulesDraft(file, under: manifest, in: session)
+        let raised = try draft.finish(lowest: lowest, in: session)
+        try draft.write(raised, in: session)
+        session.output.remark("Note: Version \(rules.version) is taken, so \(file) now has version \(raised.version).")
+        return raised
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Contract
+import Quorum
+import RuleAnalysis
+import Rules
+
+/// What a member's approval of rules takes, the same for a file and for a proposal.
+struct RulesApprovalOptions: ParsableArguments {
+    static let question = "Let these callers move money as the rules say?"
+
+    @OptionGroup var logs: SpentOptions
+    @OptionGroup var accepted: AttestationOptions
+
+    @Flag(help: "Allow a version of the rules that is more than ten billion above the last one.")
+    var allowJump = false
+
+    /// Refuses a version that this member must not approve.
+    func requireNew(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
+        let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
+        try memory.demandNewest(rules, in: session)
+        if !allowJump { try memory.requireSmallStep(to: rules) }
+    }
+
+    /// A first grant, a renewal, or a grant after one that has ended. One that is lost needs `budget grant`.
+    ///
+    /// - Parameter others: what other members have approved.
+    func grant(
+        for rules: SigningRules, by member: OwnKey, beside others: [GrantOffer], under manifests: [CheckedManifest],
+        at address: GatewayAddress?, in session: CommandSession
+    ) async throws -> GrantOffer? {
+        guard !rules.budgets.isEmpty else { return nil }
+        guard let manifest = manifests.last, let address else {
+            return GrantApprover.Outcome.declined("that needs --quorum").remarked(on: session.output).map {
+                GrantOffer($0, run: nil)
+            }
+        }
+        let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
+        let situation = await exchange.situation(with: others)
+        let dialogue = GrantDialogue(
+            lost: nil, logs: logs, accepted: accepted, exchange: exchange, situation: situation, budgets: rules.budgets)
+        let outcome = try await dialogue.approve(as: member, rulesVersion: rules.version, until: rules.validUntil)
+        return outcome.remarked(on: session.output).map { GrantOffer($0, run: situation.run(for: outcome)?.signed) }
+    }
+}
+
+/// What rules change against those that they may replace.
+struct RulesComparison {
+    let lines: [String]
+    let permitsMore: Bool
+
+    init(of rules: SigningRules, with predecessors: [(rules: SigningRules, isInForce: Bool)]) {
+        let changes = predecessors.map { rules.changes(from: $0.rules, quote: \.quoted) }
+        let pages = zip(changes, predecessors).flatMap { Self.page($0, since: $1) }
+        lines = pages.isEmpty ? ["You have seen no earlier version, so all of this is new."] : pages
+        permitsMore = changes.joined().contains(where: \.permitsMore)
+    }
+
+    private static func page(_ changes: [RuleChange], since before: (rules: SigningRules, isInForce: Bool)) -> [String]
+    {
+        let status = before.isInForce ? "which is or was in force" : "the last that you approved"
+        let version = "version \(before.rules.version), \(status)"
+        guard !changes.isEmpty else { return ["Nothing changes against \(version)."] }
+        return ["Changes against \(version):"] + changes.flatMap(\.page)
+    }
+}
+
+extension RuleChange {
+    /// Its lines on a screen.
+    var page: [String] {
+        var below = lines.map { "\($0.label) \($0.text)" }
+        if let new = newPasskeyHolder.flatMap(NamedPasskey.init) {
+            below.append("Compare with \(new.name.quoted), in person or by phone: \(new.words.text)")
+        }
+        return ["\(permitsMore ? "PERMITS MORE" : "            ")  \(text)"] + below.map { "                \($0)" }
+    }
+}

@@ -1,0 +1,304 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""A change of rules travels through the inbox (docs/proposals.md)."""
+
+import hashlib
+import json
+import shutil
+
+import pytest
+from http_double import JSONServer
+from instances import ROOT, wait_until
+from json_servers import HostileGateway
+from people import FILE, Company, Person, has_key, restart
+from proposals import FIRST, NORTHWIND, SOUTH, Board
+
+CONFIRM = "Type yes to confirm: "
+SAMPLES = ROOT / "Tests/Vectors/files/15/proposals"
+
+
+class Chat(JSONServer):
+    def __init__(self):
+        super().__init__()
+        self.messages = []
+
+    def answer(self, _method, _path, _headers, body):
+        self.messages.append(json.loads(body))
+        return 200, b""
+
+    def told(self, words):
+        wait_until(words, lambda: any(words in each["message"] for each in self.messages))
+        return next(each for each in self.messages if words in each["message"])
+
+
+@pytest.fixture
+def board(company):
+    return Board(company).open()
+
+
+@pytest.fixture
+def hostile(board):
+    with HostileGateway(board.gateway).running() as gateway:
+        yield gateway
+
+
+def start_gateway(instance):
+    instance.start("gateway")
+    instance.wait(lambda: has_key(instance))
+
+
+def restart_gateway(instance):
+    instance.kill("gateway")
+    start_gateway(instance)
+
+
+def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
+    (alice, bob, carol), chat = board.company.people, stack.enter_context(Chat().running())
+    board.gateway.settings |= {"WEBHOOK_URL": f"{chat.url}/treasury", "WEBHOOK_FORMAT": "ntfy",
+                               "CONSOLE_URL": "https://console.example"}
+    restart_gateway(board.gateway)
+    grant = board.call("/budgets")[1]["grant"]
+    assert (board.pay(FIRST), board.pay(NORTHWIND)) == ("signed", "approval_required")
+
+    with subtests.test("the first rules are shown whole"):
+        assert "all of this is new" in board.first_screen and "Quorum key" in board.first_screen
+
+    with subtests.test("a member who has never had the file proposes, and approves at once"):
+        board.edit(carol, "add", "receiver", "Northwind", NORTHWIND)
+        carol.run(None, "rules", "renew", "--days", 200)
+        shown = board.at_terminal(carol, "rules", "propose", "--note", "for the invoices of May <!channel> http://a.b",
+                                  answers=[(CONFIRM, "yes")])
+        assert "You renew the grant" in shown and "It has 1 of 2 approvals" in shown
+        proposal = hashlib.sha256((carol.home / "rules.json").read_bytes()).hexdigest()[:32]
+
+    with subtests.test("members are told"):
+        notice = chat.told("carol proposes version 3")
+        assert notice["click"] == f"https://console.example/#proposal={proposal}"
+        assert "·channel· http···a·b" in notice["message"] and f"inbox approve {proposal}" in notice["message"]
+        chat.told("carol has approved version 3")
+        assert f"{proposal}  waiting" in bob.run(board.gateway, "inbox").stdout
+
+    with subtests.test("after a crash of the gateway, a member reads the change, and the rules are loaded"):
+        restart_gateway(board.gateway)
+        shown = board.at_terminal(bob, "inbox", "approve", proposal[:8], answers=[(CONFIRM, "yes")])
+        screen = shown.split(CONFIRM)[0]
+        print(shown)
+        assert "Changes against version 1" in screen and NORTHWIND in screen and "permit MORE" in screen
+        assert "Quorum key" not in screen and len(screen.splitlines()) < 24
+        assert "Version 3 of the rules is in force" in shown
+        chat.told("Version 3 of the rules is in force, approved by")
+
+    renewed = board.call("/budgets")[1]["grant"]
+    assert renewed["id"] == grant["id"] and renewed["valid_until_ms"] > grant["valid_until_ms"]
+    assert board.pay(NORTHWIND) == "signed"
+    assert "already in force" in board.approve(alice, proposal)
+
+
+def test_members_of_a_fleet_approve_at_different_gateways(homes, stack):
+    company = Company(homes, stack, 3)
+    company.form_fleet()
+    board, (alice, _, carol), (first, second, third) = Board(company).open(), company.people, company.instances
+    wait_until("all have the rules", lambda: board.version(second) == board.version(third) == 1)
+    end = board.call("/budgets")[1]["grant"]["valid_until_ms"]
+    third.kill("gateway")
+    board.edit(alice, "add", "receiver", "Northwind", NORTHWIND, at=second)
+    alice.run(None, "rules", "renew", "--days", 200)
+    proposal = board.propose(alice, "--approve", at=second)
+    second.kill("gateway")
+    start_gateway(third)
+    assert "Version 3 of the rules is in force" in board.approve(carol, proposal, at=third)
+    assert board.call("/budgets")[1]["grant"]["valid_until_ms"] > end
+    start_gateway(second)
+    wait_until("all have the rules", lambda: board.version(second) == 3)
+    for instance in first, second, third:
+        assert board.listed(instance)[proposal]["state"] == "loaded"
+        assert board.pay(NORTHWIND, instance) == "signed"
+
+
+class CompanyOfFour(Company):
+    """Two members are enough for rules, and three for a grant."""
+
+    def _create_key(self):
+        self.dave = Person("dave", self.folder)
+        self.dave.send("dave.pub", self.alice)
+        self.approve(self._start_ceremony("--trial", "dave.pub"), self.alice, self.bob)
+        self.bob.send(FILE, *self.people)
+
+
+def test_a_further_member_completes_the_grant_of_a_loaded_proposal(folder, stack):
+    board = Board(CompanyOfFour(folder, stack)).open()
+    assert "3 of them must run renclave inbox approve" in board.first_screen and board.pay(FIRST) != "signed"
+    shown = board.approve(board.company.carol, *board.listed())
+    assert "still need the grant" in shown and "Quorum key" in shown and board.pay(FIRST) == "signed"
+
+
+def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board, hostile, subtests):
+    alice, bob, carol = board.company.people
+    old_rules = board.call("/rules")[1]
+    board.edit(alice, "budget", 50, "USDC")
+    board.approve(bob, board.propose(alice, "--approve"))
+    proposal = board.propose_receiver(alice, "Northwind", NORTHWIND)
+    true = board.listed()[proposal]
+
+    def report(**fields):
+        hostile.changes = {"/proposals": lambda _: {"proposals": [true | fields]}}
+
+    with subtests.test("another document under the id"):
+        report(document=true["document"].replace(NORTHWIND, SOUTH))
+        assert "another document than the one with the id" in board.approve(bob, proposal, at=hostile, code=1)
+        assert "The gateway lies" in bob.run(hostile, "inbox").stdout
+
+    with subtests.test("a hidden proposal"):
+        hostile.changes = {"/proposals": lambda _: {"proposals": []}}
+        board.approve(bob, proposal, at=hostile, code=1)
+
+    with subtests.test("a proposal that later rules have replaced"):
+        first = next(iter(board.listed().values()))
+        hostile.changes = {"/proposals": lambda _: {"proposals": [first | {"state": "waiting"}]}}
+        assert "takes only 3 or higher" in board.approve(carol, first["proposal"], at=hostile, code=1)
+        assert not any(path == "/proposals/approve" for path, _ in hostile.bodies)
+
+    with subtests.test("false changes and approvals"):
+        report(changes=[{"text": "Only a typo", "permits_more": False}], version=9,
+               approvals=[{"member_alias": "alice", "signature": "11" * 64, "lifts_freeze": 1, "time_ms": 1}])
+        hostile.refusals = {"/proposals/approve": (503, "busy")}
+        shown = board.approve(bob, proposal, at=hostile, code=1)
+        assert "typo" not in shown and NORTHWIND in shown and "version 3 of" in shown and "0 of 2" in shown
+
+    with subtests.test("older rules as the predecessor"):
+        shutil.rmtree(next(carol.home.glob(".local/state/renclave/rules-*")))
+        hostile.changes = {"/rules": lambda _: old_rules}
+        shown = board.approve(carol, proposal, at=hostile, code=1)
+        assert "Changes against" not in shown and "Quorum key" in shown
+
+    with subtests.test("a load that fails is finished by the same command"):
+        board.approve(alice, proposal)
+        hostile.changes, hostile.refusals = {}, {"/rules": (503, "busy")}
+        assert f"any member runs: renclave inbox approve {proposal}" in board.approve(bob, proposal, at=hostile, code=1)
+        hostile.refusals = {"/rules": (200, "busy")}
+        assert "no enclave proves it" in board.approve(bob, proposal, at=hostile, code=1)
+        assert "Version 3 of the rules is in force" in board.approve(bob, proposal)
+
+
+def test_junk_displaces_no_approval_and_the_inbox_has_a_limit(board, subtests):
+    alice, bob, _ = board.company.people
+    board.edit(alice, "renew", "--days", 200)
+    proposal = board.propose(alice, "--approve")
+    true = board.listed()[proposal]
+    given = {name: true["approvals"][0][name] for name in ("member_alias", "signature", "lifts_freeze")}
+
+    for change, reason in [({"signature": "11" * 64}, "bad_approval"), ({"lifts_freeze": 5}, "bad_approval"),
+                           ({"member_alias": "bob"}, "bad_approval"), ({"member_alias": "eve"}, "unknown_member"),
+                           ({"proposal": "00" * 16}, "unknown_proposal")]:
+        with subtests.test(**change):
+            assert board.call("/proposals/approve", {"proposal": proposal} | given | change)[1]["reason"] == reason
+    junk = {"text": "x" * 30_000, "signature": "11" * 64, "member_alias": "alice"}
+    for letter in "abc":
+        board.call("/proposals/approve", {"proposal": proposal, "grant": junk | {"text": letter * 30_000}} | given)
+    forged = given | {"signature": "11" * 64, "lifts_freeze": 9, "time_ms": 2**46}
+    assert board.call("/proposals/copy", true | {"approvals": [forged], "grants": [junk]})[0] == 200
+    after = board.listed()[proposal]
+    assert after["approvals"] == true["approvals"] and after["grants"][:1] == true["grants"]
+
+    def propose(document):
+        body = {"document": document, "proposed_by": "eve", "changes": [], "approvals_needed": 2}
+        return board.call("/proposals", body)[1].get("reason")
+
+    assert propose("{}") == "bad_rules" and propose(board.call("/rules")[1]["document"]) == "proposal_closed"
+    assert [propose(true["document"] + " " * count) for count in range(1, 9)] == [None] * 7 + ["inbox_full"]
+    assert "The grant for the budgets is held" in board.approve(bob, proposal)
+    assert [each["state"] for each in board.listed().values()] == ["loaded"] * 2 + ["outdated"] * 7
+
+
+def test_rival_and_dropped_proposals_leave_no_one_stuck(board):
+    alice, bob, carol = board.company.people
+    board.edit(bob, "add", "receiver", "South", SOUTH)
+    north = board.propose_receiver(alice, "Northwind", NORTHWIND, "--approve")
+    # The tool would raise the version, unless two members propose at the same moment.
+    south = board.call("/proposals", {"document": (bob.home / "rules.json").read_text(), "proposed_by": "bob",
+                                      "changes": [], "approvals_needed": 2})[1]["proposal"]
+    board.approve(bob, south)
+    assert "renclave rules propose does that" in board.approve(alice, south, code=1)
+
+    dropped = carol.run(board.gateway, "inbox", "reject", north, "--reason", "wrong address", "--yes")
+    assert "takes no approval back" in dropped.stderr
+    assert "rules get again.json --proposal" in board.approve(carol, north, code=1)
+    carol.run(board.gateway, "rules", "get", "again.json", "--proposal", north)
+    again = board.propose(carol, "again.json", "--approve")
+    assert board.listed()[again]["version"] == 3
+    assert "Version 3 of the rules is in force" in board.approve(bob, again)
+    assert [board.listed()[each]["state"] for each in (north, south)] == ["dropped", "outdated"]
+    assert (board.pay(NORTHWIND), board.pay(SOUTH)) == ("signed", "approval_required")
+
+
+def test_an_approval_keeps_older_rules_out_only_if_its_proposal_was_loaded(board, hostile, subtests):
+    (alice, bob, carol), gateway = board.company.people, board.gateway
+    proposal = board.propose_receiver(alice, "Northwind", NORTHWIND, "--approve")
+
+    with subtests.test("a proposal that waits"):
+        restart(gateway)
+        assert "--skip-proposals" in alice.run(gateway, "unlock", FILE, code=1).stderr
+        board.at_terminal(alice, "unlock", FILE, answers=[("may return? " + CONFIRM, "yes"), (CONFIRM, "no")])
+        bob.run(gateway, "unlock", FILE)
+        assert board.version() == 1
+
+    with subtests.test("a loaded one that the gateway hides"):
+        board.approve(bob, proposal)
+        restart(gateway)
+        hostile.changes = {"/proposals": lambda _: {"proposals": []}}
+        assert "No share was given" in alice.run(hostile, "unlock", FILE, code=1).stderr
+
+    with subtests.test("a loaded one that neither member has seen in force"):
+        board.company.unlock(gateway, alice, carol)
+        assert board.version() == 2
+
+
+def test_approvals_end_a_freeze_only_if_they_name_it(board, subtests):
+    (alice, bob, carol), gateway = board.company.people, board.gateway
+    proposal = board.propose_receiver(alice, "Northwind", NORTHWIND, "--approve")
+    with HostileGateway(gateway).running() as hostile:
+        hostile.refusals = {"/rules": (503, "busy")}
+        board.approve(bob, proposal, at=hostile, code=1)
+        kept = json.loads([body for path, body in hostile.bodies if path == "/rules" and body][-1])
+    carol.run(gateway, "freeze", "--yes")
+
+    with subtests.test("approvals from before the freeze"):
+        assert board.call("/rules", kept)[1]["reason"] == "frozen"
+        assert board.listed()[proposal]["approvals"] == []
+
+    with subtests.test("members approve again"):
+        assert "add --lift-freeze" in board.approve(alice, proposal, code=1)
+        shown = board.at_terminal(alice, "inbox", "approve", proposal, answers=[("END THE FREEZE, and", "yes")])
+        assert "your approval ENDS THE FREEZE" in shown and "It has 1 of 2" in shown
+        assert board.pay(FIRST) == "frozen"
+        board.approve(bob, proposal, "--lift-freeze")
+        assert board.pay(NORTHWIND) == "signed"
+
+    with subtests.test("the old freeze does not block these rules after a restart"):
+        restart(gateway)
+        board.company.unlock(gateway, carol, alice)
+        assert board.version() == 2
+
+    with subtests.test("a freeze voids the proposal that its member has approved"):
+        waiting = board.propose_receiver(alice, "South", SOUTH, "--approve")
+        alice.run(gateway, "freeze", "--yes")
+        assert "takes only 4 or higher" in board.approve(bob, waiting, "--lift-freeze", code=1)
+        again = board.propose(alice, "--approve", "--lift-freeze")
+        assert "Version 4 of the rules is in force" in board.approve(bob, again, "--lift-freeze")
+
+
+def test_the_files_of_version_15_open(company):
+    gateway, board = company.first, Board(company)
+    gateway.stop("gateway")
+    stored = (SAMPLES / "audit.jsonl.proposals").read_bytes()
+    (company.folder / "i0.jsonl.proposals").write_bytes(stored[:-50])
+    (company.folder / "i0.jsonl.proposals.copy").write_bytes(stored)
+    start_gateway(gateway)
+    assert [*board.listed().values()] == [*map(json.loads, stored.splitlines()[1:])]
+    wait_until("the torn file is restored", lambda: (company.folder / "i0.jsonl.proposals").read_bytes() == stored)
+
+    record = company.alice.home / f".local/state/renclave/rules-{company.quorum_key}"
+    record.mkdir(exist_ok=True)
+    shutil.copy(SAMPLES / "3.proposal", record)
+    restart(gateway)
+    assert "version 3. The gateway reports it as waiting" in company.alice.run(gateway, "unlock", FILE, code=1).stderr
