@@ -16,7 +16,8 @@ package struct ApproverFreeze: Sendable {
     package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: CommandSession) async throws {
         guard let held = await ApprovedRules.held(at: address, in: session) else {
             throw CommandFailure.failed(
-                "The gateway shows no rules: its enclave is locked, or it cannot be reached.", hint: "Try another instance with --url, and ask a member to run renclave freeze."
+                "The gateway shows no rules: its enclave is locked, or it cannot be reached.",
+                hint: "Try another instance with --url, and ask a member to run renclave freeze."
             )
         }
         rules = held.rules

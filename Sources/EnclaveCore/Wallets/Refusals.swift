@@ -64,7 +64,7 @@ extension RefusalMessage {
         self.init(
             reason: Reason.approvalRequired.rawValue,
             message: "The rule \"\(lack.rule ?? "")\" demands \(ApprovalText.words(forApprovals: lack.needed)); "
- + "the call has \(lack.given)."
+                + "the call has \(lack.given)."
                 + (lack.request == nil ? " It is too long for the inbox." : ""),
             field: nil,
             hint: "each member runs renclave approve-operation with this answer; then send the same request with "
