@@ -42,7 +42,8 @@ function paymentFacts({ payment, movement }) {
       payment.from && el("code", payment.from)),
     payment.note && row("Caller’s note", foreign(payment.note)),
     payment.id && row("Payment id", foreign(payment.id)),
-    payment.caller && row("Caller", foreign(payment.caller), payment.rule && [", by the rule ", foreign(payment.rule)]),
+    payment.caller && row("Caller", foreign(payment.caller)),
+    payment.rule && row("Rule", foreign(payment.rule)),
     payment.approvers.length > 0 && row("Approved by", listed(payment.approvers)),
     row("Signed", moment(payment.time)),
     fee && row("Fee", "at most ", foreign(fee), payment.movements.length > 1 && ", for the whole transaction"),
@@ -61,7 +62,7 @@ function paymentRow(line) {
   return item({
     lead: avatar(symbol, tone),
     first: [paymentWords(line),
-      payment.chain && el("span.chain", ", on ", foreign(chainTitle(payment.chain, payment.chainID)))],
+      payment.chain && [", ", el("span.chain", "on ", foreign(chainTitle(payment.chain, payment.chainID)))]],
     second: el("span.line", parts.map((part, place) => [place > 0 && " · ", part])),
     end: el("span.muted", new Date(payment.time).toISOString().slice(11, 16)),
     opened: [payment.warning && el("p.notice.wait", payment.warning), paymentFacts(line),

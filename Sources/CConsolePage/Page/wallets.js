@@ -43,9 +43,11 @@ async function firstAddressOf(name, network, hash) {
   return known.get(key);
 }
 
+// null without rules.
 async function loadWallets() {
   const inForce = await rulesDocument();
-  const wallets = asObjects(inForce?.fields.wallets, 256)
+  if (!inForce) return null;
+  const wallets = asObjects(inForce.fields.wallets, 256)
     .map((wallet) => readNamedWallet(wallet, asObjects(inForce.fields.rules)));
   const wanted = wallets.flatMap(({ name, accounts }) => accounts.map((account) => [name, account])).values();
   await Promise.all(Array.from({ length: ADDRESS_CALLS_AT_ONCE }, async () => {
@@ -60,11 +62,11 @@ function walletAccount({ chains, address }) {
 }
 
 function namedWalletCard({ name, id, isImported, type, data, accounts, rules }) {
-  const kind = id ? [isImported ? "Single key" : "Sealed wallet", " · ", el("code", id.slice(0, 16))]
+  const kind = id ? [isImported ? "Imported key" : "Sealed wallet", " · ", el("code", id.slice(0, 16))]
     : ["Derived from “", foreign(type), "” and “", foreign(data), "”"];
   return el("li.card.named",
     el("div.head", avatar(isImported ? "key" : "wallet", isImported ? "wait" : "accent"),
-      el("div", el("h2", foreign(name)), el("p.muted", kind)), isImported && badge("wait", "Imported key")),
+      el("div", el("h2", foreign(name)), el("p.muted", kind))),
     isImported && el("p.notice.wait", "Old copies of this key obey no rule."),
     accounts.length > 0 && el("ul.accounts", accounts.map(walletAccount)),
     el("p.muted.used", rules.length
@@ -73,6 +75,7 @@ function namedWalletCard({ name, id, isImported, type, data, accounts, rules }) 
 }
 
 function showWallets(wallets) {
+  if (!wallets) return [empty("No rules are loaded", "Wallets have their names in the rules.", "wallet"), unchecked()];
   if (!wallets.length) {
     return [empty("No wallet has a name", "Members name one in the rules with `renclave rules add wallet`.", "wallet"),
       unchecked()];

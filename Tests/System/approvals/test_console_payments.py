@@ -46,6 +46,7 @@ def books(share, ceremony):
     transfer |= {"note": "Rent for the warehouse", "payment_id": "invoice-4711"}
     office.inbox.approve(office.ask(transfer), office.dora, office.erik)
     books.signed = [office.wallet.call("/sign", **transfer) for _ in range(2)][0]
+    books.period = office.inbox.call("/audit/period", {"since_ms": 0, "until_ms": 1 << 47})[1]
     with (HostileGateway(books.instance).running() as books.gateway,
           running_console(books.trial, books.gateway.url) as books.console):
         yield books
@@ -143,7 +144,7 @@ def test_a_transaction_belongs_to_the_month_of_its_first_signature(browser, book
     new_year = 1_767_225_600_000
     report(gateway, signature(2, pay(7), at=new_year), signature(1, pay(5), at=new_year + 1),
            signature(1, pay(5), at=new_year - 1))
-    gateway.changes["/audit/period"] = lambda _: {"logs": [{"gateway": "1", "cursors": ["1"]}]}
+    gateway.changes["/audit/period"] = lambda _: books.period
     show(browser, books)
     browser.open(f"{books.console.origin}/#payments=2026-01")
     assert browser.text(".month h2") == "January 2026" and browser.texts(".totals .amount") == ["7 SOL"]
@@ -163,8 +164,9 @@ def test_each_receiver_has_a_row_and_doubts_are_marked(browser, books, gateway):
         ("4 SOL to To, on EVM chain 5", "May be cancelled"), ("Cancellation, on EVM chain 5", "")]
 
 
-@pytest.mark.parametrize("page, words", [({"gaps": True}, "could not be read"), ({"next": "1"}, "is too long")])
-def test_a_month_that_was_not_read_whole_says_so(browser, books, gateway, folder, page, words):
+@pytest.mark.parametrize("words", ["has entries that could not be read", "is too long"])
+def test_a_month_that_was_not_read_whole_says_so(browser, books, gateway, folder, words):
+    page = {"next": books.period["logs"][0]["cursors"][0]} if words == "is too long" else {"gaps": True}
     report(gateway, *(signature(number, pay(1)) for number in range(60)), **page)
     show(browser, books)
     assert browser.text(".gaps", words) and browser.text(".totals", "Incomplete totals of the month60 SOL")
@@ -214,6 +216,12 @@ def test_a_wallet_is_shown_without_an_address_that_the_gateway_refuses(browser, 
     gateway.refusals["/wallets/address"] = 409, "older_rules"
     show(browser, books, "wallets")
     assert browser.text(".named", "did not give this address") and not browser.texts(".accounts code")
+
+
+def test_without_rules_the_page_does_not_say_that_no_wallet_has_a_name(browser, books, gateway):
+    gateway.changes["/rules"] = lambda _: {}
+    show(browser, books, "wallets")
+    assert browser.text(".empty", "No rules are loaded")
 
 
 def test_the_page_names_each_evm_chain_as_the_tool_does():
