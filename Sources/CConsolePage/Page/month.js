@@ -48,6 +48,7 @@ function readSignature(signature) {
     identity: asText(signature.id) || place, entry: place, time: isCount(entry.time_ms) ? entry.time_ms : 0,
     kind: asText(intent.kind), type: asText(intent.primary_type), text: asText(entry.text),
     chain, chainID: chainIDText(intent.chain_id), from, movements,
+    hasMemo: actions.some(({ action }) => action === "memo"),
     isCancellation: NETWORKS_WITH_CANCELLATIONS.includes(chain) && only.action === "pay" && only.asset === "coin"
       && only.amount === 0n && only.to === from,
     fee: readMovement(asObject(intent.fee)), nonce: asText(entry.replacement_key),

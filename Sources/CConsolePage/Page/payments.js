@@ -58,7 +58,7 @@ function paymentRow(line) {
   const origin = [payment.note, payment.id, payment.walletName ? `from ${payment.walletName}` : payment.caller];
   const parts = [payment.warning && el("strong", payment.warning.split(":")[0]),
     ...origin.map((text) => text && foreign(text))].filter(Boolean);
-  const isWhole = payment.kind === "transaction" && (isPayment || payment.isCancellation);
+  const isWhole = payment.kind === "transaction" && !payment.hasMemo && (isPayment || payment.isCancellation);
   return item({
     lead: avatar(symbol, tone),
     first: [paymentWords(line),
