@@ -8,8 +8,8 @@ package import Rules
 
 /// The proposals that a member has approved, and has not seen loaded or replaced.
 ///
-/// If one was loaded, the member's share must keep older rules out. If it never was, those must come back. Approvals can
-/// prove the first, but nothing proves the second: a gateway can hide them. So the member decides about the rest.
+/// If one was loaded, the member's share must keep older rules out. If it never was, those must come back. Approvals
+/// can prove the first, but nothing proves the second: a gateway can hide them. So the member decides about the rest.
 package struct OpenProposals: Sendable {
     private let manifest: CheckedManifest
     private let memory: RulesMemory

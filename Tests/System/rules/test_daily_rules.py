@@ -72,7 +72,7 @@ def test_usdc_is_mined_up_to_the_limit_and_a_payment_can_be_cancelled(trial, ins
     wallet = new_wallet(trial, instance, members)
     shown = said(trial, "renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet")
     for words in ("Chain Base (chain 8453)", "Receivers ANYONE", "up to 0.02 ETH in any 24h", "approvals of 2 members",
-                  "renclave rules approve rules.json"):
+                  "renclave rules propose rules.json"):
         assert words in shown
     assert exposure(trial)["total"] == ('at most 0.02 ETH in any 24h ("daily ETH"), '
                                         'plus 20000 USDC in any 24h ("daily USDC")')
