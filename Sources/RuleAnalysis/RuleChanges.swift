@@ -40,7 +40,7 @@ extension SigningRules {
         }
         return time + callerChanges(from: old) + approverChanges(from: old, quote: quote) + walletChanges(from: old)
             + nameChanges(from: old) + trustChanges(from: old) + budgetChanges(from: old, quote: quote)
-            + ruleChanges(from: old, quote: quote)
+            + orderChanges(from: old, quote: quote) + ruleChanges(from: old, quote: quote)
     }
 
     private func callerChanges(from old: SigningRules) -> [RuleChange] {
@@ -148,6 +148,18 @@ extension SigningRules {
             changes.append(RuleChange("\(name) counts OTHER ASSETS", lines, permitsMore: true))
         }
         return changes
+    }
+
+    /// The first rule that matches decides. If another order permits more, the rule that gains says so.
+    private func orderChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {
+        let (before, after) = (old.rules.map(\.name), rules.map(\.name))
+        let (kept, known) = (Set(after), Set(before))
+        guard !after.starts(with: before.filter(kept.contains)) else { return [] }
+        let lines: [Statement] = [
+            ("-", before.map(quote).joined(separator: ", ")), ("+", after.map(quote).joined(separator: ", ")),
+        ]
+        let isMoved = after.filter(known.contains) != before.filter(kept.contains)
+        return [RuleChange(isMoved ? "The rules get ANOTHER ORDER" : "A new rule comes before others", lines, permitsMore: false)]
     }
 
     private func ruleChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {

@@ -25,7 +25,7 @@ package struct OpenProposals: Sendable {
         self.manifest = manifest
         self.session = session
         memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
-        guard newest != nil, let address else { return }
+        guard !all.isEmpty, let address else { return }
         reported = (try? await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }) ?? []
         let loaded = reported.filter { $0.state == .loaded }.compactMap { proposal -> ApprovedRules? in
             guard let rules = try? proposal.rules(under: manifest) else { return nil }
@@ -35,29 +35,29 @@ package struct OpenProposals: Sendable {
         if let last, last.rules.version > memory.highest { try memory.remember(last, in: session) }
     }
 
-    /// The one with the highest version; nil if none is open.
-    package var newest: SigningRules? { newestApproved?.rules }
-
-    private var newestApproved: ApprovedRules? {
-        guard let version = memory.proposalVersions.max(), version > memory.highest,
-            version >= memory.lowestAllowed(in: session)
-        else { return nil }
-        return memory.proposal(version: version, in: session)
+    /// The highest version first.
+    package var all: [SigningRules] {
+        let lowest = max(memory.highest + 1, memory.lowestAllowed(in: session))
+        return memory.proposalVersions.filter { $0 >= lowest }.sorted(by: >).compactMap {
+            memory.proposal(version: $0, in: session)?.rules
+        }
     }
 
-    private var report: RulesProposal? { reported.first { $0.identifier == newest?.proposalIdentifier } }
+    private func report(of rules: SigningRules) -> RulesProposal? {
+        reported.first { $0.identifier == rules.proposalIdentifier }
+    }
 
-    /// What the gateway says of ``newest``, as a sentence.
-    package var reportedState: String {
-        guard let report else { return "The gateway tells nothing of it." }
+    /// What the gateway says of one, as a sentence.
+    package func reportedState(of rules: SigningRules) -> String {
+        guard let report = report(of: rules) else { return "The gateway tells nothing of it." }
         guard report.state != .loaded else { return "The gateway reports it as loaded, but lacks its approvals." }
         return "The gateway reports it as \(report.state.rawValue), and not loaded."
     }
 
-    /// Lets ``newest`` go with the member's shares, as rules that were approved in a file do.
-    package func keepNewest() throws(CommandFailure) {
-        guard var approved = newestApproved else { return }
-        approved.add(ApprovedRules(approved.rules, approvals: report?.approvals.map(\.given) ?? []))
+    /// Lets one go with the member's shares, as rules that were approved in a file do.
+    package func keep(_ rules: SigningRules) throws(CommandFailure) {
+        guard var approved = memory.proposal(version: rules.version, in: session) else { return }
+        approved.add(ApprovedRules(rules, approvals: report(of: rules)?.approvals.map(\.given) ?? []))
         let valid = approved.checked(under: manifest)
         // After a change of members none may be valid, and a record needs one.
         try memory.remember(valid.approvals.isEmpty ? approved : valid, in: session)

@@ -35,24 +35,33 @@ package struct ProvenRules: Sendable {
         frozenVersion = frozen.map { UInt64($0.rulesVersion) }.max()
         grantEnd = runs.holder.flatMap { $0.status.custody == .held ? $0.status.grant?.validUntil : nil }
         if let used, used >= memory.highestInForce {
-            current = try await Self.rules(ofVersion: used, at: address, under: manifest, memory, in: session)
+            let isHeld = statuses.contains { $0.hasRules(above: 0) && $0.rulesVersion == used }
+            current = try await Self.rules(
+                ofVersion: used, isHeld: isHeld, at: address, under: manifest, memory, in: session)
         } else {
             current = nil
         }
-        let inForce =
-            statuses.filter { $0.hasRules(above: 0) }.map { UInt64($0.rulesVersion) } + [memory.highestInForce]
-        replacedVersion = max(inForce.max() ?? 0, 1) - 1
+        // The record also has what a gateway has only reported, so a fresh status goes first.
+        let inForce = statuses.filter { $0.hasRules(above: 0) }.map { UInt64($0.rulesVersion) }.max()
+        replacedVersion = max(inForce ?? memory.highestInForce, 1) - 1
     }
 
     /// A status proves only the version. The text is proven by today's members, or else by this member's record.
+    ///
+    /// - Parameter isHeld: whether a run signs by that version. A frozen one may be a draft that was never loaded, so
+    ///   its text serves only a member who has approved it.
     private static func rules(
-        ofVersion version: UInt64, at address: GatewayAddress, under manifest: CheckedManifest, _ memory: RulesMemory,
+        ofVersion version: UInt64, isHeld: Bool, at address: GatewayAddress, under manifest: CheckedManifest, _ memory: RulesMemory,
         in session: CommandSession
     ) async throws -> SigningRules? {
         if memory.wasInForce(version), let known = memory.approved(version: version, in: session) { return known.rules }
         guard let held = await ApprovedRules.held(at: address, in: session), held.rules.version == version,
             held.rules.quorumKey == manifest.quorumKey.fingerprint, held.isComplete(under: manifest)
         else { return nil }
+        guard isHeld else {
+            let own = memory.proposal(version: version, in: session) ?? memory.approved(version: version, in: session)
+            return own?.rules.hash == held.rules.hash ? held.rules : nil
+        }
         try memory.rememberInForce(held.checked(under: manifest), in: session)
         return held.rules
     }

@@ -21,6 +21,13 @@ extension SigningRules {
         }
     }
 
+    /// A sentence for each imported key that earlier rules do not name.
+    package func warnings(ofKeysImportedSince old: SigningRules) -> [String] {
+        importedKeys.filter { new in !old.names.wallets.contains { $0.isSameWallet(as: new.wallet) } }.map {
+            "Warning: The wallet \($0.wallet.name.quoted) is IMPORTED: \(Screen.importedKey.text)."
+        }
+    }
+
     /// Where a named wallet cannot do what the document says; whole sentences.
     var walletWarnings: [String] {
         let damaged = names.wallets.filter { wallet in

@@ -85,8 +85,8 @@ final class SharedProposals: ServiceLifecycle.Service {
 
     // MARK: The enclave
 
-    /// Offers the enclave a document. The gateway can neither read rules nor verify a signature, but the enclave finds
-    /// every flaw in them before it counts the approvals.
+    /// Offers the enclave a document. The gateway can neither read rules nor verify a signature, but the enclave reads
+    /// them before it counts the approvals. Only whether a sealed wallet has its id shows no earlier than at the load.
     ///
     /// - Throws: the enclave's refusal for any other reason.
     func check(_ document: String, with approval: RulesApproval?, requestIdentifier: String) async throws -> Finding {

@@ -17,17 +17,21 @@ struct OpenProposalOptions: ParsableArguments {
     /// Lets the member's record have the version that must go with their share.
     func settle(at address: GatewayAddress?, under manifest: CheckedManifest, in session: CommandSession) async throws {
         let open = try await OpenProposals(at: address, under: manifest, in: session)
-        guard let rules = open.newest else { return }
-        let finding = "You approved the proposal \(Hex.encode(rules.proposalIdentifier)), version \(rules.version)."
-        guard skipProposals != nil || session.input.isTerminal else {
-            throw CommandFailure.failed(
-                "\(finding) \(open.reportedState) No share was given.",
-                hint: "If it was never loaded, add --skip-proposals. Otherwise add --no-skip-proposals.")
+        for rules in open.all {
+            let finding =
+                "You approved the proposal \(Hex.encode(rules.proposalIdentifier)), version \(rules.version). "
+                + open.reportedState(of: rules)
+            guard skipProposals != nil || session.input.isTerminal else {
+                throw CommandFailure.failed(
+                    "\(finding) No share was given.",
+                    hint: "If it was never loaded, add --skip-proposals. Otherwise add --no-skip-proposals.")
+            }
+            session.output.remark(finding)
+            // A lower one may have been loaded all the same.
+            if skipProposals ?? wasNeverLoaded(in: session) { continue }
+            try open.keep(rules)
+            return session.output.remark("An enclave that you unlock accepts no rules below version \(rules.version).")
         }
-        session.output.remark("\(finding) \(open.reportedState)")
-        if skipProposals ?? wasNeverLoaded(in: session) { return }
-        try open.keepNewest()
-        session.output.remark("An enclave that you unlock accepts no rules below version \(rules.version).")
     }
 
     private func wasNeverLoaded(in session: CommandSession) -> Bool {

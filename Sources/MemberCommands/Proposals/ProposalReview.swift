@@ -63,6 +63,7 @@ struct ProposalReview {
         if proven.current == nil, !predecessors.isEmpty {
             output.remark("Warning: It is not proven which rules these replace. Read all of them above.")
         }
+        if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(output.remark) }
         if comparison.permitsMore { output.remark("Warning: These rules permit MORE than before.") }
         if isInForce { output.remark("These rules are in force, but their budgets still need the grant.") }
         if let frozen = proven.frozenVersion {

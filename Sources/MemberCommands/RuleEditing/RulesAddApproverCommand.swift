@@ -53,7 +53,13 @@ struct RulesAddApproverCommand: MemberCommand {
         let credential = try await credential(under: draft.before, in: session)
         try draft.addApprover(name, credential, passkeys: passkeys, to: rules.choice)
         if let mayFreeze { try draft.setMayFreeze(mayFreeze, of: name) }
-        if case .passkey(let new) = credential, words == nil { try compare(new, under: draft.before, in: session) }
+        if case .passkey(let new) = credential {
+            let origins = draft.before.approvers.compactMap(\.passkey?.origin)
+            if !origins.isEmpty, !origins.contains(new.passkey.origin) {
+                session.output.remark("Warning: No other passkey in the rules was made on \(new.passkey.origin).")
+            }
+            if words == nil { try compare(new, in: session) }
+        }
         return try edit.finish(draft, in: session)
     }
 
@@ -117,7 +123,7 @@ struct RulesAddApproverCommand: MemberCommand {
         return first
     }
 
-    private func compare(_ new: NamedPasskey, under rules: SigningRules, in session: CommandSession) throws {
+    private func compare(_ new: NamedPasskey, in session: CommandSession) throws {
         guard session.input.isTerminal else {
             throw CommandFailure.misuse(
                 "You must compare the passkey's words with \(name.quoted), but there is no terminal.",
@@ -128,10 +134,6 @@ struct RulesAddApproverCommand: MemberCommand {
         page.add("Made on", new.passkey.origin)
         page.add("Words", new.words.text)
         for line in page.lines { session.output.remark(line) }
-        let origins = rules.approvers.compactMap(\.passkey?.origin)
-        if !origins.isEmpty, !origins.contains(new.passkey.origin) {
-            session.output.remark("Warning: No other passkey in the rules was made on that page.")
-        }
         session.output.remark("Let \(name.quoted) read the words on their screen to you, in person or by phone.")
         try Confirmation.ask("Is that your console, and are all eight words the same?", isGiven: false, in: session)
     }

@@ -74,6 +74,7 @@ extension RuleChange {
         var below = lines.map { "\($0.label) \($0.text)" }
         if let new = newPasskeyHolder.flatMap(NamedPasskey.init) {
             below.append("Compare with \(new.name.quoted), in person or by phone: \(new.words.text)")
+            below.append("Check that this is your console: \(new.passkey.origin)")
         }
         return ["\(permitsMore ? "PERMITS MORE" : "            ")  \(text)"] + below.map { "                \($0)" }
     }

@@ -197,6 +197,7 @@ def test_an_approved_order_of_the_signer_waits_for_a_short_budget(trial, instanc
     first, second = (payer.order(name, "6 USD")["request"] for name in ("first", "second"))
     firm.approve(first)
     payer.reaches("first", "sent")
+    payer.settle()
     firm.approve(second)
     payer.until("the budget refuses", lambda: payer.payment("second").get("reason") == "over_budget")
     assert payer.payment("second")["state"] == "waiting"
