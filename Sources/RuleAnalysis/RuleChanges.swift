@@ -159,7 +159,10 @@ extension SigningRules {
             ("-", before.map(quote).joined(separator: ", ")), ("+", after.map(quote).joined(separator: ", ")),
         ]
         let isMoved = after.filter(known.contains) != before.filter(kept.contains)
-        return [RuleChange(isMoved ? "The rules get ANOTHER ORDER" : "A new rule comes before others", lines, permitsMore: false)]
+        return [
+            RuleChange(
+                isMoved ? "The rules get ANOTHER ORDER" : "A new rule comes before others", lines, permitsMore: false)
+        ]
     }
 
     private func ruleChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {

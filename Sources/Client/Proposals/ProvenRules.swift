@@ -51,7 +51,8 @@ package struct ProvenRules: Sendable {
     /// - Parameter isHeld: whether a run signs by that version. A frozen one may be a draft that was never loaded, so
     ///   its text serves only a member who has approved it.
     private static func rules(
-        ofVersion version: UInt64, isHeld: Bool, at address: GatewayAddress, under manifest: CheckedManifest, _ memory: RulesMemory,
+        ofVersion version: UInt64, isHeld: Bool, at address: GatewayAddress, under manifest: CheckedManifest,
+        _ memory: RulesMemory,
         in session: CommandSession
     ) async throws -> SigningRules? {
         if memory.wasInForce(version), let known = memory.approved(version: version, in: session) { return known.rules }
