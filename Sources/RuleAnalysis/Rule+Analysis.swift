@@ -140,9 +140,10 @@ extension SigningRules {
                 review.remarks.append("Warning: The rule \(quote(rule.name)) is unreachable: \(cause).")
                 review.areAllReachable = false
             } else if let other = (0..<index).first(where: { shapes[index].overlaps(shapes[$0]) }) {
+                let isFallback = !rules[other].budgets.isEmpty && rule.canFollow(rules[other])
                 review.remarks.append(
                     "Note: The rule \(quote(rule.name)) overlaps \(quote(rules[other].name)), "
-                        + "which decides where both match.")
+                        + "which decides where both match\(isFallback ? ", while its budgets have room" : "").")
             }
         }
         return review

@@ -177,7 +177,7 @@ extension SigningRules {
                     RuleChange("\(name) is new", Self.difference([], rule.statements), permitsMore: permitsMore))
                 continue
             }
-            let lines = Self.difference(same.statements, rule.statements)
+            let lines = Self.difference(from: same, to: rule)
             if !lines.isEmpty {
                 changes.append(RuleChange("\(name) changes", lines, permitsMore: permitsMore))
             } else if permitsMore {
@@ -208,6 +208,20 @@ extension SigningRules {
                 return earlier.contains { $0.keeps(guarding, from: rule, whichCouldFollow: couldFollow) }
             }
         }
+    }
+
+    /// Of a long list of receivers, only those that go or come.
+    private static func difference(from old: Rule, to new: Rule) -> [Statement] {
+        let (before, after) = (old.receiversInWords, new.receiversInWords)
+        let kept = before.intersection(after)
+        guard kept.count > 3 else { return difference(old.statements, new.statements) }
+        func shortened(_ rule: Rule, _ all: Set<String>) -> [Statement] {
+            rule.statements.map { label, text in
+                guard text == all.sorted().joined(separator: ", ") else { return (label, text) }
+                return (label, (all.subtracting(kept).sorted() + ["the same \(kept.count) others"]).joined(separator: ", "))
+            }
+        }
+        return difference(shortened(old, before), shortened(new, after))
     }
 
     private static func difference(_ before: [Statement], _ after: [Statement]) -> [Statement] {

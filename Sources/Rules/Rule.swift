@@ -171,6 +171,9 @@ package final class Rule: Sendable {
     /// How many accounts and keys judging would have to derive, so that costly work can go to a worker.
     func cost(of intent: Intent) -> Int { receivers.cost(of: intent) + descriptor.cost(of: intent) }
 
+    /// Each entry of `to`, as ``statements`` has it.
+    package var receiversInWords: Set<String> { Set(receivers.payees?.map(names.text) ?? []) }
+
     /// The conditions for people.
     package var statements: [Statement] {
         conditions.flatMap { $0.statements(in: names) }

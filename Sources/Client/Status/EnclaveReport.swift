@@ -102,7 +102,7 @@ extension EnclaveReport {
         let keys = RulesCalls.Status.keys
         let signs = try body[keys.signs]
         if try body[keys.isFrozen] == true {
-            return "FROZEN by a member; approve and load version \(try body[keys.lowestVersion] ?? 1) or later"
+            return "FROZEN; approve and load version \(try body[keys.lowestVersion] ?? 1) or later"
         }
         guard let version = try body[keys.version], let end = try body[keys.validUntil] else {
             if let problem = try body[keys.problem] { return "none. \(problem) Approve a higher version" }

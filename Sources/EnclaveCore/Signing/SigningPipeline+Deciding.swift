@@ -36,7 +36,7 @@ extension RequestError {
     static let howToLoadRules = "members run renclave rules approve; renclave rules load then sends the rules"
     static let frozen = RequestError(
         .frozen, message: "The enclave is frozen, so it signs and exports nothing.",
-        hint: "raise \"version\" in the rules, then run renclave rules approve and renclave rules load")
+        hint: "members approve a higher version, with renclave rules propose, or rules approve and rules load")
 }
 
 extension SigningPipeline {

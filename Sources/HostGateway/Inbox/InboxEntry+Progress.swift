@@ -127,9 +127,12 @@ extension [InboxEntry] {
     }
 
     /// The newest entry whose approvals are enough. One under the rule that decides now goes before those under later
-    /// rules.
+    /// rules. A rejection under one of these rules holds for all.
     func approved(for query: InboxQuery) -> InboxEntry? {
-        let approved = filter { $0.hasEnoughApprovals(with: query.inBody) }
+        let approved = filter { entry in
+            let isRejectedElsewhere = contains { $0.state == .rejected && $0.key != entry.key }
+            return entry.hasEnoughApprovals(with: query.inBody) && !(entry.isUndecided && isRejectedElsewhere)
+        }
         return approved.last { $0.key == query.key } ?? approved.last
     }
 

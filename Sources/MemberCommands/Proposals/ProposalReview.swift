@@ -69,7 +69,7 @@ struct ProposalReview {
         if let frozen = proven.frozenVersion {
             output.remark(
                 "WARNING: Version \(frozen) of the rules is FROZEN, and your approval ENDS THE FREEZE. "
-                    + "First ask who froze it, and why.")
+                    + "First ask why. renclave audit show tells who froze it.")
         }
     }
 

@@ -107,6 +107,12 @@ struct RulesProposeCommand: MemberCommand {
         let isWaiting = others.contains { $0.identifier == rules.proposalIdentifier && $0.state == .waiting }
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
         if isWaiting, (try? memory.demandNewest(rules, in: session)) != nil { return rules }
+        if let current = proven.current, rules.version < current.version {
+            session.output.remark(
+                "Warning: \(file) is older than version \(current.version), and undoes what that has changed. "
+                    + "To start from the rules in force: renclave rules get --force")
+            if session.input.isTerminal { try Confirmation.ask("Propose it all the same?", isGiven: false, in: session) }
+        }
         var draft = try RulesDraft(file, under: manifest, in: session)
         let raised = try draft.finish(lowest: lowest, in: session)
         try draft.write(raised, in: session)

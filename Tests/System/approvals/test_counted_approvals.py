@@ -102,6 +102,25 @@ def test_a_refilled_budget_voids_no_approval_under_a_later_rule(own_office, aske
     assert left(office.instance) == ["20 ETH"]
 
 
+def test_a_rejection_under_a_later_rule_outlasts_the_refill_of_the_budget(own_office):
+    office, asked = own_office, ether(6, 0)
+    set_rules(office, COINS, BY_KEY, budgets=[DAILY])
+    office.inbox.approve(office.ask(asked), office.fay)
+    set_rules(office, COINS, BY_KEY, budgets=[DAILY | {"limit": "5 ETH"}])
+    office.inbox.reject(office.ask(asked), office.dora, "fraud")
+    set_rules(office, COINS, BY_KEY, budgets=[DAILY])
+    assert office.wallet.refuses("rejected", "/sign", **asked)["rejected_by"] == "dora"
+
+
+def test_a_change_of_a_long_list_shows_only_the_receivers_that_go_or_come(own_office):
+    office, many = own_office, [f"0x{digit * 40}" for digit in "1234567"]
+    set_rules(office, COINS | {"to": many[:6]}, BY_KEY, budgets=[DAILY])
+    shown = load(office.members, office.instance, BY_KEY | {"max_value": "1 ETH"}, COINS | {"to": many[1:]},
+                 budgets=[DAILY], approvers=[each.entry for each in office.people])
+    assert f"- to: {many[0]}, the same 5 others" in shown and f"+ to: {many[6]}, the same 5 others" in shown
+    assert "The rules get ANOTHER ORDER" in shown
+
+
 def test_beside_budgets_approvals_loosen_nothing(own_office):
     """Under approvals alone, a token's rule also moves coins, and a large access list needs no word."""
     office = own_office
