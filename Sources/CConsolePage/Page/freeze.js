@@ -40,10 +40,10 @@ function showFrozen(results) {
   const resultRow = ({ peer, isFrozen, hasAnswered }) => item({
     lead: avatar("server"), first: instanceName(peer),
     second: !isFrozen && (hasAnswered ? "It can still sign." : "It is locked, or did not confirm."),
-    end: isFrozen ? badge("good", "Frozen") : badge("bad", hasAnswered ? "Not frozen" : "Not confirmed"),
+    end: isFrozen ? badge("plain", "Frozen") : badge("bad", hasAnswered ? "Not frozen" : "Not confirmed"),
   });
   return [
-    el("div.card.stack.freeze", avatar(isWhole ? "check" : "warning", isWhole ? "good" : "bad"),
+    el("div.card.stack.freeze", avatar(isWhole ? "freeze" : "warning", "bad"),
       el("h2.outcome", { tabindex: -1 },
         isWhole ? "Signing is frozen" : `Only ${frozen} of ${counted(results.length, "instance")} confirmed`),
       el("p", isWhole ? `Tell the members now. ${LIFTING}`
@@ -62,8 +62,8 @@ function freezeObstacle({ hash, names }) {
 
 function showFreeze(state) {
   const { hash, instances, people } = state;
-  if (instances.length && instances.every(({ frozen }) => frozen === true)) {
-    return el("div.stack.slim", showFrozen(instances.map(({ peer }) => ({ peer, isFrozen: true }))));
+  if (isAllFrozen(instances)) {
+    return el("div.stack", showFrozen(instances.map(({ peer }) => ({ peer, isFrozen: true }))));
   }
   const problem = el("div", { role: "alert" });
   const freeze = async () => {
@@ -83,7 +83,7 @@ function showFreeze(state) {
       page.removeAttribute("aria-busy");
     }
   };
-  const page = el("div.stack.slim", el("div.card.stack.freeze", avatar("freeze", "bad"), el("h2", "Stop all signing?"),
+  const page = el("div.stack", el("div.card.stack.freeze", avatar("freeze", "bad"), el("h2", "Stop all signing?"),
     el("ul.points", el("li", "Nothing more is signed, for any wallet or caller. Approved requests stop too."),
       el("li", "What is already signed can still be sent."), el("li", `You cannot undo it. ${LIFTING}`)),
     people.length === 0 ? [el("p.notice.wait", freezeObstacle(state)), byMembers()] : [

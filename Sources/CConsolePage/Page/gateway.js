@@ -63,7 +63,8 @@ async function send(path, body) {
   } catch {
     // A browser does not tell a gateway that is down from one that refuses this origin.
     throw new Failure(GATEWAY
-      ? `${GATEWAY} does not answer this page. It may be down, or its rules have no passkey from ${location.origin}. `
+      ? `${GATEWAY} does not answer this page. It may be down. Or its rules have no passkey from ${location.origin}, `
+        + "and its CONSOLE_URL is not that address. "
         + "After a restart, it may be locked: members must run “renclave unlock”."
       : "renclave console does not answer. Start it again, and open the URL that it prints.");
   }

@@ -42,18 +42,20 @@ async function loadRequests(comingOverview) {
     const approval = await readApproval(entry.text);
     if (approval && approval.id === entry.request) entries.set(approval.id, { approval, ...readProgress(entry) });
   }
-  const requests = {
+  return {
     entries: [...entries.values()], unread: all.length - entries.size,
     people: overview?.rules ? readPeople(overview).filter((person) => person.passkey) : null,
+    isFrozen: isAllFrozen(asObjects(overview?.instances, 256)),
   };
-  showCount(waitingIn(requests).filter((entry) => !isApprovedHere(entry)).length);
-  return requests;
 }
 
 // Requests can be approved also if the proposals cannot be read.
 async function loadInbox(comingOverview) {
-  const [requests, proposals] = await Promise.all([loadRequests(comingOverview), loadProposals().catch(() => [])]);
-  return { ...requests, proposals: proposals.filter(({ state }) => state === "waiting") };
+  const [requests, all] = await Promise.all(
+    [loadRequests(comingOverview), loadProposals(comingOverview).catch(() => [])]);
+  const proposals = all.filter(({ state }) => state === "waiting");
+  showCount(waitingIn(requests).filter((entry) => !isApprovedHere(entry)).length + proposals.length);
+  return { ...requests, proposals };
 }
 
 function requestRow(entry) {

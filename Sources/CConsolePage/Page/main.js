@@ -29,7 +29,7 @@ function offer(label = "", tone = "") {
   if (news.textContent !== label) fill(news, label);
 }
 
-// How many requests wait for this person.
+// How many requests and proposals wait for this person.
 function showCount(count) {
   fill(tabs.querySelector(".count"), count > 0 && String(count));
   showTitle();
@@ -40,9 +40,19 @@ function showTitle() {
   document.title = `${count && `(${count}) `}${view.title} · renclave`;
 }
 
+// It stays for as long as one instance can sign.
+function offerFreeze() {
+  freezeLink.hidden = !view.load || view === VIEWS.freeze || banners.some(([, words]) => words === ALL_FROZEN);
+}
+
+function presentBanners() {
+  showBanners(banners);
+  offerFreeze();
+}
+
 function present(answer) {
   const hadFocus = area.contains(document.activeElement);
-  showBanners(banners);
+  presentBanners();
   fill(area, view.show(answer, subject));
   shown = contentOf(answer);
   offer();
@@ -67,7 +77,7 @@ function failureOf(error) {
 function presentFailure(error) {
   shown = null;
   offer();
-  showBanners(banners);
+  presentBanners();
   fill(area, failureOf(error));
   area.querySelector("input")?.focus();
 }
@@ -76,7 +86,7 @@ function presentFailure(error) {
 // the view shows its result already.
 function presentUnasked(answer, cause) {
   if (cause === "decided") {
-    showBanners(banners);
+    presentBanners();
     shown = contentOf(answer);
   }
   if (contentOf(answer) === shown) return offer();
@@ -133,7 +143,7 @@ function navigate() {
   showTitle();
   document.body.classList.toggle("below", Boolean(view.below));
   refresh.hidden = !view.load;
-  freezeLink.hidden = !view.load || view === VIEWS.freeze;
+  offerFreeze();
   offer();
   fill(area, view.load ? el("p.muted", "Loading…") : view.show(null, subject));
   finish();

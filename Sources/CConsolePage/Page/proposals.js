@@ -8,54 +8,85 @@ const PROPOSAL_STATES = {
   outdated: ["plain", "Outdated"],
 };
 
-// An id goes into a command that people paste, so it must be digits.
-async function loadProposals() {
-  const proposals = asObjects((await call("/proposals")).proposals, 256);
-  return proposals.filter((each) => /^[0-9a-f]{32}$/.test(asText(each.proposal))).map((each) => ({
-    id: each.proposal, version: asNumber(each.version) ?? "?", proposer: asText(each.proposed_by),
-    time: each.proposed_ms, note: asText(each.note), needed: asNumber(each.approvals_needed) ?? "?",
-    state: lookUp(PROPOSAL_STATES, each.state) ? each.state : "outdated",
-    drop: each.dropped ? { name: asText(each.dropped.name), reason: asText(each.dropped.reason) } : null,
-    approvers: asObjects(each.approvals, 512).map((approval) => asText(approval.member_alias)),
-    changes: asObjects(each.changes, 1024)
-      .map((change) => ({ text: asText(change.text), permitsMore: change.permits_more === true })),
-  }));
+// The proposer's tool sends a heading for each change, then its lines that come (+) or go (-). If they are too many,
+// the last one counts the rest.
+function readChanges(lines) {
+  const changes = [];
+  for (const line of asObjects(lines, 1024)) {
+    const [text, permitsMore, above] = [asText(line.text), line.permits_more === true, changes.at(-1)];
+    if (above && /^[-+] /.test(text)) {
+      above.lines.push(text);
+      above.permitsMore ||= permitsMore;
+    } else {
+      changes.push({ text, permitsMore, lines: [], isRest: /^\d+ more lines$/.test(text) });
+    }
+  }
+  return changes;
 }
 
-function proposalBadge({ state, approvers, needed }) {
-  const [tone, word] = PROPOSAL_STATES[state];
-  return badge(tone, state === "waiting" ? `${word} · ${approvers.length} of ${needed}` : word);
+// An id goes into a command that people paste, so it must be digits.
+async function loadProposals(comingOverview) {
+  const [answer, overview] = await Promise.all([call("/proposals"), comingOverview.catch(() => null)]);
+  const isFrozen = asObjects(overview?.instances, 256).some(({ frozen }) => frozen === true);
+  return asObjects(answer.proposals, 256).filter((each) => /^[0-9a-f]{32}$/.test(asText(each.proposal)))
+    .map((each) => ({
+      id: each.proposal, version: asNumber(each.version) ?? "?", proposer: asText(each.proposed_by),
+      time: each.proposed_ms, note: asText(each.note), needed: asNumber(each.approvals_needed) ?? "?",
+      state: lookUp(PROPOSAL_STATES, each.state) ? each.state : "outdated",
+      drop: each.dropped ? { name: asText(each.dropped.name), reason: asText(each.dropped.reason) } : null,
+      approvers: asObjects(each.approvals, 512).map((approval) => asText(approval.member_alias)),
+      changes: readChanges(each.changes), endsFreeze: isFrozen && each.state === "waiting",
+    }));
+}
+
+function proposalBadges({ state, approvers, needed, changes, endsFreeze }) {
+  const [[tone, word], waits] = [PROPOSAL_STATES[state], state === "waiting"];
+  return el("span.marks.wrapping", badge(tone, waits ? `${word} · ${approvers.length} of ${needed}` : word),
+    endsFreeze && badge("bad", "Ends the freeze"),
+    waits && changes.some((change) => change.permitsMore) && badge("bad", "Permits more"));
+}
+
+function countOfChanges(changes) {
+  if (changes.length === 0) return "Nothing changes";
+  const count = counted(changes.filter(({ isRest }) => !isRest).length, "change");
+  return changes.some(({ isRest }) => isRest) ? `At least ${count}` : count;
 }
 
 function proposalRow(proposal) {
-  const { id, version, changes, proposer, state } = proposal;
-  const waits = state === "waiting";
+  const { id, version, changes, proposer, note, state } = proposal;
   return item({
-    href: `#proposal=${id}`, lead: avatar("rules", waits ? "accent" : "plain"),
-    first: el("span.headline", `Version ${version}`, changes.length > 0 && `: ${counted(changes.length, "change")}`),
-    second: el("span.marks", proposalBadge(proposal),
-      waits && changes.some((change) => change.permitsMore) && badge("bad", "Permits more"),
-      el("span.line", foreign(proposer))),
+    href: `#proposal=${id}`, lead: avatar("rules", state === "waiting" ? "accent" : "plain"),
+    first: el("span.headline", `Version ${version}: ${countOfChanges(changes)}`),
+    second: [el("span.line.proposer", foreign(proposer), note && [": “", foreign(note), "”"]),
+      proposalBadges(proposal)],
   });
 }
 
-const loadProposal = async (_, id) => ({ proposal: (await loadProposals()).find((each) => each.id === id) });
+async function loadProposal(comingOverview, id) {
+  return { proposal: (await loadProposals(comingOverview)).find((each) => each.id === id) };
+}
+
+function changeRow({ text, permitsMore, lines }) {
+  const words = (line) => foreign(addresses(withGroupedAmounts(line)));
+  const lineRow = (line) => el(line[0] === "+" ? "li.comes" : "li.goes",
+    el("span.sign", line[0] === "+" ? "+" : "−"), el("span", words(line.slice(2))));
+  return el("li.change", el("div.head", el("h3", words(text)), permitsMore && badge("bad", "Permits more")),
+    lines.length > 0 && el("ul", lines.map(lineRow)));
+}
 
 function showProposal({ proposal }) {
   if (!proposal) return empty("This proposal is not in the inbox", "It may have ended.", "rules");
   const { id, version, proposer, time, note, approvers, changes, state, drop } = proposal;
-  const changeRow = ({ text, permitsMore }) => el("li.change", permitsMore && badge("bad", "Permits more"),
-    el("p", foreign(addresses(text))));
   return [
-    el("div.card.stack.proposal", el("div.head", el("h2", `Version ${version} of the rules`), proposalBadge(proposal)),
+    el("div.card.stack.proposal", el("div", el("h2", `Version ${version} of the rules`), proposalBadges(proposal)),
       el("dl.facts", row("Proposed by", foreign(proposer), `, ${moment(time)}`),
         note && row("Note", el("p.note", "“", foreign(note), "”")),
         row("Approved by", approvers.length ? listed(approvers) : "no one"),
-        drop && row("Dropped by", foreign(drop.name), ": “", foreign(drop.reason), "”"))),
-    changes.length > 0 && section("Changes", list(changes.map(changeRow))),
-    state === "waiting" && section("Approve it", el("div.card.stack",
-      el("p", "Members run this on their own machines. It shows the change before they sign. The last approval loads "
-        + "the rules."), command(`renclave inbox approve ${id}`))),
+        drop && row("Dropped by", foreign(drop.name), ": “", foreign(drop.reason), "”")),
+      state === "waiting" && [
+        el("p.muted", "Members approve on their own machines. The command shows the changes before they sign. The "
+          + "last approval loads the rules."), command(`renclave inbox approve ${id}`)]),
+    section(countOfChanges(changes), changes.length > 0 && list(changes.map(changeRow))),
     unchecked("The changes are in the proposer’s words, so rely on those that the command shows."),
   ];
 }

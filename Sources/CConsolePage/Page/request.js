@@ -10,9 +10,10 @@ const CAUSES = {
   max_fee: "Fee over the limit", to: "Receiver not listed",
 };
 
-// Groups the digits of the amounts in a sentence of the enclave.
-const withGroupedAmounts = (text) => withoutRepeats(text)
-  .replace(/(?<=^|\b(?:to|within|and|most|moves|pays|is|has|needs) )\d{4,}(?=(?:\.\d+)? [A-Za-z])/g, grouped);
+// An amount in a sentence of the enclave or the tool. The word before it tells it from a chain id or a version.
+const AMOUNT = /(?<=^|": |\b(?:to|from|with|within|and|most|moves|pays|is|has|needs) )\d+(?:\.\d+)?(?= [A-Za-z])/;
+// A name in quotation marks stays as it is.
+const withGroupedAmounts = (text) => withoutRepeats(text).replace(new RegExp(`"[^"]*"|${AMOUNT.source}`, "g"), grouped);
 
 // The signed text has the whole addresses.
 const withShortAddresses = (text) => text.replace(/(\w{25,})(?: \("?([^")]+)"?\))?/g,
@@ -29,7 +30,7 @@ function causeOf({ approval, because }) {
     : [el("strong", "The rule ", rule, " does not fit. "), words];
 }
 
-function progressOf(entry) {
+function progressOf(entry, isFrozen) {
   const { state, approvers, approvals, rejection, transaction, warning } = entry;
   const [tone, word] = STATES[state];
   const names = approvals.map((each) => each.name);
@@ -38,7 +39,8 @@ function progressOf(entry) {
     el("div.head", badge(tone, state === "rejected" ? word : `${word} · ${tally(entry)}`),
       el("p.source", "Reported by the gateway")),
     state === "waiting" && el("p.because", causeOf(entry)),
-    state === "approved" && el("p", "The caller gets its signature when it asks again."),
+    state === "approved" && el("p", isFrozen ? "The caller gets no signature while signing is frozen."
+      : "The caller gets its signature when it asks again, unless a budget is short or signing is frozen."),
     state === "stale" && el("p", "The caller must ask again. Then approve the request that waits."),
     rejection && el("p", foreign(rejection.name), " rejected it: “", foreign(rejection.reason), "”"),
     transaction && el("p", "Transaction ", el("code", transaction)),
@@ -64,11 +66,12 @@ class Card {
   // One prompt at a time, on the whole page.
   static isBusy = false;
 
-  constructor(entry, people) {
+  constructor(entry, people, isFrozen) {
     const { approval } = entry;
     const { context, decision, details } = showSigned(approval);
     this.approval = approval;
     this.people = people;
+    this.isFrozen = isFrozen;
     this.progress = el("div.progress");
     this.actions = el("div.actions");
     this.outcome = el("p.outcome", { tabindex: -1 });
@@ -80,13 +83,15 @@ class Card {
   show(entry) {
     this.entry = entry;
     this.element.dataset.state = entry.state;
-    fill(this.progress, progressOf(entry));
+    fill(this.progress, progressOf(entry, this.isFrozen));
     const { signers, why } = entry.state === "waiting" ? whoCanApprove(entry, this.people) : { signers: [] };
     const isDone = isApprovedHere(entry);
     const canReject = this.people?.length > 0 && (entry.state === "waiting" || entry.state === "approved");
     const approve = signers.length > 0 && (isDone
       ? button(".again", "Approve as another…", () => this.approve(signers))
       : button(".primary.approve", "Approve", () => this.approve(signers)));
+    const leave = !approve && (isDone || entry.state !== "waiting")
+      && el("a.button.primary", { href: "#inbox" }, "Back to the inbox");
     this.rejectButton = canReject && button(".reject", "Reject…", () => this.askForReason());
     for (const each of [approve, this.rejectButton]) {
       if (each) each.setAttribute("aria-describedby", "summary");
@@ -95,7 +100,7 @@ class Card {
     fill(this.actions,
       why && [el("p.muted", why, isDone ? " The others approve with a key:" : " Approve with a key:"),
         command(`renclave inbox approve ${this.approval.id}`)],
-      (approve || canReject) && el("div.buttons", this.rejectButton, approve));
+      (approve || leave || canReject) && el("div.buttons", this.rejectButton, approve, leave));
   }
 
   approve(signers) {
@@ -150,10 +155,10 @@ class Card {
 }
 
 async function loadRequest(comingOverview, id) {
-  const { entries, people } = await loadRequests(comingOverview);
-  return { entry: entries.find(({ approval }) => approval.id === id), people };
+  const { entries, people, isFrozen } = await loadInbox(comingOverview);
+  return { entry: entries.find(({ approval }) => approval.id === id), people, isFrozen };
 }
 
-const showRequest = ({ entry, people }) => (entry ? new Card(entry, people).element
+const showRequest = ({ entry, people, isFrozen }) => (entry ? new Card(entry, people, isFrozen).element
   : empty("This request is not in the inbox", "It may have ended.", "inbox",
     el("a.button", { href: "#inbox" }, "Open the inbox")));

@@ -15,7 +15,7 @@ const GROUPS = {
 // A locked enclave has no budgets to tell, and the rules are of use without the proposals.
 async function loadRules(comingOverview) {
   const [overview, budgets, proposals] = await Promise.all(
-    [comingOverview, call("/budgets").catch(() => null), loadProposals().catch(() => [])]);
+    [comingOverview, call("/budgets").catch(() => null), loadProposals(comingOverview).catch(() => [])]);
   return { rules: overview.rules, budgets, proposals };
 }
 
@@ -91,7 +91,8 @@ function showRules({ rules: description, budgets, proposals }) {
     !description && empty("The enclave is locked", "Its rules appear when members have run `renclave unlock`.", "lock"),
     description && !head.length && empty("No rules", "Members write some with `renclave rules new`.", "rules"),
     head.length > 0 && [budgetsSection(budgets),
-      section("What is signed", el("p.muted.lead", "The first rule that fits decides. All else is refused."),
+      section("What is signed",
+        el("p.muted.lead", "The first rule that fits decides, while its budgets have room. All else is refused."),
         list(rules.map(ruleRow))),
       section("People and names", list([[...groups].map(groupRow), documentRow]))],
     past.length > 0 && section("Earlier proposals", list(past.map(proposalRow))),

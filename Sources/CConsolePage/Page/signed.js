@@ -23,9 +23,16 @@ function summaryRow({ label, texts }) {
   return row(label, el("p", words), more.map((text) => el("p", addresses(text))));
 }
 
+// The enclave breaks data into lines for a terminal. As one line, its digits fill a screen of any width.
+function withJoinedDigits(texts) {
+  const [size, ...lines] = texts;
+  const isData = /^\d+ bytes:$/.test(size) && lines.length > 0 && lines.every((line) => /^\| [0-9a-f]+$/.test(line));
+  return isData ? [size, lines.map((line) => line.slice(2)).join("")] : texts;
+}
+
 // A caller can choose these labels, so they never get the styles of the summary.
 const rawLines = (lines) =>
-  el("dl.raw", lines.map(({ label, texts }) => row(label, texts.map((text) => el("p", text)))));
+  el("dl.raw", lines.map(({ label, texts }) => row(label, withJoinedDigits(texts).map((text) => el("p", text)))));
 
 function paymentHead({ amount, name, address, rest }, chain) {
   return el("div.payment", el(amount.length > 18 ? "h2.sum.long" : "h2.sum", amount),
@@ -78,8 +85,8 @@ function showSigned(approval) {
     .filter(({ label, texts }) => label !== "Operation" || texts[0] !== deedOf(approval));
   const head = payment ? paymentHead(payment, chainOf(approval.summary)) : el("h2.deed", headlineOf(approval));
   return {
-    context: long.length > 0 && el("div.card.context", el("h2.headline", headlineOf(approval)),
-      el("p.muted", "You sign this too. The caller can choose its labels and texts."), long),
+    context: long.length > 0 && el("div.card.context",
+      el("p.muted", "You sign this with the request below. The caller can choose its labels and texts."), long),
     decision: el("div.summary", { id: "summary" }, head,
       el("div.terms", el("dl.facts", payerRow(approval), further.map(summaryRow)), extras.filter(isShort)),
       warningsOf(approval)),

@@ -283,7 +283,7 @@ def test_the_hosted_page_registers_without_a_gateway_and_then_calls_it_with_a_to
     origin = stack.enter_context(hosting(trial.folder / "site"))
     browser.open(origin)
     assert browser.text("#view", "Welcome") and not browser.texts("[role=alert]")
-    browser.text("#view details", f"its rules have no passkey from {origin}")
+    assert "CONSOLE_URL" in browser.text("#view details", f"its rules have no passkey from {origin}")
     instance.stop("gateway")
     entry = browser.register("alice") | {"member": hashlib.sha256(bytes.fromhex(trial.public_key("alice"))).hexdigest()}
     assert entry["passkey"]["origin"] == origin

@@ -93,9 +93,25 @@ def test_a_payment_of_a_token_is_approved_on_one_screen(browser, desk):
     assert browser.text(".outcome") == "You approved as fay." and browser.texts(".again")
     assert not browser.texts("#view .primary")
     desk.office.inbox.approve(waiting, desk.office.dora)
+    browser.click("#refresh")
+    browser.text(".progress", "unless a budget is short")
+    assert browser.texts(".actions .primary") == ["Back to the inbox"] and browser.texts(".reject")
     desk.office.wallet.call("/sign", **request)
     browser.click("#refresh")
     browser.text(".progress", "Signed · 2 of 2")
+
+
+@pytest.mark.parametrize(("units", "words"), [(7_140_500_000, "7,140.50 USDC"), (7_140_509_000, "7,140.509 USDC")])
+def test_one_decimal_is_padded_and_none_is_rounded(browser, desk, units, words):
+    request = payment(0, chainId=8453, to=USDC, data=f"0xa9059cbb{int(STRANGER, 16):064x}{units:064x}")
+    assert shown(browser, desk, request).startswith(words) and browser.text(".sum") == words
+
+
+def test_an_unknown_call_shows_all_its_data_and_the_button_on_one_screen(browser, desk):
+    data = "12345678" + "ab" * 90
+    headline = shown(browser, desk, payment(0, chainId=8453, to=STRANGER, data=f"0x{data}"))
+    assert browser.texts(".context .raw p") == ["94 bytes:", data] and browser.text("#view").count(headline) == 1
+    assert all(map(browser.is_on_screen, [".context", ".deed", ".alarm", ".approve"]))
 
 
 def test_amount_receiver_cause_warning_and_button_fit_a_small_phone(browser, desk):
@@ -155,9 +171,13 @@ def test_each_rule_is_a_sentence_that_opens(browser, desk):
     assert NORTHWIND in browser.find("#view").text
 
 
-def test_a_proposal_shows_its_changes_its_approvals_and_the_command(browser, desk):
+def test_a_proposal_shows_its_changes_its_approvals_and_the_command(browser, desk, gateway):
+    gateway.changes["/inbox"] = lambda _: {"requests": []}
+    lines = [{"text": text} for text in (
+        'The rule "large" changes', "- tokens: at most 10000 USDC", "+ tokens: at most 20000.5 USDC",
+        "+ chain ids: 8453", '+ budget: "up to 1500.5 a day": 1500.5 USDC in any 24h')]
     proposal = {"proposal": "ab" * 16, "version": 2, "proposed_by": "alice", "proposed_ms": 1, "note": MARKUP,
-                "changes": [{"text": MARKUP, "permits_more": True}], "approvals": [{"member_alias": "bob"}],
+                "changes": [{"text": MARKUP, "permits_more": True}, *lines], "approvals": [{"member_alias": "bob"}],
                 "approvals_needed": 2, "state": "waiting"}
     answer = json.dumps({"proposals": [proposal, proposal | {"proposal": "1; rm x"}, None]})
     browser.open(desk.url)
@@ -166,12 +186,30 @@ def test_a_proposal_shows_its_changes_its_approvals_and_the_command(browser, des
         fetch = (path, options) => path === "/proposals" ? new Response(answer) : real(path, options)""", answer)
     browser.view("inbox")
     row, = browser.texts("a[href^='#proposal']")
-    assert "1 of 2" in row and "Permits more" in row
+    assert all(words in row for words in ("Version 2: 2 changes", MARKUP, "1 of 2", "Permits more"))
+    assert "Ends the freeze" not in row and browser.text("nav .count") == "1" and not browser.texts("img")
     browser.view("proposal", "ab" * 16)
     assert browser.text(".change", MARKUP) and browser.text(".proposal", "bob") and not browser.texts("img")
     assert browser.text(".command code") == "renclave inbox approve " + "ab" * 16
+    assert browser.is_on_screen(".command") and len(browser.texts(".change")) == 2
+    assert browser.texts(".change li") == [
+        "−tokens: at most 10,000 USDC", "+tokens: at most 20,000.50 USDC", "+chain ids: 8453",
+        '+budget: "up to 1500.5 a day": 1,500.50 USDC in any 24h']
     browser.view("proposal", "cd" * 16)
     browser.text("#view", "not in the inbox")
+
+
+@pytest.mark.parametrize(("texts", "words"), [
+    ([], "Nothing changes"), (['The rule "large" is new', "+ chain: solana", "9 more lines"], "At least 1 change")])
+def test_during_a_freeze_a_proposal_says_that_it_ends_it(browser, desk, gateway, texts, words):
+    gateway.changes["/overview"] = lambda answer: answer | {"instances": [{"frozen": True}]}
+    gateway.changes["/proposals"] = lambda _: {"proposals": [
+        {"proposal": "ab" * 16, "state": "waiting", "changes": [{"text": text} for text in texts]}]}
+    browser.open(desk.url)
+    assert words in browser.text("a[href^='#proposal']", "Ends the freeze")
+    assert not browser.find("#freeze").is_displayed()
+    browser.view("proposal", "ab" * 16)
+    assert browser.text(".proposal", "Ends the freeze") and browser.text("section h2") == words
 
 
 @pytest.mark.parametrize(("approvers", "words"), [
@@ -205,4 +243,6 @@ def test_a_freeze_names_each_instance_that_has_not_confirmed(browser, desk, gate
     assert list(zip(browser.texts(".item .first"), browser.texts(".item .badge"), strict=True)) == [
         ("This instance", "Frozen"), ("signs:1", "Not frozen"), ("down:1", "Not confirmed")]
     browser.text("#banners", "1 of 3 instances is frozen")
+    browser.view("inbox")
+    assert browser.find("#freeze").is_displayed()
     office.wallet.refuses("frozen", "/sign", **dollars(1))
