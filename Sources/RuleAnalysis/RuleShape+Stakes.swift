@@ -30,6 +30,7 @@ extension RuleShape {
         case .sign(.transaction):
             guard canPayFee else { return [] }
             if cancelling == .only { return [(.coin, coinsWithFee)] }
+            if kind.permitsUnread { return [(.everything("what the enclave does not read"), nil)] }
             let unread: [(Exposure.Stake, Amount?)] =
                 programs?.isEmpty == true ? [] : [(.everything("a program that the enclave does not read"), nil)]
             return [(.coin, coinsWithFee)] + (kind.transactions.canMoveTokens ? tokenStakes : []) + unread

@@ -105,7 +105,8 @@ def test_approvals_of_a_proposal_lift_only_a_freeze_that_they_name(own_office, f
     gateway.refuses("frozen", "/rules", **early)
     gateway.refuses("frozen", "/rules", **late | {"approvals": [early["approvals"][0], late["approvals"][1]]})
     for change in {"lifts_freeze": 2}, {"lifts_freeze": None}:
-        gateway.refuses("bad_approval", "/rules", **early | {"approvals": [each | change for each in early["approvals"]]})
+        changed = [each | change for each in early["approvals"]]
+        gateway.refuses("bad_approval", "/rules", **early | {"approvals": changed})
     gateway.call("/rules", **late)
     office.wallet.call("/sign", **payment())
     assert office.inbox.call("/rules")[1] == late
@@ -115,4 +116,5 @@ def test_rules_and_approvals_of_version_15_still_open(trial):
     old = f"cd '{ROOT}/Tests/Vectors/files/15/decisions'; renclave"
     checked = " ".join(trial.run("", f"{old} rules check rules.json --quorum trial.quorum").stdout.split())
     assert "may FREEZE" in checked and "with 1 approval and within" in checked
-    assert "was frozen by the approver fay" in trial.run("", f"{old} audit show audit.jsonl --quorum trial.quorum").stdout
+    log = trial.run("", f"{old} audit show audit.jsonl --quorum trial.quorum").stdout
+    assert "was frozen by the approver fay" in log

@@ -52,7 +52,8 @@ def test_it_counts_when_it_signs_and_not_while_it_waits(own_office, pay, place, 
     entry = entries(office.instance)[-1]
     assert entry["approved_by"] and entry["charged"]
     assert office.wallet.call("/sign", **first)["signed_transaction"] == signed["signed_transaction"]
-    assert office.wallet.refuses("over_budget", "/sign", **second)["left"] == left(office.instance)[place] == f"4 {unit}"
+    refusal = office.wallet.refuses("over_budget", "/sign", **second)
+    assert refusal["left"] == left(office.instance)[place] == f"4 {unit}"
     assert "request" not in office.wallet.refuses("over_budget", "/sign", **pay(5, 2))
 
     set_rules(office, TOKENS, COINS, budgets=[DAILY | {"limit": "12 ETH"}, DOLLARS | {"limit": "12 USD"}])
