@@ -218,7 +218,9 @@ extension SigningRules {
         func shortened(_ rule: Rule, _ all: Set<String>) -> [Statement] {
             rule.statements.map { label, text in
                 guard text == all.sorted().joined(separator: ", ") else { return (label, text) }
-                return (label, (all.subtracting(kept).sorted() + ["the same \(kept.count) others"]).joined(separator: ", "))
+                return (
+                    label, (all.subtracting(kept).sorted() + ["the same \(kept.count) others"]).joined(separator: ", ")
+                )
             }
         }
         return difference(shortened(old, before), shortened(new, after))

@@ -111,7 +111,9 @@ struct RulesProposeCommand: MemberCommand {
             session.output.remark(
                 "Warning: \(file) is older than version \(current.version), and undoes what that has changed. "
                     + "To start from the rules in force: renclave rules get --force")
-            if session.input.isTerminal { try Confirmation.ask("Propose it all the same?", isGiven: false, in: session) }
+            if session.input.isTerminal {
+                try Confirmation.ask("Propose it all the same?", isGiven: false, in: session)
+            }
         }
         var draft = try RulesDraft(file, under: manifest, in: session)
         let raised = try draft.finish(lowest: lowest, in: session)
