@@ -216,12 +216,12 @@ def test_an_approved_order_of_the_signer_waits_for_a_short_budget(trial, instanc
     payer.mint()
     first, second = (payer.order(name, "6 USD")["request"] for name in ("first", "second"))
     firm.approve(first)
-    payer.reaches("first", "sent")
+    payer.until("the node has it", payer.node.pooled)
     payer.settle()
     firm.approve(second)
     payer.until("the budget refuses", lambda: payer.payment("second").get("reason") == "over_budget")
     assert payer.payment("second")["state"] == "waiting"
     limit("12 USD")
-    payer.reaches("second", "sent")
+    payer.until("the node has it", payer.node.pooled)
     payer.settle()
     assert payer.dollars(ANN) == 12 * 10**6
