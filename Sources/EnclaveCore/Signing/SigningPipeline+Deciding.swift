@@ -36,7 +36,7 @@ extension RequestError {
     static let howToLoadRules = "members run renclave rules approve; renclave rules load then sends the rules"
     static let frozen = RequestError(
         .frozen, message: "The enclave is frozen, so it signs and exports nothing.",
-        hint: "members approve a higher version, with renclave rules propose, or rules approve and rules load")
+        hint: "approve a higher version: renclave rules propose, or renclave rules approve and renclave rules load")
 }
 
 extension SigningPipeline {

@@ -29,7 +29,7 @@ struct WebhookEvent: Sendable {
         }
     }
 
-    private static let mostLines = 12
+    private static let mostLines = 13
 
     let type: String
     /// The same for each attempt.
@@ -83,7 +83,7 @@ struct WebhookEvent: Sendable {
 extension WebhookEvent {
     static func waiting(_ entry: InboxEntry) -> WebhookEvent {
         let (text, until) = (entry.text, Moment(milliseconds: entry.text.validUntil).text)
-        let needed = text.needed == 1 ? "1 approval" : "\(text.needed) approvals"
+        let needed = ApprovalText.words(forApprovals: text.needed)
         let end: [String?] = [
             entry.because.map { "Why it waits: \($0.text)" }, entry.warning,
             "To approve: renclave inbox approve \(Hex.encode(entry.identifier))",
