@@ -39,16 +39,13 @@ actor AuditRoutes {
     }
 
     private func files(since time: Int64, _ received: Received) async -> Answer {
-        var logs = [Log(gateway: gateway, files: parts(since: time))]
+        let own = Log(gateway: gateway, files: parts(since: time))
         let others = await (received.isPassed ? nil : peers)?.collect(requestIdentifier: received.requestIdentifier) {
             var log = (try? Self.log(in: await $0.ask(AuditCalls.files, query: "since_ms=\(time)"))) ?? Log()
             log.peer = "\($0.endpoint)"
             return log
         }
-        // `PEERS` may name this instance, and one instance by several names.
-        for other in (others ?? []).sorted(by: { $0.peer ?? "" < $1.peer ?? "" }) {
-            if other.gateway == nil || !logs.contains(where: { $0.gateway == other.gateway }) { logs.append(other) }
-        }
+        let logs = oneForEachInstance(own: own, others: others ?? [], address: \.peer, instance: \.gateway)
         return .json { $0.write(AuditCalls.logs, logs, Self.write) }
     }
 

@@ -25,14 +25,9 @@ struct ConsoleRoutes: Sendable {
         let others = await peers?.collect(requestIdentifier: requestIdentifier) { peer -> Instance in
             ("\(peer.endpoint)", try? await peer.information())
         }
-        var instances: [Instance] = [(nil, own.map(PeerInformation.init(own:)))]
-        for other in (others ?? []).sorted(by: { $0.peer ?? "" < $1.peer ?? "" }) {
-            // `PEERS` may name this instance, and one instance by several names.
-            let identifier = other.information?.enclaveIdentifier
-            if identifier == nil || !instances.contains(where: { $0.information?.enclaveIdentifier == identifier }) {
-                instances.append(other)
-            }
-        }
+        let here: Instance = (nil, own.map(PeerInformation.init(own:)))
+        let instances = oneForEachInstance(
+            own: here, others: others ?? [], address: { $0.peer }, instance: { $0.information?.enclaveIdentifier })
         return .json { object in
             object.write(ConsoleCalls.instances, instances) { object, instance in
                 let (keys, information) = (ConsoleCalls.Instance.keys, instance.information)

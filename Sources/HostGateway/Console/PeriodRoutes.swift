@@ -45,16 +45,13 @@ actor PeriodRoutes {
     }
 
     private func logs(of period: Range<Int64>, _ received: Received) async -> Answer {
-        var logs = [ownLog(of: period)]
+        let own = ownLog(of: period)
         let others = await (received.isPassed ? nil : peers)?.collect(requestIdentifier: received.requestIdentifier) {
             var log = (try? Self.log(in: await $0.ask(PeriodCalls.period, body: received.body))) ?? Log()
             log.peer = "\($0.endpoint)"
             return log
         }
-        // `PEERS` may name this instance, and one instance by several names.
-        for other in (others ?? []).sorted(by: { $0.peer ?? "" < $1.peer ?? "" }) {
-            if other.gateway == nil || !logs.contains(where: { $0.gateway == other.gateway }) { logs.append(other) }
-        }
+        let logs = oneForEachInstance(own: own, others: others ?? [], address: \.peer, instance: \.gateway)
         return .json { $0.write(PeriodCalls.logs, logs, Self.write) }
     }
 
