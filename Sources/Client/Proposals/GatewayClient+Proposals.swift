@@ -120,7 +120,7 @@ extension RulesProposal {
 }
 
 extension [RulesProposal] {
-    /// The proposal whose id begins with these digits, in lower case; nil if there is none.
+    /// The proposal whose id begins with these digits, in lower case; nil if no id does.
     package func proposal(beginningWith digits: String) throws(CommandFailure) -> RulesProposal? {
         let found = filter { $0.name.hasPrefix(digits) }
         guard found.count <= 1 else { throw .severalIdentifiers(beginningWith: digits) }

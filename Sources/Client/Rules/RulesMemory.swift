@@ -40,7 +40,7 @@ package struct RulesMemory: Sendable {
     /// The highest version that this user has seen, or has approved in any way.
     var highestWithProposals: UInt64 { max(highest, proposalVersions.max() ?? 0) }
 
-    /// The highest version that this user has seen an enclave hold; 0 if there is none.
+    /// The highest version that this user has seen an enclave hold; 0 before the first.
     var highestInForce: UInt64 { versions.filter(wasInForce).max() ?? 0 }
 
     /// Whether this version is in the record.
