@@ -132,6 +132,8 @@ package struct TypedMessage: Sendable {
     package let contract: Address?
     package let domain: [NamedValue]
     package let fields: [NamedValue]
+    /// Set if a Safe makes several calls.
+    package var batch: SafeBatch?
 
     package init(primaryType: String, contract: Address?, domain: [NamedValue], fields: [NamedValue]) {
         self.primaryType = primaryType

@@ -20,7 +20,9 @@ package struct Speller {
     }
 
     package init(_ intent: Intent, names: Names) {
-        self.init(intent.network, chainID: intent.chainID, names: names, memos: intent.customerMarks)
+        // In a batch, the memo of one call must not give a name to the receiver of another.
+        let memos = intent.batch == nil ? intent.customerMarks : []
+        self.init(intent.network, chainID: intent.chainID, names: names, memos: memos)
     }
 
     /// The symbol and the decimals of an asset, if members vouch for them or the network has only one coin.

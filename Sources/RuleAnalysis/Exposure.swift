@@ -202,7 +202,7 @@ extension RuleShape {
     fileprivate var singleCases: some Collection<RuleShape> {
         let singles = wallets.singles
         let single = samplePayees?.filter { $0.memo == nil || canCarryMemo }.map { Optional(Set([$0])) } ?? [nil]
-        let receivers = canPaySeveral && single.count != 1 ? single + [payees] : single
+        let receivers = (canPaySeveral || mostCalls > 1) && single.count != 1 ? single + [payees] : single
         return (0..<singles.count * receivers.count).lazy.map { number in
             var part = self
             part.wallets = singles[number / receivers.count]

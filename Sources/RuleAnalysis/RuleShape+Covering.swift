@@ -51,7 +51,7 @@ private struct Comparison {
         case .method: coversMethod
         case .understood: coversUnread
         case .programs: !isTransaction || wide.programs.covers(narrow.programs)
-        case .features: !subject.isTransaction || coversFeatures
+        case .features: isTypedData ? coversBatches : !subject.isTransaction || coversFeatures
         case .arguments: !isTransaction && !isTypedData || coversArguments
         case .memos: !judgesPayments || coversMemos
         case .receivers: coversReceivers
@@ -112,6 +112,10 @@ private struct Comparison {
     private var coversUnread: Bool {
         guard case .sign(let signed) = subject, wide.rule.understood.kinds.contains(signed) else { return true }
         return narrow.rule.understood.kinds.contains(signed)
+    }
+
+    private var coversBatches: Bool {
+        wide.rule.features.permitsBatches || wide.kind.typedData == .anyContent || !narrow.rule.features.permitsBatches
     }
 
     private var coversFeatures: Bool {

@@ -71,13 +71,16 @@ extension RuleShape {
         return subject == .sign(.transaction) && features.contains(.staking) ? .staking : nil
     }
 
+    /// How often one signature can call the method. `arguments` limit each call, and not their sum.
+    var mostCalls: UInt64 { rule.features.permitsBatches ? UInt64(SafeBatch.mostCalls) : 1 }
+
     private var tokenStakes: [(Exposure.Stake, Amount?)] {
         // Other typed data calls nothing, whatever the rule's transactions do.
         guard subject != .sign(.typedData) || kind.isForSafe else { return [(.token(token), tokens)] }
         switch kind.transactions {
         case .coins, .tokens, .coinsAndTokens: return [(.token(token), tokens)]
         case .tokenMethod(let signature):
-            let amount = signature.parameters.last.flatMap { highest(at: [.field($0.name)]) }
+            let amount = signature.parameters.last.flatMap { highest(at: [.field($0.name)]) }?.times(mostCalls)
             return [(.token(token), [tokens, amount].compactMap(\.self).min())]
         case .method(let signature): return spentTokens(by: signature)
         case .anyCall: return [(.everything("any call of a contract"), nil)]
@@ -90,7 +93,7 @@ extension RuleShape {
         for bound in arguments {
             guard let token = bound.spentAsset(on: chainID)?.contract else { continue }
             let most = Self.count(of: bound.path[...], in: .tuple(signature.parameters)).flatMap { count in
-                highest(at: bound.path).map { $0 * count }
+                highest(at: bound.path).map { ($0 * count).times(mostCalls) }
             }
             sums[token] = sums[token, default: .zero] + (most ?? .zero)
             if most == nil { unbounded.insert(token) }

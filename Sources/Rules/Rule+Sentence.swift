@@ -46,7 +46,7 @@ extension Rule {
         }
         switch subject {
         case .sign(.transaction): return transactionDeeds + handOver
-        case .sign(.typedData): return [typedDataDeed] + handOver
+        case .sign(.typedData): return [typedDataDeed + (features.permitsBatches ? ", also in batches" : "")] + handOver
         case .sign(.message): return ["sign ANY message"]
         case .sign(.digest): return ["sign ANY digest, which can stand for any payment"]
         case .deploy: return ["deploy ANY code\(withCoins)"]

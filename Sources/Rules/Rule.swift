@@ -103,9 +103,20 @@ package final class Rule: Sendable {
 
     /// The operation as this rule reads it; nil unless every condition holds.
     func match(_ use: WalletUse, by caller: String) -> WalletUse? {
-        guard firstFailure(of: places, after: 0, use, caller) == nil else { return nil }
-        let read = reading(use)
-        return firstFailure(of: effects, after: places.count, read, caller) == nil ? read : nil
+        let seen = view(of: use)
+        guard firstFailure(of: places, after: 0, BatchReading(seen), caller) == nil else { return nil }
+        let read = readingOfCalls(in: seen)
+        return firstFailure(of: effects, after: places.count, read, caller) == nil ? read.whole : nil
+    }
+
+    /// Without `"also":["batches"]`, a Safe's batch is a delegate call like any other.
+    private func view(of use: WalletUse) -> WalletUse {
+        guard !features.permitsBatches, let intent = use.intent, let batch = intent.batch else { return use }
+        return use.with(intent.read(as: batch.asDelegateCall))
+    }
+
+    private func readingOfCalls(in seen: WalletUse) -> BatchReading {
+        features.permitsBatches ? BatchReading(callsOf: seen, reading: reading) : BatchReading(reading(seen))
     }
 
     /// A condition that does not hold.
@@ -121,18 +132,23 @@ package final class Rule: Sendable {
 
     /// The first condition that fails; nil if the rule matches.
     package func firstFailure(for use: WalletUse, by caller: String) -> Failure? {
-        firstFailure(of: places, after: 0, use, caller)
-            ?? firstFailure(of: effects, after: places.count, reading(use), caller)
+        let seen = view(of: use)
+        return firstFailure(of: places, after: 0, BatchReading(seen), caller)
+            ?? firstFailure(of: effects, after: places.count, readingOfCalls(in: seen), caller)
     }
 
     private func firstFailure(
-        of conditions: [any Condition], after count: Int, _ use: WalletUse, _ caller: String
+        of conditions: [any Condition], after count: Int, _ read: BatchReading, _ caller: String
     ) -> Failure? {
         for place in conditions.indices {
-            guard let words = objection(of: conditions[place], to: use, by: caller) else { continue }
+            guard let words = objection(of: conditions[place], to: read, by: caller) else { continue }
             return Failure(place: count + place, name: type(of: conditions[place]).name, objection: words)
         }
         return nil
+    }
+
+    private func objection(of condition: any Condition, to read: BatchReading, by caller: String) -> Wording? {
+        read.objection(of: type(of: condition).name) { objection(of: condition, to: $0, by: caller) }
     }
 
     /// With `"also":["cancel"]`, a cancellation need not call the rule's contract or pay one of its receivers. Every
@@ -196,10 +212,12 @@ extension Rule {
     /// Whether every condition holds, or fails only by a side effect.
     func isMeant(for use: WalletUse, by caller: String) -> Bool {
         guard let intent = use.intent else { return false }
-        let plain = use.with(intent.withoutSideEffects)
-        guard firstFailure(of: places, after: 0, plain, caller) == nil else { return false }
-        let read = reading(plain)
-        return effects.allSatisfy { objection(of: $0, to: read, by: caller) == nil || failsBySideEffect($0, read) }
+        let plain = view(of: use.with(intent.withoutSideEffects))
+        guard firstFailure(of: places, after: 0, BatchReading(plain), caller) == nil else { return false }
+        let read = readingOfCalls(in: plain)
+        return effects.allSatisfy {
+            objection(of: $0, to: read, by: caller) == nil || failsBySideEffect($0, read.whole)
+        }
     }
 
     /// The two side effects that depend on the rule: a hand-over by one of its programs, and zero of a token that it

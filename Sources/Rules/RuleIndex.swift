@@ -114,8 +114,9 @@ struct RuleIndex: Sendable {
         if let intent = use.intent {
             found &= networks.rules(for: intent.network)
             found &= chainIDs.rules(for: intent.kind == .message || intent.kind == .digest ? nil : intent.chainID)
-            // A rule can permit a cancellation, whatever contract and receivers it names.
-            if !intent.paysNothingToItself {
+            // A rule can permit a cancellation, whatever contract and receivers it names. For a batch, it can name the
+            // code in place of the receivers.
+            if !intent.paysNothingToItself, intent.batch == nil {
                 found &= contracts.rules(for: intent.firstCalled)
                 found &= receivers.rules(for: intent.firstPaid)
             }

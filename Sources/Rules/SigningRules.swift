@@ -169,7 +169,10 @@ package final class SigningRules: Sendable {
             if let stricter = failed.first(where: { !rule.demandsAsMuch(as: $0) && $0.isMeant(for: use, by: caller) }) {
                 return .barred(rule, by: stricter)
             }
-            return .match(Match(rule: rule, use: owners.named(in: read), place: place, passed: passed))
+            // A rule that takes a batch for a delegate call has no budgets. Its approvers still see each call.
+            let leavesBatchUnread = use.intent?.batch != nil && !rule.features.permitsBatches
+            let shown = leavesBatchUnread ? explained(use) : owners.named(in: read)
+            return .match(Match(rule: rule, use: shown, place: place, passed: passed))
         }
         return .nothing
     }
@@ -227,7 +230,10 @@ package final class SigningRules: Sendable {
         guard let intent = use.intent, !intent.calls.isEmpty || intent.sharedSpending != nil else {
             return owners.named(in: use)
         }
-        return rules.lazy.compactMap { $0.explanation(of: use) }.first ?? use
+        let read = BatchReading(callsOf: use) { call in
+            rules.lazy.compactMap { $0.explanation(of: call) }.first ?? call
+        }
+        return read.whole
     }
 
     /// An objection to an operation, with the symbols and names of these rules.

@@ -188,6 +188,8 @@ struct EthereumSample {
     }
 
     private var hintsForSafe: [ArgumentPath: Value]? {
+        // A sample is one call, which can cost less than a batch.
+        guard part.mostCalls == 1 || part.arguments.isEmpty else { return nil }
         var (target, data) = (payee.address, [UInt8]?([]))
         var coins = part.coins ?? Self.plenty
         if part.canPaySeveral, let other = part.samplePayees?.dropFirst().first {

@@ -9,6 +9,7 @@ package import Networks
 package struct Features: ContentCondition {
     static let name = ConditionName.features
     private static let cancel = "cancel"
+    private static let batches = "batches"
 
     /// What the rule names, or has by `unread`.
     package let permitted: Set<Feature>
@@ -16,20 +17,42 @@ package struct Features: ContentCondition {
     package let withoutWord: Set<Feature>
     /// Only its word gives this, never `unread` or `approvals`. ``Rule`` applies it.
     package let permitsCancelling: Bool
+    /// Whether it judges the calls in a Safe's batch. Only its word gives this. ``Rule`` applies it.
+    package let permitsBatches: Bool
     /// Otherwise, trust lines must be for one of `assets`.
     package let trustsAnyToken: Bool
     private let hasApprovals: Bool
     private let assets: Names
 
     static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
+        if namesBatches(rule) { return .optional }
         let hasFeatures = rule.family?.features.isEmpty == false
         return subject == .sign(.transaction) && hasFeatures && !rule.kind.permitsUnread ? .optional : .useless
     }
 
+    private static func namesBatches(_ rule: WrittenRule) -> Bool {
+        let words = try? rule[name]?.set { try $0.string() }
+        return words?.contains(batches) == true
+    }
+
+    /// Any other rule would judge nothing of the calls, or permit the batch anyway.
+    private static func requireFitForBatches(_ rule: WrittenRule) throws {
+        guard let node = rule[name] else { return }
+        guard rule.kind.allowed == [.sign(.typedData)], rule.kind.typedData.judgesCallOfSafe else {
+            throw node.refusal(
+                .badRules, "can have batches only in a rule for a Safe that has limits or a method",
+                hint: #"write "allows":["typed_data"] and "primary_type":"SafeTx"; give delegate a rule of its own"#)
+        }
+        _ = try node.set { try $0.one(of: [batches]) { $0 } }
+    }
+
     init(_ rule: WrittenRule) throws {
+        permitsBatches = Self.namesBatches(rule)
+        if permitsBatches { try Self.requireFitForBatches(rule) }
         let all = rule.family?.features ?? []
         let words = all.map(\.rawValue) + (rule.family?.hasCancellations == true ? [Self.cancel] : [])
         let named: Set<String>? = try rule[Self.name]?.set { node in
+            if try node.string() == Self.batches { return Self.batches }
             // The feature of another family is answered with the features of this one.
             let isFeature = try Feature(rawValue: node.string()) != nil
             return try node.one(of: isFeature ? all.map(\.rawValue) : words) { $0 }
@@ -72,6 +95,9 @@ package struct Features: ContentCondition {
             case .largeAccessLists: "large_access_lists (no limit counts what a rollup charges for them)"
             case .blobs, .authorizations, .accounts, .foreignInputs, .trustLines: feature.rawValue
             }
+        }
+        if permitsBatches {
+            words.append("batches (up to \(SafeBatch.mostCalls) calls; \"arguments\" limit EACH call)")
         }
         if permitsCancelling { words.append("cancel (ANY waiting transaction of the wallet)") }
         return words.isEmpty ? [] : [("also", words.listed)]

@@ -22,7 +22,10 @@ struct Delegations: Safeguard {
         guard let intent = use.intent, let delegation = intent.delegations.first else { return nil }
         if kind.handOver != nil { return nil }
         if intent.kind == .typedData, kind.typedData == .anyContent { return nil }
-        return "\(delegation.instruction?.place ?? "This") \(delegation.words), which needs delegate in \"allows\""
+        let isWholeBatch = intent.batch != nil && delegation.target != intent.payer
+        let way = isWholeBatch ? #". It is a batch, whose calls a rule with "also":["batches"] judges one by one"# : ""
+        let subject = delegation.instruction?.place ?? "This"
+        return "\(subject) \(delegation.words), which needs delegate in \"allows\"\(way)"
     }
 }
 

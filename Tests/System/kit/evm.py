@@ -13,6 +13,8 @@ from web3 import EthereumTesterProvider, Web3
 
 ETHER, DOLLAR = 10**18, 10**6
 NOBODY = "0x" + "00" * 20
+SAFE = ("address to,uint256 value,bytes data,uint8 operation,uint256 safeTxGas,uint256 baseGas,uint256 gasPrice,"
+        "address gasToken,address refundReceiver,uint256 nonce")
 FEES = {"gas": 500_000, "maxFeePerGas": 2 * 10**9, "maxPriorityFeePerGas": 10**9}
 
 
@@ -37,17 +39,27 @@ def parts(signature):
 class Chain:
     """A token and a vault. The owner has ether and dollars."""
 
-    def __init__(self, owner):
+    def __init__(self, owner, chain_id=None):
         self.web3 = Web3(EthereumTesterProvider())
+        self.machine = self.web3.provider.ethereum_tester.backend.chain
+        self.machine.chain_id = chain_id or self.machine.chain_id
         self.eth, self.owner = self.web3.eth, owner
         self.eth.default_account = self.eth.accounts[0]
-        self.id = self.eth.chain_id
+        self.id = self.machine.chain_id
         self.token, self.vault = (self.deploy(self.eth.contract(**compiled(name))) for name in ("token", "vault"))
         self.fund(owner)
 
     def deploy(self, contract):
         receipt = self.eth.get_transaction_receipt(contract.constructor().transact())
         return self.eth.contract(receipt.contractAddress, abi=contract.abi)
+
+    def install(self, address, bytecode):
+        """Put a contract at the address that it has on real chains."""
+        state = self.machine.get_vm().state
+        state.set_code(bytes.fromhex(address[2:]), self.eth.call({"data": bytecode}))
+        state.persist()
+        self.machine.header = self.machine.header.copy(state_root=state.state_root)
+        self.machine.mine_block()
 
     def fund(self, address):
         self.eth.send_transaction({"to": address, "value": 1000 * ETHER})
@@ -96,9 +108,9 @@ class Treasury:
 
     ANN, THIEF = (Account.from_key(bytes([byte]) * 32).address for byte in (1, 2))
 
-    def __init__(self, shared, wallet, address):
+    def __init__(self, shared, wallet, address, chain_id=None):
         self.shared, self.members, self.trial, self.wallet = shared, shared.members, shared.trial, wallet
-        self.chain = Chain(address)
+        self.chain = Chain(address, chain_id)
 
     def load(self, *rules, **addresses):
         chain = self.chain
@@ -136,3 +148,29 @@ class Treasury:
         """What a member sees of something that needs approvals."""
         self.trial.write("wanted.json", self.wallet.refuses("approval_required", "/sign", chain="ethereum", **content))
         return " ".join(self.trial.run("", "renclave approve-operation wanted.json --as alice --yes").stderr.split())
+
+
+class Safe:
+    """A real Safe, whose one owner is the treasury's wallet."""
+
+    def __init__(self, treasury):
+        self.treasury, self.chain = treasury, treasury.chain
+        self.contract = self.chain.safe()
+        self.rule = {"allows": ["typed_data"], "contract": self.contract.address, "primary_type": "SafeTx"}
+
+    def data(self, to, data="0x", value=0, **fields):
+        message = {"to": to, "value": value, "data": data, "operation": 0, "safeTxGas": 0, "baseGas": 0, "gasPrice": 0,
+                   "gasToken": NOBODY, "refundReceiver": NOBODY, "nonce": self.contract.functions.nonce().call()}
+        return typed("SafeTx", SAFE, {"chainId": self.chain.id, "verifyingContract": self.contract.address},
+                     **message | fields)
+
+    def call(self, contract, method, *arguments, **fields):
+        return self.data(contract.address, contract.encode_abi(method, list(arguments)), **fields)
+
+    def run(self, data, approved=False):
+        intent, signed = self.treasury.sign(approved, typed_data=data)
+        assert intent["from"] == self.contract.address
+        with self.chain.within(intent) as lost:
+            *fields, _nonce = data["message"].values()
+            self.contract.functions.execTransaction(*fields, bytes.fromhex(signed["signature"])).transact()
+        return lost

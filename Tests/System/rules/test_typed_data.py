@@ -5,13 +5,11 @@
 import pytest
 from eth_account import Account
 from eth_account.messages import encode_typed_data
-from evm import DOLLAR, ETHER, NOBODY, parts, typed
+from evm import DOLLAR, ETHER, Safe, parts, typed
 
 TYPED = {"allows": ["typed_data"]}
 PERMIT = "address owner,address spender,uint256 value,uint256 nonce,uint256 deadline"
 AUTHORIZATION = "address from,address to,uint256 value,uint256 validAfter,uint256 validBefore,bytes32 nonce"
-SAFE = ("address to,uint256 value,bytes data,uint8 operation,uint256 safeTxGas,uint256 baseGas,uint256 gasPrice,"
-        "address gasToken,address refundReceiver,uint256 nonce")
 PERMIT2 = "0x000000000022D473030F116dDEE9F6B43aC78BA3"
 NEVER = 2**40
 
@@ -120,30 +118,6 @@ def test_every_field_of_unknown_typed_data_needs_an_entry(treasury):
         typed_data=typed("Vote", fields, domain(treasury.chain), **vote | {"choice": "maybe"}))
     assert '"tip" has no entry' in treasury.refusal(
         typed_data=typed("Vote", fields + ",uint256 tip", domain(treasury.chain), **vote, tip=1))
-
-
-class Safe:
-    def __init__(self, treasury):
-        self.treasury, self.chain = treasury, treasury.chain
-        self.contract = self.chain.safe()
-        self.rule = TYPED | {"contract": self.contract.address, "primary_type": "SafeTx"}
-
-    def data(self, to, data="0x", value=0, **fields):
-        message = {"to": to, "value": value, "data": data, "operation": 0, "safeTxGas": 0, "baseGas": 0, "gasPrice": 0,
-                   "gasToken": NOBODY, "refundReceiver": NOBODY, "nonce": self.contract.functions.nonce().call()}
-        return typed("SafeTx", SAFE, {"chainId": self.chain.id, "verifyingContract": self.contract.address},
-                     **message | fields)
-
-    def call(self, contract, method, *arguments, **fields):
-        return self.data(contract.address, contract.encode_abi(method, list(arguments)), **fields)
-
-    def run(self, data, approved=False):
-        intent, signed = self.treasury.sign(approved, typed_data=data)
-        assert intent["from"] == self.contract.address
-        with self.chain.within(intent) as lost:
-            *fields, _nonce = data["message"].values()
-            self.contract.functions.execTransaction(*fields, bytes.fromhex(signed["signature"])).transact()
-        return lost
 
 
 @pytest.fixture

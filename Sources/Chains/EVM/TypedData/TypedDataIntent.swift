@@ -15,8 +15,9 @@ struct SignableTypedData: Signable {
 
     init(_ request: SigningRequest) throws {
         let data = try TypedData(request.content.unwrapped())
-        let message = data.message
         let meaning = try TypedMeaning(data)
+        var message = data.message
+        message.batch = meaning.batch
         let fields = [NamedValue("domain", .tuple(message.domain)), NamedValue("message", .tuple(message.fields))]
         let verifier: Wording = message.contract.map { "\($0)" } ?? "any contract"
         let title = Detail("Typed data", "\(message.primaryType), for \(verifier)")

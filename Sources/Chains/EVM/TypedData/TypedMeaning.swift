@@ -10,6 +10,7 @@ struct TypedMeaning {
     let payer: Address?
     let actions: [Action]
     let details: [Detail]
+    private(set) var batch: SafeBatch?
 
     private static let authorizationFields =
         "(address from,address to,uint256 value,uint256 validAfter,uint256 validBefore,bytes32 nonce)"
@@ -37,7 +38,7 @@ struct TypedMeaning {
     ]
 
     init(_ data: TypedData) throws {
-        let fields = StructFields(data.message.fields)
+        let fields = StructFields(data.message.fields, on: data.chainID)
         if let contract = data.message.contract, let read = Self.known[data.typeText] {
             self = try read(contract, fields)
         } else if let contract = data.message.contract, Self.isTransferWithWitness(data.typeText) {
@@ -124,24 +125,38 @@ struct TypedMeaning {
     private static func safeTransaction(_ safe: Address, _ fields: StructFields) throws -> TypedMeaning {
         let target = try fields.address("to")
         let data = try fields.bytes("data")
-        var actions: [Action]
-        if try fields.amount("operation") != .zero {
-            let words: Wording = "makes a DELEGATE CALL: the code at \(target) runs as the Safe"
-            actions = [.delegate(Delegation(to: target, instruction: nil, words))]
-        } else if target == safe, !data.isEmpty {
-            let words: Wording = "calls the Safe itself, which changes its owners, threshold, modules or guard"
-            actions = [.delegate(Delegation(to: target, instruction: nil, words))]
-        } else if target == safe {
-            // This only uses up the nonce, which is how owners reject a transaction.
-            actions = []
-        } else {
-            actions = .ofCall(to: target, value: try fields.amount("value"), data: data)
-        }
+        let value = try fields.amount("value")
+        let operation = try fields.amount("operation")
+        var refund: [Action] = []
         if try fields.amount("gasPrice") != .zero {
-            actions.append(
-                unread("the refund of gas", why: "with a gasPrice, the Safe pays a refund in any token, to anyone"))
+            refund = [
+                unread("the refund of gas", why: "with a gasPrice, the Safe pays a refund in any token, to anyone")
+            ]
         }
-        return TypedMeaning(payer: safe, actions: actions)
+        guard operation != .zero else {
+            // This only uses up the nonce, which is how owners reject a transaction.
+            let isRejection = target == safe && data.isEmpty
+            let actions = isRejection ? [] : call(of: target, value: value, data: data, by: safe)
+            return TypedMeaning(payer: safe, actions: actions + refund)
+        }
+        let words: Wording = "makes a DELEGATE CALL: the code at \(target) runs as the Safe"
+        let delegation = Delegation(to: target, instruction: nil, words)
+        guard operation == Amount(1), value == .zero, let code = MultiSend.deployed(at: target, on: fields.chainID),
+            let entries = code.calls(in: data, of: safe)
+        else { return TypedMeaning(payer: safe, actions: [.delegate(delegation)] + refund) }
+        let calls = entries.map { call(of: $0.target, value: $0.value, data: $0.data, by: safe) }
+        let count = calls.count == 1 ? "1 call" : "\(calls.count) calls"
+        var meaning = TypedMeaning(
+            payer: safe, actions: calls.flatMap(\.self) + refund,
+            details: [Detail("Batch", "\(count), by Safe's MultiSendCallOnly \(code.version)")])
+        meaning.batch = SafeBatch(calls: calls, besides: refund, by: delegation)
+        return meaning
+    }
+
+    private static func call(of target: Address, value: Amount, data: [UInt8], by safe: Address) -> [Action] {
+        guard target == safe else { return .ofCall(to: target, value: value, data: data) }
+        let words: Wording = "calls the Safe itself, which changes its owners, threshold, modules or guard"
+        return [.delegate(Delegation(to: target, instruction: nil, words))]
     }
 
     /// Gas limits and prices are pairs of 16 bytes. A paymaster's two limits follow its address.
@@ -167,9 +182,12 @@ struct TypedMeaning {
 /// The fields of a struct whose type is known, so that each has the expected kind.
 private struct StructFields {
     private let all: [NamedValue]
+    /// That of the domain.
+    let chainID: Amount?
 
-    init(_ all: [NamedValue]) {
+    init(_ all: [NamedValue], on chainID: Amount?) {
         self.all = all
+        self.chainID = chainID
     }
 
     private func known<Kind>(_ value: Kind?) throws -> Kind {
@@ -188,7 +206,7 @@ private struct StructFields {
         let values = if case .list(let values) = field { values } else { [field] }
         return try values.map { value in
             guard case .tuple(let fields) = value else { return try known(nil) }
-            return StructFields(fields)
+            return StructFields(fields, on: chainID)
         }
     }
 }
