@@ -158,6 +158,10 @@ package struct Screen {
         for action in intent.actions {
             if let why = action.warning, !reasons.contains(why) { reasons.append(why) }
         }
+        for handOver in intent.calls.compactMap({ KnownHandOver(callData: $0.data) }) {
+            let why = "this calls \(handOver.words)"
+            if !reasons.contains(why) { reasons.append(why) }
+        }
         if intent.features.contains(.trades) {
             reasons.append("this trades on the ledger: others can keep nearly all that is paid")
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import ABI
 import Chains
 package import Intent
 import Networks
@@ -79,6 +80,9 @@ extension Rule {
         }
         if kind.allowed.contains(.sign(.message)) {
             warnings.append("allows a message \(unguarded). A message can move a smart account's money")
+        }
+        if let selector = kind.transactions.signature?.selector, let handOver = KnownHandOver(callData: selector) {
+            warnings.append("needs no approvals to call \(handOver.words)")
         }
         if kind.transactions == .anyCall {
             warnings.append("allows any call data \(unguarded). It can move all that the contract may move")

@@ -203,3 +203,15 @@ def test_a_large_access_list_needs_its_word_or_approvals(treasury):
     for more in {}, {"flexible": {"id": "large", "max_fee": "0.02 ETH"}}, {"transaction": blobs}:
         screen = treasury.screen(**{"transaction": payment(1, 32)} | more)
         assert "WARNING a rollup adds a fee for the LARGE access list" in screen
+
+
+def test_screens_warn_of_methods_that_usually_hand_over_a_contract(treasury, subtests):
+    treasury.load({"method": "*", "approvals": 2})
+    for signature in ("transferOwnership(address)", "upgradeTo(address)", "upgradeToAndCall(address,bytes)",
+                      "grantRole(bytes32,address)", "setApprovalForAll(address,bool)"):
+        with subtests.test(signature):
+            data = treasury.chain.web3.keccak(text=signature)[:4].to_0x_hex() + "ff" * 32
+            run = treasury.wallet.call("/sign", chain="ethereum", dry_run=True,
+                                       transaction=treasury.chain.transaction(treasury.ANN, data))
+            assert run["decision"] == "approval_required"
+            assert any(line.startswith(f"WARNING: this calls {signature.split('(')[0]}, ") for line in run["words"])

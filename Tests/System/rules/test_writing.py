@@ -205,6 +205,9 @@ WITNESS = {"allows": ["typed_data"], "chain_ids": [1], "contract": "0x" + "22" *
            "primary_type": "PermitWitnessTransferFrom", "max_amount": "100 USDC"}
 PERMIT2 = {"permitted": "any", "spender": {"in": [PROXY]}, "nonce": "any", "deadline": "any"}
 
+OWNERSHIP = {"contract": "0x" + "22" * 20, "method": "transferOwnership(address to)", "arguments": {"to": "any"},
+             "max_fee": "1"}
+
 
 def said_of(ruled, command, rule, code=0, **fields):
     """All that a command of `renclave rules` prints about a document with one rule."""
@@ -216,6 +219,7 @@ def said_of(ruled, command, rule, code=0, **fields):
 
 @pytest.mark.parametrize("warning,risky,safe", [
     ("passkeys alone", {"approvals": 2, "passkeys": 2}, {"approvals": 2, "passkeys": 1}),
+    ("HANDS OVER the contract", OWNERSHIP, OWNERSHIP | {"approvals": 2}),
     ("a rollup's fee", SMALL | {"also": ["large_access_lists"]}, {"allows": ["unread"], "approvals": 2}),
     ("make the spender pay anyone", WITNESS, WITNESS | {"approvals": 2}),
     ("make the spender pay anyone", WITNESS | {"arguments": PERMIT2 | {"witness": "any"}},
