@@ -33,6 +33,8 @@ package struct Receiver: Sendable {
     package let accounts: OwnedAccounts?
     /// Whether the transaction itself shows that the money stays in the payer's hands.
     package let isOwn: Bool
+    /// A known contract that passes the money on to the address. A rule that names it permits every address.
+    package var proxy: Address?
 
     package init(_ address: Address, among accounts: OwnedAccounts? = nil, isOwn: Bool = false) {
         self.address = address

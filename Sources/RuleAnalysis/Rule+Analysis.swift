@@ -63,11 +63,7 @@ extension Rule {
         if shape.features.contains(.largeAccessLists) {
             warnings.append("allows large access lists \(unguarded). No limit counts a rollup's fee for them")
         }
-        if shape.payees != nil, shape.leavesWitnessOpen {
-            warnings.append(
-                "names only the spender in \"to\". The witness is unread, and can make the spender pay anyone. "
-                    + "List the witness's receivers in \"arguments\"")
-        }
+        if let warning = shape.warningOfWitness { warnings.append(warning) }
         if isTyped, !kind.typedData.hasLimits, shape.arguments.isEmpty {
             warnings.append("allows typed_data \(unguarded). A permit can give away all tokens")
         }
@@ -95,8 +91,23 @@ extension Rule {
 }
 
 extension RuleShape {
+    /// Why `to` may not say who gets the tokens; completes "The rule …".
+    fileprivate var warningOfWitness: String? {
+        guard let payees, leavesWitnessOpen else { return nil }
+        if payees.contains(where: { X402Proxy.isAt($0.address) }) {
+            return
+                "names x402's proxy in \"to\", so it permits ANY seller: the witness can make the spender pay anyone. "
+                + "List the sellers in its place"
+        }
+        let spenders = arguments.first { $0.path == [.field("spender")] }?.choices?.filter(\.isAddress)
+        guard spenders?.allSatisfy(\.isProxyOfX402) != true else { return nil }
+        return "also permits the addresses in \"to\" as spenders. If one is a contract that pays others, an unread "
+            + "witness can make the spender pay anyone. In \"arguments\", list the witness's receivers, "
+            + "or x402's proxy as the only spender"
+    }
+
     /// Whether it is for Permit2 with a witness, and lists the addresses for none of the witness's fields.
-    fileprivate var leavesWitnessOpen: Bool {
+    private var leavesWitnessOpen: Bool {
         guard ["PermitWitnessTransferFrom", "PermitBatchWitnessTransferFrom"].contains(kind.primaryType) else {
             return false
         }
@@ -107,6 +118,10 @@ extension RuleShape {
 }
 
 extension ArgumentBound.Choice {
+    fileprivate var isProxyOfX402: Bool {
+        if case .value(.address(let address)) = self { X402Proxy.isAt(address) } else { false }
+    }
+
     fileprivate var isAddress: Bool {
         switch self {
         case .value(let value): value.asAddress != nil

@@ -149,8 +149,10 @@ extension Intent {
         return calls.first?.contract ?? transfers.first?.receiver.address
     }
 
-    /// An address that ``Receivers`` must list itself: not the payer's own, and not an account with an owner.
+    /// An address that ``Receivers`` must list itself: not the payer's own, an account with an owner, or one behind a
+    /// proxy.
     fileprivate var firstPaid: Address? {
-        transfers.first { !$0.receiver.isOwn && $0.receiver.accounts == nil }?.receiver.address
+        transfers.first { !$0.receiver.isOwn && $0.receiver.accounts == nil && $0.receiver.proxy == nil }?.receiver
+            .address
     }
 }

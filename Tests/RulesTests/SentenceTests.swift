@@ -34,7 +34,9 @@ struct SentenceTests {
         ],
         "x402-agent": [
             #"On ethereum 8453, agent may sign "TransferWithAuthorization" to give up to 0.25 USDC to ANYONE, "#
-                + "within 25 USDC in any 24h."
+                + "within 25 USDC in any 24h.",
+            #"On ethereum 8453, agent may sign "PermitWitnessTransferFrom" to give up to 0.25 USDC to ANYONE, "#
+                + "or to whom its UNREAD witness names, within 25 USDC in any 24h.",
         ],
         "rollup-batcher": [
             #"On ethereum 1, batcher may send transactions without coins to "Batch inbox", within 5 ETH in any 24h."#

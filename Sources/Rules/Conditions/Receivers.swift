@@ -86,6 +86,7 @@ package struct Receivers: ContentCondition {
             return "\(Money(call.value, .coin)) goes to \(call.contract), which the rule does not name"
         }
         for transfer in intent.transfers + intent.stakes where !transfer.receiver.isOwn {
+            if let proxy = transfer.receiver.proxy, names(proxy, memos) { continue }
             let owner = owner(of: transfer.receiver)
             guard !names(owner, memos) else { continue }
             let flaw =

@@ -36,7 +36,6 @@ from x402.schemas import PaymentRequired, PaymentRequirements
 
 EXAMPLE = json.loads((ROOT / "examples/rules/x402-agent.json").read_text())
 USDC, BASE, SHOP, PRICE = EXAMPLE["assets"][0]["contract"], 8453, Web3.to_checksum_address("5e" * 20), 250_000
-PERMIT2 = "0x000000000022D473030F116dDEE9F6B43aC78BA3"
 MINT = Pubkey.from_string("EPjFWdd5AufqSSqeM2qN1xzybapC8G4wEGGkZwyTDt1v")
 TOKEN_PROGRAM = Pubkey.from_string("TokenkegQfeZyiNwAJbNbGKPFXCWuBvf9Ss623VQ5DA")
 
@@ -166,13 +165,16 @@ def test_the_client_signs_for_permit2_as_it_does_with_a_private_key(agent):
             self.content = encode_typed_data(domain, structs, message)
             return super().sign_typed_data(domain, types, primary_type, message)
 
-    rule = EXAMPLE["rules"][0] | {"contract": PERMIT2, "primary_type": "PermitWitnessTransferFrom"}
+    rule = EXAMPLE["rules"][1] | {"to": [SHOP]}
     signer = Recorder(Signer(agent(rule, EXAMPLE["assets"]).url))
     terms = PaymentRequirements(scheme="exact", network=f"eip155:{BASE}", asset=USDC, amount=str(PRICE), pay_to=SHOP,
                                 max_timeout_seconds=3600, extra={"assetTransferMethod": "permit2"})
     client = register_exact_evm_client(x402ClientSync(), signer)
     payload = client.create_payment_payload(PaymentRequired(accepts=[terms])).payload
     assert Account.recover_message(signer.content, signature=payload["signature"]) == signer.address
+    terms.pay_to = USDC
+    with pytest.raises(NotPermitted, match="fails: to"):
+        client.create_payment_payload(PaymentRequired(accepts=[terms]))
 
 
 @pytest.mark.filterwarnings("ignore:Client is deprecated")  # x402's own use of solana
@@ -182,7 +184,7 @@ def test_the_client_buys_on_solana_until_the_budget_refuses(agent, stack, monkey
     monkeypatch.setattr(solders.rpc.requests, "GetStakeActivation", object, raising=False)
     from x402.mechanisms.svm.exact import register_exact_svm_client
 
-    rule = json.loads((ROOT / "docs/x402.md").read_text().split("```json")[1].split("```")[0])
+    rule = json.loads((ROOT / "docs/x402.md").read_text().split("```json")[-1].split("```")[0])
     assets = [{"symbol": "USDC", "chain": "solana", "contract": str(MINT), "decimals": 6}]
     signer = SolanaSigner(Signer(agent(rule, assets).url))
     cluster = stack.enter_context(Cluster(signer.address).running())

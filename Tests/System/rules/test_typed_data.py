@@ -11,6 +11,7 @@ TYPED = {"allows": ["typed_data"]}
 PERMIT = "address owner,address spender,uint256 value,uint256 nonce,uint256 deadline"
 AUTHORIZATION = "address from,address to,uint256 value,uint256 validAfter,uint256 validBefore,bytes32 nonce"
 PERMIT2 = "0x000000000022D473030F116dDEE9F6B43aC78BA3"
+X402_PROXY = "0x402085c248EeA27D92E8b30b2C58ed07f9E20001"
 NEVER = 2**40
 
 
@@ -97,6 +98,33 @@ def test_permit2_names_its_tokens_in_the_message(treasury):
     assert "does not permit the token" in treasury.refusal(typed_data=permit2(*batch, [dollars(1, treasury.THIEF)]))
     intent = signs(treasury, permit2(*witnessed, dollars(10), witness="0x" + "00" * 32))
     assert [action["action"] for action in intent["actions"]] == ["allow", "unread"]
+
+
+def purchase(chain, seller, spender=X402_PROXY, witness="address to,uint256 validAfter", deadline=NEVER, **more):
+    data = typed("PermitWitnessTransferFrom",
+                 "TokenPermissions permitted,address spender,uint256 nonce,uint256 deadline,Witness witness",
+                 {"name": "Permit2", "chainId": chain.id, "verifyingContract": PERMIT2},
+                 permitted={"token": chain.token.address, "amount": DOLLAR}, spender=spender, nonce=0,
+                 deadline=deadline, witness={"to": seller, "validAfter": 0} | more)
+    data["types"] |= typed("TokenPermissions", "address token,uint256 amount", {})["types"]
+    data["types"] |= typed("Witness", witness, {})["types"]
+    return data
+
+
+def test_the_seller_is_the_receiver_only_with_the_proxy_of_x402_and_its_witness(treasury):
+    chain = treasury.chain
+    rule = TYPED | {"contract": PERMIT2, "primary_type": "PermitWitnessTransferFrom", "max_amount": "1 USD"}
+    treasury.load(rule | {"to": ["Ann"]}, rule | {"to": ["Ann"], "contract": "Vault"})
+    (action,) = signs(treasury, purchase(chain, treasury.ANN))["actions"]
+    assert (action["action"], action["to"], action["amount"]) == ("pay", treasury.ANN, str(DOLLAR))
+    elsewhere = purchase(chain, treasury.ANN)
+    elsewhere["domain"]["verifyingContract"] = chain.vault.address
+    for data in (purchase(chain, treasury.THIEF), purchase(chain, treasury.ANN, spender=treasury.THIEF), elsewhere,
+                 purchase(chain, treasury.ANN, witness="address to,uint256 validAfter,bool more", more=True)):
+        assert "fails: to" in treasury.refusal(typed_data=data)
+    treasury.load(rule | {"to": [X402_PROXY]})
+    assert signs(treasury, purchase(chain, treasury.THIEF))["actions"][0]["to"] == treasury.THIEF
+    assert "permits ANY seller" in " ".join(treasury.trial.run("", "renclave rules check rules.json").stderr.split())
 
 
 def test_a_domain_without_a_chain_id_is_matched_whole(treasury):

@@ -205,6 +205,7 @@ WITNESS = {"allows": ["typed_data"], "chain_ids": [1], "contract": "0x" + "22" *
            "primary_type": "PermitWitnessTransferFrom", "max_amount": "100 USDC"}
 PERMIT2 = {"permitted": "any", "spender": {"in": [PROXY]}, "nonce": "any", "deadline": "any"}
 
+SELLER, X402_PROXY = WITNESS | {"to": ["0x" + "44" * 20]}, "0x402085c248EeA27D92E8b30b2C58ed07f9E20001"
 OWNERSHIP = {"contract": "0x" + "22" * 20, "method": "transferOwnership(address to)", "arguments": {"to": "any"},
              "max_fee": "1"}
 
@@ -222,6 +223,7 @@ def said_of(ruled, command, rule, code=0, **fields):
     ("HANDS OVER the contract", OWNERSHIP, OWNERSHIP | {"approvals": 2}),
     ("a rollup's fee", SMALL | {"also": ["large_access_lists"]}, {"allows": ["unread"], "approvals": 2}),
     ("make the spender pay anyone", WITNESS, WITNESS | {"approvals": 2}),
+    ("as spenders", SELLER, SELLER | {"arguments": PERMIT2 | {"spender": {"in": [X402_PROXY]}, "witness": "any"}}),
     ("make the spender pay anyone", WITNESS | {"arguments": PERMIT2 | {"witness": "any"}},
      WITNESS | {"arguments": PERMIT2 | {"witness.to": {"in": ["0x" + "44" * 20]}}})])
 def test_authors_and_members_are_warned_of_a_rule_that_limits_less_than_it_seems(ruled, warning, risky, safe):

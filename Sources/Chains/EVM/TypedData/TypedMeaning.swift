@@ -41,6 +41,8 @@ struct TypedMeaning {
         let fields = StructFields(data.message.fields, on: data.chainID)
         if let contract = data.message.contract, let read = Self.known[data.typeText] {
             self = try read(contract, fields)
+        } else if let purchase = try Self.purchaseByX402(data, fields) {
+            self = purchase
         } else if let contract = data.message.contract, Self.isTransferWithWitness(data.typeText) {
             let witness = Unread(
                 Detail("Witness", "the fields after deadline"), reach: .terms,
@@ -108,6 +110,19 @@ struct TypedMeaning {
             actions: try fields.each("permitted").map { entry in
                 .allow(try transfer(entry.amount("amount"), of: entry.address("token"), to: spender, ", once"))
             })
+    }
+
+    /// nil for any other spender, which can do with the same witness as it likes.
+    private static func purchaseByX402(_ data: TypedData, _ fields: StructFields) throws -> TypedMeaning? {
+        guard data.typeText == X402Proxy.typeText, let contract = data.message.contract, X402Proxy.isPermit2(contract)
+        else { return nil }
+        let spender = try fields.address("spender")
+        guard X402Proxy.isAt(spender) else { return nil }
+        let permitted = try fields.one("permitted")
+        let money = try Money(permitted.amount("amount"), .token(contract: permitted.address("token"), decimals: nil))
+        var seller = Receiver(try fields.one("witness").address("to"))
+        seller.proxy = spender
+        return TypedMeaning(actions: [.pay(Transfer(money, to: seller, place: nil, remark: ", through x402's proxy"))])
     }
 
     /// Each application adds its own fields. No name of a type has a parenthesis, so one always follows the last.
@@ -199,6 +214,7 @@ private struct StructFields {
     func address(_ name: String) throws -> Address { try known(all[name]?.asAddress) }
     func amount(_ name: String) throws -> Amount { try known(all[name]?.asAmount) }
     func bytes(_ name: String) throws -> [UInt8] { try known(all[name]?.asBytes) }
+    func one(_ name: String) throws -> StructFields { try known(each(name).first) }
 
     /// A struct, or each struct of a list.
     func each(_ name: String) throws -> [StructFields] {
