@@ -134,6 +134,8 @@ package struct TypedMessage: Sendable {
     package let fields: [NamedValue]
     /// Set if a Safe makes several calls.
     package var batch: SafeBatch?
+    /// The last time at which it can be used, in seconds since 1970; nil if it has no end, or if its type is unknown.
+    package var end: Amount?
 
     package init(primaryType: String, contract: Address?, domain: [NamedValue], fields: [NamedValue]) {
         self.primaryType = primaryType

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import TextFormats
+
 /// A signature or an export with one wallet: what rules decide on, and what members see.
 package struct WalletUse: Sendable {
     /// What is done with the wallet.
@@ -25,6 +27,8 @@ package struct WalletUse: Sendable {
     package var paymentID: String?
     /// Set if an approval may leave the order open, and the fee up to a limit.
     package var flexible: (identifier: String, maxFee: Amount)?
+    /// When the rules are asked. Without it, no rule with `max_lifetime` matches.
+    package var judgedAt: Moment?
 
     package init(origin: WalletOrigin?, walletID: [UInt8]?, _ act: Act) {
         self.origin = origin

@@ -111,7 +111,8 @@ extension SigningRules {
     private static let mostTries = 64
 
     private func isSigned(_ body: JSONValue, for caller: String, like rule: Rule) -> Bool {
-        guard let use = try? WalletOperation(JSONNode(parsing: body.compact())).use else { return false }
+        guard var use = try? WalletOperation(JSONNode(parsing: body.compact())).use else { return false }
+        use.judgedAt = .now
         guard let first = match(use, by: caller) else { return false }
         return fallbacks(from: first, use, by: caller).contains {
             $0.rule.name == rule.name || $0.rule.approvals == 0 && $0.rule.budgets.isEmpty

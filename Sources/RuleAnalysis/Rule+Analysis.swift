@@ -29,7 +29,7 @@ extension Rule {
             kind.primaryType.map { type in
                 type.hasPrefix("Permit") || TypedMessage.knownTypes.contains { $0.hasPrefix("\(type)(") }
             } ?? false
-        if kind.typedData.hasLimits, !isKnownType {
+        if kind.typedData.hasLimits || lifetime.milliseconds != nil, !isKnownType {
             warnings.append("has limits, but the enclave cannot read this type of typed_data, so none matches")
         }
         if kind.network?.family.memos == .inCallData, !kind.transactions.isCall, !kind.isForSafe,

@@ -58,6 +58,7 @@ private struct Comparison {
         case .coinLimit: !judgesPayments && subject != .deploy || covers(\.coinLimit)
         case .tokenLimit: !judgesPayments || coversTokens
         case .feeLimit: !subject.isTransaction || covers(\.feeLimit)
+        case .lifetimeLimit: coversLifetime
         case .budgets: coversBudgets
         case .canWait: !isTransaction || waitsAsLong
         }
@@ -122,6 +123,12 @@ private struct Comparison {
         let trustsMore = narrow.rule.features.trustsAnyToken && !wide.rule.features.trustsAnyToken
         if narrow.features.contains(.trustLines), trustsMore { return false }
         return wide.features.isSuperset(of: narrow.features)
+    }
+
+    private var coversLifetime: Bool {
+        guard let longest = wide.rule.lifetime.milliseconds else { return true }
+        guard let other = narrow.rule.lifetime.milliseconds else { return false }
+        return other <= longest
     }
 
     /// Only Solana's transactions expire. The caller chooses whether to send `flexible`.

@@ -28,6 +28,7 @@ package final class Rule: Sendable {
     package let coins: CoinLimit
     package let tokens: TokenLimit
     package let fee: FeeLimit
+    package let lifetime: LifetimeLimit
     package let canWait: CanWait
 
     let names: RuleNames
@@ -64,6 +65,7 @@ package final class Rule: Sendable {
         coins = try CoinLimit(rule)
         tokens = try TokenLimit(maxAmount, in: rule, contract: address)
         fee = try FeeLimit(rule)
+        lifetime = try LifetimeLimit(rule)
         canWait = CanWait(kind, programs: programs)
         let reach = Budgets.Reach(
             kind: kind, chainIDs: chainIDs.identifiers, domain: domain, contract: address, coins: coins.limit,
@@ -74,7 +76,7 @@ package final class Rule: Sendable {
         ]
         effects = [
             Delegations(kind: kind), Method(kind: kind), understood, programs, features, arguments, memos, receivers,
-            coins, tokens, fee, try Budgets(rule, reach: reach), canWait,
+            coins, tokens, fee, try Budgets(rule, reach: reach), canWait, lifetime,
         ]
     }
 

@@ -8,6 +8,7 @@ import Intent
 import Protocol
 import Quorum
 import Rules
+import TextFormats
 
 /// Who decides for a key that has never had rules.
 enum WithoutRules {
@@ -64,9 +65,12 @@ extension SigningPipeline {
             }
             // The rules may have changed since the caller was found. Its next call is authenticated by the new ones.
             guard let caller, rules.callers.contains(caller) else { return Ruling(.refuse(EnclaveError(.busy)), bare) }
-            try rules.requireValid(at: enclave.wallMilliseconds)
+            let now = Moment(milliseconds: enclave.wallMilliseconds)
+            try rules.requireValid(at: now.milliseconds)
+            var judged = operation
+            judged.use.judgedAt = now
             return RuledOperation(
-                operation: operation, hash: operation.hash(quorumKey: rules.quorumKey), approvals: approvals,
+                operation: judged, hash: operation.hash(quorumKey: rules.quorumKey), approvals: approvals,
                 caller: caller.name, rules: rules, custody: authority.custody, pipeline: self, spends: spends
             ).ruling()
         } catch {

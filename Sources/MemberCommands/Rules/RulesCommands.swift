@@ -48,6 +48,7 @@ struct RulesCheckCommand: MemberCommand {
         let body = try file.rules.resolvingWallet(in: MemberFiles.read(request, "request", in: session))
         let node = try JSONNode(file: body, "request")
         var use = try CommandFailure.explaining { try WalletOperation(node).use }
+        use.judgedAt = .now
         // Rules ask only whether the field is there.
         if try node.object()[WalletCalls.request.flexible.name] != nil { use.flexible = ("", .zero) }
         if use.intent == nil, use.walletID != nil, try node.object()[WalletCalls.source.passphrase.name] != nil {

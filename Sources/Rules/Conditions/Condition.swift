@@ -19,6 +19,7 @@ package enum ConditionName: String, CaseIterable, Sendable {
     case coinLimit = "max_value"
     case tokenLimit = "max_amount"
     case feeLimit = "max_fee"
+    case lifetimeLimit = "max_lifetime"
     case delegations = "delegate"
     case understood = "its limits"
     case canWait = "approvals"
@@ -28,6 +29,7 @@ package enum ConditionName: String, CaseIterable, Sendable {
     var namesTarget: Bool {
         switch self {
         case .contract, .method, .arguments, .receivers: true
+        case .lifetimeLimit: false
         case .callers, .wallets, .allows, .chain, .chainIDs, .recipients, .primaryType, .domain, .descriptor, .programs,
             .features, .memos, .coinLimit, .tokenLimit, .feeLimit, .budgets, .delegations, .understood, .canWait:
             false

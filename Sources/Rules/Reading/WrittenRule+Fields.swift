@@ -12,7 +12,7 @@ extension WrittenRule {
     private static let conditions: [any ContentCondition.Type] = [
         Recipients.self, ChainIDs.self, PrimaryType.self, Domain.self, TargetContract.self, Descriptor.self,
         Method.self, Programs.self, Features.self, Arguments.self, Memos.self, Receivers.self, CoinLimit.self,
-        TokenLimit.self, FeeLimit.self, Budgets.self,
+        TokenLimit.self, FeeLimit.self, Budgets.self, LifetimeLimit.self,
     ]
     static let fields = general + [OnNetwork.name.rawValue] + conditions.map { $0.name.rawValue }
 

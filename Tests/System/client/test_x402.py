@@ -61,7 +61,7 @@ class Seller(JSONServer):
     def __init__(self, settle, **terms):
         super().__init__()
         self.settle = settle
-        self.terms = PaymentRequirements(scheme="exact", amount=str(PRICE), max_timeout_seconds=3600, **terms)
+        self.terms = PaymentRequirements(scheme="exact", amount=str(PRICE), max_timeout_seconds=300, **terms)
 
 
 class Base:
@@ -152,7 +152,9 @@ def test_the_client_buys_on_an_evm_chain_until_the_budget_refuses(agent, trial, 
     assert [session.get(seller.url).text for _ in range(2)] == ["sunny"] * 2
     refusal = refusal_of_purchase(session, seller)
     assert isinstance(refusal, OverBudget) and refusal.left == "0.05 USDC"
-    seller.terms.amount = str(PRICE + 1)
+    seller.terms.max_timeout_seconds = 100 * 365 * 86_400
+    assert "fails: max_lifetime" in str(refusal_of_purchase(session, seller))
+    seller.terms.max_timeout_seconds, seller.terms.amount = 300, str(PRICE + 1)
     assert isinstance(refusal_of_purchase(session, seller), NotPermitted)
     assert chain.token.balanceOf(SHOP).call() == 3 * PRICE
     assert [budget.left for budget in signer.budgets()] == ["0.05 USDC"]
@@ -168,7 +170,7 @@ def test_the_client_signs_for_permit2_as_it_does_with_a_private_key(agent):
     rule = EXAMPLE["rules"][1] | {"to": [SHOP]}
     signer = Recorder(Signer(agent(rule, EXAMPLE["assets"]).url))
     terms = PaymentRequirements(scheme="exact", network=f"eip155:{BASE}", asset=USDC, amount=str(PRICE), pay_to=SHOP,
-                                max_timeout_seconds=3600, extra={"assetTransferMethod": "permit2"})
+                                max_timeout_seconds=300, extra={"assetTransferMethod": "permit2"})
     client = register_exact_evm_client(x402ClientSync(), signer)
     payload = client.create_payment_payload(PaymentRequired(accepts=[terms])).payload
     assert Account.recover_message(signer.content, signature=payload["signature"]) == signer.address

@@ -2,6 +2,8 @@
 # Copyright (c) the renclave authors
 """Typed data is judged by what it does. Permits, authorizations and a real Safe are executed on py-evm."""
 
+import time
+
 import pytest
 from eth_account import Account
 from eth_account.messages import encode_typed_data
@@ -125,6 +127,44 @@ def test_the_seller_is_the_receiver_only_with_the_proxy_of_x402_and_its_witness(
     treasury.load(rule | {"to": [X402_PROXY]})
     assert signs(treasury, purchase(chain, treasury.THIEF))["actions"][0]["to"] == treasury.THIEF
     assert "permits ANY seller" in " ".join(treasury.trial.run("", "renclave rules check rules.json").stderr.split())
+
+
+def ending_at(chain, end):
+    """Each kind of typed data that has an end."""
+    def changed(data, **fields):
+        return data | {"message": data["message"] | fields}
+
+    def allowance(expiration, deadline):
+        data = typed("PermitSingle", "PermitDetails details,address spender,uint256 sigDeadline", of_permit2,
+                     details={"token": chain.token.address, "amount": 1, "expiration": expiration, "nonce": 0},
+                     spender=chain.owner, sigDeadline=deadline)
+        details = "address token,uint160 amount,uint48 expiration,uint48 nonce"
+        data["types"] |= typed("PermitDetails", details, {})["types"]
+        return data
+
+    of_permit2 = purchase(chain, chain.owner)["domain"]
+    return [
+        changed(permit(chain, chain.owner, 1), deadline=end),
+        typed("Permit", "address holder,address spender,uint256 nonce,uint256 expiry,bool allowed", domain(chain),
+              holder=chain.owner, spender=chain.owner, nonce=0, expiry=end, allowed=False),
+        typed("TransferWithAuthorization", AUTHORIZATION, domain(chain), to=chain.owner, value=1, validAfter=0,
+              validBefore=end, nonce="0x" + "07" * 32, **{"from": chain.owner}),
+        purchase(chain, chain.owner, deadline=end), purchase(chain, chain.owner, spender=chain.owner, deadline=end),
+        allowance(min(end, 2**48 - 1), 0), allowance(0, end)]
+
+
+def test_a_signature_must_end_within_max_lifetime(treasury):
+    chain, now, day = treasury.chain, int(time.time()), 86_400
+    treasury.load(*(TYPED | {"contract": contract, "primary_type": name, "max_lifetime": "2d"} for contract, name in (
+        ("USD", "Permit"), ("USD", "TransferWithAuthorization"), ("USD", "Vote"), (PERMIT2, "PermitSingle"),
+        (PERMIT2, "PermitWitnessTransferFrom"))))
+    for data in ending_at(chain, now + 2 * day):
+        signs(treasury, data)
+    for end in now + 3 * day, 2**64 + now, 2**256 - 1:
+        for data in ending_at(chain, end):
+            assert "fails: max_lifetime. This can be used" in treasury.refusal(typed_data=data)
+    for data in ending_at(chain, 0)[1], typed("Vote", "uint256 deadline", domain(chain), deadline=now):
+        assert "fails: max_lifetime. This has no end" in treasury.refusal(typed_data=data)
 
 
 def test_a_domain_without_a_chain_id_is_matched_whole(treasury):

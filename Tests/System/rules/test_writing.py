@@ -231,6 +231,21 @@ def test_authors_and_members_are_warned_of_a_rule_that_limits_less_than_it_seems
     assert warning not in said_of(ruled, "check", safe)
 
 
+@pytest.mark.parametrize("rule,words", [
+    (WITNESS | {"max_lifetime": "0s"}, "must be a time above 0"), (WITNESS | {"max_lifetime": "10"}, "s, m, h or d"),
+    (WITNESS | {"max_lifetime": "10m", "allows": ["typed_data", "message"]}, "holds only for typed data"),
+    (WITNESS | {"max_lifetime": "10m", "primary_type": "SafeTx"}, "does not apply"),
+    (SMALL | {"max_lifetime": "10m"}, "does not apply")])
+def test_a_lifetime_that_could_not_hold_is_refused(ruled, rule, words):
+    assert words in said_of(ruled, "check", rule, 1)
+
+
+def test_a_longer_lifetime_permits_more(ruled):
+    ruled.members.load(ruled.instance, SUBJECTS | WITNESS | {"max_lifetime": "10m"}, assets=ASSETS)
+    for rule, permits_more in ({"max_lifetime": "600s"}, False), ({"max_lifetime": "601s"}, True), ({}, True):
+        assert ("PERMITS MORE" in said_of(ruled, "approve --as carol", WITNESS | rule, 2)) == permits_more
+
+
 @pytest.mark.parametrize("most,shown", [("5000 USDC", "USDC only"), ("5000", "ANY token")])
 def test_members_see_whether_the_limit_names_the_token(ruled, most, shown):
     rule = {"chain": "solana", "max_amount": most, "max_fee": "0.01 SOL"}

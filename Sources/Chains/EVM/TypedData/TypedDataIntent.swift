@@ -18,6 +18,7 @@ struct SignableTypedData: Signable {
         let meaning = try TypedMeaning(data)
         var message = data.message
         message.batch = meaning.batch
+        message.end = meaning.end
         let fields = [NamedValue("domain", .tuple(message.domain)), NamedValue("message", .tuple(message.fields))]
         let verifier: Wording = message.contract.map { "\($0)" } ?? "any contract"
         let title = Detail("Typed data", "\(message.primaryType), for \(verifier)")

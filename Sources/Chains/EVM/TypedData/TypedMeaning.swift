@@ -10,6 +10,8 @@ struct TypedMeaning {
     let payer: Address?
     let actions: [Action]
     let details: [Detail]
+    /// As ``TypedMessage/end``.
+    let end: Amount?
     private(set) var batch: SafeBatch?
 
     private static let authorizationFields =
@@ -47,16 +49,18 @@ struct TypedMeaning {
             let witness = Unread(
                 Detail("Witness", "the fields after deadline"), reach: .terms,
                 why: "the witness says what the spender must do for the tokens")
-            self.init(actions: try Self.permittedTransfers(contract, fields).actions + [.unread(witness)])
+            let transfers = try Self.permittedTransfers(contract, fields)
+            self.init(actions: transfers.actions + [.unread(witness)], end: transfers.end)
         } else {
             self.init(actions: [Self.unread("all of its fields", why: "this typed data can authorize any payment")])
         }
     }
 
-    private init(payer: Address? = nil, actions: [Action], details: [Detail] = []) {
+    private init(payer: Address? = nil, actions: [Action], details: [Detail] = [], end: Amount? = nil) {
         self.payer = payer
         self.actions = actions
         self.details = details
+        self.end = end
     }
 
     private static func unread(_ what: Wording, why: String) -> Action {
@@ -74,19 +78,21 @@ struct TypedMeaning {
 
     private static func permit(_ token: Address, _ fields: StructFields) throws -> TypedMeaning {
         let allowance = try transfer(fields.amount("value"), of: token, to: fields.address("spender"), "")
-        return TypedMeaning(payer: nil, actions: [.allow(allowance)])
+        return TypedMeaning(actions: [.allow(allowance)], end: try fields.amount("deadline"))
     }
 
     private static func permitOfDAI(_ token: Address, _ fields: StructFields) throws -> TypedMeaning {
         let amount: Amount = try fields.value("allowed") == .truth(true) ? .highest : .zero
-        return TypedMeaning(actions: [.allow(transfer(amount, of: token, to: try fields.address("spender"), ""))])
+        let allowance = transfer(amount, of: token, to: try fields.address("spender"), "")
+        // For DAI, zero means no end.
+        let expiry = try fields.amount("expiry")
+        return TypedMeaning(actions: [.allow(allowance)], end: expiry == .zero ? nil : expiry)
     }
 
     private static func transferWithAuthorization(_ token: Address, _ fields: StructFields) throws -> TypedMeaning {
         let from = try fields.address("from")
-        return TypedMeaning(actions: [
-            .pay(try transfer(fields.amount("value"), of: token, to: fields.address("to"), ", from \(from)"))
-        ])
+        let payment = try transfer(fields.amount("value"), of: token, to: fields.address("to"), ", from \(from)")
+        return TypedMeaning(actions: [.pay(payment)], end: try fields.amount("validBefore"))
     }
 
     // MARK: Permit2
@@ -95,12 +101,14 @@ struct TypedMeaning {
     private static func allowances(_: Address, _ fields: StructFields) throws -> TypedMeaning {
         let spender = try fields.address("spender")
         let endless = Amount(bytes: Array(repeating: 0xFF, count: 20))
+        // Each allowance has an end too. With zero, it ends in the block that uses the signature.
+        let ends = try [fields.amount("sigDeadline")] + fields.each("details").map { try $0.amount("expiration") }
         return TypedMeaning(
             actions: try fields.each("details").map { entry in
                 let amount = try entry.amount("amount")
                 return .allow(
                     transfer(amount == endless ? .highest : amount, of: try entry.address("token"), to: spender, ""))
-            })
+            }, end: ends.max())
     }
 
     /// The spender chooses who gets the tokens.
@@ -109,7 +117,7 @@ struct TypedMeaning {
         return TypedMeaning(
             actions: try fields.each("permitted").map { entry in
                 .allow(try transfer(entry.amount("amount"), of: entry.address("token"), to: spender, ", once"))
-            })
+            }, end: try fields.amount("deadline"))
     }
 
     /// nil for any other spender, which can do with the same witness as it likes.
@@ -122,7 +130,8 @@ struct TypedMeaning {
         let money = try Money(permitted.amount("amount"), .token(contract: permitted.address("token"), decimals: nil))
         var seller = Receiver(try fields.one("witness").address("to"))
         seller.proxy = spender
-        return TypedMeaning(actions: [.pay(Transfer(money, to: seller, place: nil, remark: ", through x402's proxy"))])
+        let payment = Transfer(money, to: seller, place: nil, remark: ", through x402's proxy")
+        return TypedMeaning(actions: [.pay(payment)], end: try fields.amount("deadline"))
     }
 
     /// Each application adds its own fields. No name of a type has a parenthesis, so one always follows the last.
