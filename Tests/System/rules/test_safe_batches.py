@@ -246,3 +246,13 @@ def test_the_analysis_knows_that_the_word_permits_more(safe):
     assert [each["most"] for each in guarded["callers"][0]["requests"]] == [str(100 * DOLLAR)]
     safe.treasury.load(safe.rule | single)
     assert "PERMITS MORE" in safe.tool("approve --as carol", single | BATCHES, code=2)
+
+
+def test_rules_and_a_log_of_version_16_still_open(ruled):
+    def run(command):
+        old = ROOT / "Tests/Vectors/files/16/evm"
+        return " ".join(ruled.trial.run("", f"cd '{old}'; renclave {command} --quorum trial.quorum").stdout.split())
+
+    checked, shown = run("rules check rules.json"), run("audit show audit.jsonl")
+    assert "also in batches" in checked and "2000d" in checked
+    assert all(f"pay {amount} USDC" in shown for amount in (10, 15, 25))
