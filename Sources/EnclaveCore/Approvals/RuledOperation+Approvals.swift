@@ -109,7 +109,7 @@ extension RuledOperation {
     }
 
     private func panel(of rule: Rule, in open: ApprovalCase) -> Panel {
-        open.verifier.roster.panel(rule.approvalTerms, isForMembers: operation.use.isForMembers)
+        open.verifier.roster.panel(rule.approvalTerms, isForMembers: operation.use.isForMembers(under: rule))
     }
 
     /// All of the text but its end.
@@ -124,7 +124,7 @@ extension RuledOperation {
         text.rule = rule.name
         text.needed = rule.approvals
         text.mostPasskeys = panel(of: rule, in: open).mostPasskeys
-        text.isForMembers = operation.use.isForMembers
+        text.isForMembers = operation.use.isForMembers(under: rule)
         text.flexible = operation.use.flexible.map { ApprovalText.Flexible(identifier: $0.identifier, run: run) }
         text.hash = operation.fixedHash(quorumKey: open.quorumKey)
         text.note = findings.use.note
@@ -137,10 +137,12 @@ extension RuledOperation {
 
 extension WalletUse {
     /// Whether it gives away a wallet or an account. Only members approve that, with their own keys.
-    fileprivate var isForMembers: Bool {
+    ///
+    /// For a rule without `"also":["batches"]`, a Safe's batch is a delegate call.
+    fileprivate func isForMembers(under rule: Rule) -> Bool {
         switch act {
         case .export: true
-        case .sign(let intent): !intent.delegations.isEmpty
+        case .sign(let intent): !intent.delegations.isEmpty || (intent.batch != nil && !rule.features.permitsBatches)
         }
     }
 }
