@@ -43,6 +43,12 @@ package struct Features: ContentCondition {
                 .badRules, "can have batches only in a rule for a Safe that has limits or a method",
                 hint: #"write "allows":["typed_data"] and "primary_type":"SafeTx"; give delegate a rule of its own"#)
         }
+        // Without a method, the entries are for the fields of the SafeTx, and would limit none of its calls.
+        guard rule.kind.transactions.isCall || !rule.has(.arguments) else {
+            throw node.refusal(
+                .badRules, "can have batches beside \"arguments\" only if the rule has a method",
+                hint: "add \"method\", or limit the calls with \"to\", \"max_value\" and \"max_amount\"")
+        }
         _ = try node.set { try $0.one(of: [batches]) { $0 } }
     }
 

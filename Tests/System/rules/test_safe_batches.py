@@ -238,6 +238,11 @@ def test_the_word_needs_a_rule_that_judges_the_calls_of_a_safe(safe, rule):
     assert "batches only in a rule for a Safe" in safe.tool("check", rule, code=1)
 
 
+def test_the_fields_of_a_safetx_cannot_limit_the_calls_of_a_batch(safe):
+    rule = BATCHES | {"to": [ANN], "arguments": {"value": {"max": "1"}}}
+    assert "only if the rule has a method" in safe.tool("check", rule, code=1)
+
+
 def test_the_analysis_knows_that_the_word_permits_more(safe):
     single = {"to": [ANN], "max_amount": "100 USD"}
     assert "also in batches" in safe.tool("check", single, single | BATCHES)
