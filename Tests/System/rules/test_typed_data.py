@@ -163,7 +163,7 @@ def test_a_signature_must_end_within_max_lifetime(treasury):
     for end in now + 3 * day, 2**64 + now, 2**256 - 1:
         for data in ending_at(chain, end):
             assert "fails: max_lifetime. This can be used" in treasury.refusal(typed_data=data)
-    for data in ending_at(chain, 0)[1], typed("Vote", "uint256 deadline", domain(chain), deadline=now):
+    for data in *ending_at(chain, 0)[:2], typed("Vote", "uint256 deadline", domain(chain), deadline=now):
         assert "fails: max_lifetime. This has no end" in treasury.refusal(typed_data=data)
 
 

@@ -78,7 +78,9 @@ struct TypedMeaning {
 
     private static func permit(_ token: Address, _ fields: StructFields) throws -> TypedMeaning {
         let allowance = try transfer(fields.amount("value"), of: token, to: fields.address("spender"), "")
-        return TypedMeaning(actions: [.allow(allowance)], end: try fields.amount("deadline"))
+        // Some tokens, such as Yearn's vaults, take zero for no end here too.
+        let deadline = try fields.amount("deadline")
+        return TypedMeaning(actions: [.allow(allowance)], end: deadline == .zero ? nil : deadline)
     }
 
     private static func permitOfDAI(_ token: Address, _ fields: StructFields) throws -> TypedMeaning {
