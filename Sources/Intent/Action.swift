@@ -33,6 +33,8 @@ package struct Transfer: Sendable {
     package let remark: Wording
     /// Set if the receiver is the token account of an address that the rules name.
     package private(set) var owner: Address?
+    /// Whether it stakes all that an account holds. Only the network knows how much, and ``money`` is zero.
+    package private(set) var isWholeBalance = false
 
     package init(_ money: Money, to receiver: Receiver, place: String?, remark: Wording) {
         self.money = money
@@ -40,6 +42,15 @@ package struct Transfer: Sendable {
         self.place = place
         self.remark = remark
     }
+
+    /// For ``Action/stake(_:)`` alone, which no limit counts.
+    package init(wholeBalanceTo receiver: Receiver, place: String?, remark: Wording) {
+        self.init(Money(.zero, .coin), to: receiver, place: place, remark: remark)
+        isWholeBalance = true
+    }
+
+    /// How much it is, in a sentence.
+    package var amountWords: Wording { isWholeBalance ? "ALL of a balance" : "\(money)" }
 
     /// The same transfer, with the owner of the token account that gets it.
     package func naming(owner: Address) -> Transfer {

@@ -105,7 +105,7 @@ private struct Members {
 
     mutating func add(_ action: String, _ transfer: Transfer) {
         add(action: action, to: transfer.receiver.address, owner: transfer.owner)
-        add(transfer.money)
+        if !transfer.isWholeBalance { add(transfer.money) }
     }
 
     mutating func add(_ money: Money) {

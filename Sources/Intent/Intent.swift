@@ -53,10 +53,13 @@ package final class Intent: Sendable {
     package let transfers: [Transfer]
     /// All that can leave, apart from the fee.
     package let spending: [Money]
+    /// Set if a program stakes: the same transaction, for a rule that lets that program pass unread and does not name
+    /// `staking`. It has every payment and hand-over of this intent. No screen shows it.
+    package let withStakingUnread: Intent?
 
     package init(
         network: Network, chainID: ChainID?, path: String?, payer: Address?, subject: Subject, actions: [Action],
-        features: Set<Feature>, order: [Detail], details: [Detail]
+        features: Set<Feature>, order: [Detail], details: [Detail], withStakingUnread: Intent? = nil
     ) {
         self.network = network
         self.chainID = chainID
@@ -67,12 +70,19 @@ package final class Intent: Sendable {
         self.features = features
         self.order = order
         self.details = details
+        self.withStakingUnread = withStakingUnread
         transfers = Self.transfers(in: actions)
         spending = Self.spending(in: actions)
     }
 
     /// The same intent with the address of its key, unless another account pays.
     package func signed(by address: Address) -> Intent { with(payer: payer ?? address, actions: actions) }
+
+    /// The same, with further actions that show only with that address.
+    package func signed(by address: Address, adding more: [Action]) -> Intent {
+        let unread = withStakingUnread?.signed(by: address, adding: more)
+        return with(payer: payer ?? address, actions: actions + more, withStakingUnread: unread)
+    }
 
     /// The same intent, as a rule reads it that knows more of a contract than the chain's reader.
     package func read(as actions: [Action]) -> Intent { with(payer: payer, actions: actions) }
@@ -95,10 +105,10 @@ package final class Intent: Sendable {
             features: features.subtracting([.largeAccessLists]), order: order, details: details)
     }
 
-    private func with(payer: Address?, actions: [Action]) -> Intent {
+    private func with(payer: Address?, actions: [Action], withStakingUnread unread: Intent? = nil) -> Intent {
         Intent(
             network: network, chainID: chainID, path: path, payer: payer, subject: subject, actions: actions,
-            features: features, order: order, details: details)
+            features: features, order: order, details: details, withStakingUnread: unread ?? withStakingUnread)
     }
 }
 

@@ -239,7 +239,7 @@ package struct Screen {
     private func attached(_ coins: Amount) -> String { coins == .zero ? "" : ", with \(text(Money(coins, .coin)))" }
 
     private func text(_ transfer: Transfer) -> String {
-        "\(text(transfer.money)) to \(speller.text(transfer.receiver.address))\(text(transfer.remark))"
+        "\(text(transfer.amountWords)) to \(speller.text(transfer.receiver.address))\(text(transfer.remark))"
     }
 
     private func text(_ money: Money) -> String { speller.text(money) }

@@ -86,7 +86,7 @@ package enum Family: Sendable {
     package var features: [Feature] {
         switch self {
         case .evm: [.blobs, .authorizations, .largeAccessLists]
-        case .solana: [.accounts]
+        case .solana: [.accounts, .staking]
         case .bitcoin: [.foreignInputs]
         case .tron, .cosmos: [.staking]
         case .xrp, .stellar: [.trustLines, .trades]
@@ -165,6 +165,7 @@ package enum SolanaProgram: String, Sendable {
     case memo = "MemoSq4gqABAXKb96qnH8TysNcWxMyWCqXgDLGmfcHr"
     case firstMemo = "Memo1UhkJRfHyvLMcVucJwxXeuD728EqVDDwQDxFMNo"
     case budget = "ComputeBudget111111111111111111111111111111"
+    case stake = "Stake11111111111111111111111111111111111111"
 }
 
 /// The curves of wallets' keys.

@@ -122,6 +122,8 @@ private struct Comparison {
     private var coversFeatures: Bool {
         let trustsMore = narrow.rule.features.trustsAnyToken && !wide.rule.features.trustsAnyToken
         if narrow.features.contains(.trustLines), trustsMore { return false }
+        // A rule that reads staking asks for the validator, and one that leaves it unread does not.
+        if family?.corePrograms != nil, narrow.rule.leavesStakingUnread, !wide.rule.leavesStakingUnread { return false }
         return wide.features.isSuperset(of: narrow.features)
     }
 

@@ -150,7 +150,17 @@ package final class Rule: Sendable {
     }
 
     private func objection(of condition: any Condition, to read: BatchReading, by caller: String) -> Wording? {
-        read.objection(of: type(of: condition).name) { objection(of: condition, to: $0, by: caller) }
+        read.objection(of: type(of: condition).name) { objection(of: condition, to: judged($0), by: caller) }
+    }
+
+    /// Whether it lets the stake program pass unread, and does not name `staking`. It then counts what a new stake
+    /// account gets as a payment, and does not ask for the validator.
+    package var leavesStakingUnread: Bool { programs.passesStaking && !features.permitted.contains(.staking) }
+
+    /// The operation as the conditions see it.
+    private func judged(_ use: WalletUse) -> WalletUse {
+        guard let unread = use.intent?.withStakingUnread, leavesStakingUnread else { return use }
+        return use.with(unread)
     }
 
     /// With `"also":["cancel"]`, a cancellation need not call the rule's contract or pay one of its receivers. Every
@@ -213,7 +223,7 @@ extension Rule {
 
     /// Whether every condition holds, or fails only by a side effect.
     func isMeant(for use: WalletUse, by caller: String) -> Bool {
-        guard let intent = use.intent else { return false }
+        guard let intent = judged(use).intent else { return false }
         let plain = view(of: use.with(intent.withoutSideEffects))
         guard firstFailure(of: places, after: 0, BatchReading(plain), caller) == nil else { return false }
         let read = readingOfCalls(in: plain)

@@ -18,9 +18,13 @@ enum SolanaAccount: Hashable, Sendable, CustomStringConvertible {
     static let memo = program(SolanaProgram.memo.rawValue)
     static let firstMemo = program(SolanaProgram.firstMemo.rawValue)
     static let budget = program(SolanaProgram.budget.rawValue)
-    static let stake = program("Stake11111111111111111111111111111111111111")
+    static let stake = program(SolanaProgram.stake.rawValue)
     static let vote = program("Vote111111111111111111111111111111111111111")
     static let loader = program("BPFLoaderUpgradeab1e11111111111111111111111")
+
+    /// Accounts through which the network tells programs its state.
+    static let clock = program("SysvarC1ock11111111111111111111111111111111")
+    static let rent = program("SysvarRent111111111111111111111111111111111")
 
     /// The mint of wrapped SOL.
     static let nativeMint = program("So11111111111111111111111111111111111111112")

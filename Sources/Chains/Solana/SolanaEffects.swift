@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import Networks
 
 /// What the instructions of a message do together.
 ///
@@ -14,15 +15,21 @@ struct SolanaEffects {
     private(set) var details: [Detail] = []
     /// The most that new accounts keep as rent.
     private(set) var rent = Amount.zero
-    /// Whether it creates, closes or wraps, other than creating the account that it pays tokens to.
-    private(set) var handlesAccounts = false
+    /// It has `accounts` if it creates, closes or wraps, other than creating a stake account or the account that it
+    /// pays tokens to.
+    private(set) var features: Set<Feature> = []
     /// The addresses that become accounts of programs. One of them can be the wallet's own.
     private(set) var created: [(account: Address, by: Instruction, isUnread: Bool)] = []
+    /// The signers that become the authority of a stake account. Each hands it over, unless it is the wallet.
+    private(set) var stakeAuthorities: [(authority: Address, handOver: Action)] = []
 
+    private let readsStaking: Bool
     private let signers: [SolanaAccount]
     private let steps: [SolanaInstruction]
 
-    init(_ message: SolanaMessage) {
+    /// - Parameter readsStaking: false for ``Intent/withStakingUnread``.
+    init(_ message: SolanaMessage, readsStaking: Bool = true) {
+        self.readsStaking = readsStaking
         signers = message.signers
         steps = message.instructions
         for (index, step) in steps.enumerated() {
@@ -58,6 +65,7 @@ struct SolanaEffects {
         case .handOver(let account):
             addDetails(of: steps[index])
             handOver(account, place, isUnread: false)
+        case .staking(let staking): read(staking, at: index, place)
         case .memo(let text): actions.append(.memo(Memo(text, in: .instruction)))
         case .advanceNonce(let account): details.append(Detail("Durable nonce", "\(account)"))
         case .unitLimit(let units): details.append(Detail(ofFee: "Compute units", "\(units)"))
@@ -67,13 +75,18 @@ struct SolanaEffects {
             let instruction = steps[index]
             if let account = instruction.accountHandedOver { handOver(account, place, isUnread: true) }
             if let account = instruction.accountCreated { created.append((account.neutral, place, isUnread: true)) }
+            if let withdrawal = instruction.withdrawal { pay(withdrawal, place) }
             addUnread(index, place, why: "an unknown instruction can move all that its signers own")
         }
     }
 
     private mutating func handOver(_ account: SolanaAccount, _ place: Instruction, isUnread: Bool) {
+        actions.append(Self.handOver(of: account, place, isUnread: isUnread))
+    }
+
+    private static func handOver(of account: SolanaAccount, _ place: Instruction, isUnread: Bool) -> Action {
         let words: Wording = "gives \(account) to another program or authority"
-        actions.append(.delegate(Delegation(to: nil, instruction: place, words, isSideEffect: isUnread)))
+        return .delegate(Delegation(to: nil, instruction: place, words, isSideEffect: isUnread))
     }
 
     // MARK: Payments
@@ -125,7 +138,7 @@ struct SolanaEffects {
             return transfer.destination == new.address
         }
         guard !isPaid else { return }
-        handlesAccounts = true
+        features.insert(.accounts)
         // Its owner can take the rent, and so must be a receiver that the rule permits.
         if new.owner != new.payer { pay(0, to: Receiver(owner), place, ", who also gets the rent of a new account") }
     }
@@ -133,8 +146,9 @@ struct SolanaEffects {
     /// The lamports go to the controller that the initialization names. If that is the payer, the rent is a part of the
     /// fee.
     private mutating func create(_ new: SolanaInstruction.NewAccount, at index: Int, _ place: Instruction) {
-        handleAccount("Create", "the account \(new.address) with \(new.bytes) bytes, of the program \(new.program)")
         created.append((new.address.neutral, place, isUnread: false))
+        if readsStaking, createStakeAccount(new, at: index, place) { return }
+        handleAccount("Create", "the account \(new.address) with \(new.bytes) bytes, of the program \(new.program)")
         guard let controller = controller(of: new, after: index) else {
             pay(new.lamports, to: Receiver(new.address.neutral), place, ", a new account")
             return addUnread(index, place, why: "no one can tell who controls a new account")
@@ -148,18 +162,88 @@ struct SolanaEffects {
             ", in the new account \(new.address)")
     }
 
-    /// The next instruction that uses the account must initialize it: until then, its own key can take the lamports. A
-    /// second initialization would fail the whole transaction.
     private func controller(of new: SolanaInstruction.NewAccount, after index: Int) -> SolanaAccount? {
-        guard let next = steps[(index + 1)...].first(where: { $0.accounts.contains(new.address) }),
-            next.program == new.program, case .initialize(new.address, let controller) = next.meaning
-        else { return nil }
+        guard case .initialize(new.address, let controller) = firstUse(of: new, after: index) else { return nil }
         return controller
     }
 
+    /// The next instruction that uses the account must initialize it: until then, its own key can take the lamports. A
+    /// second initialization would fail the whole transaction.
+    private func firstUse(of new: SolanaInstruction.NewAccount, after index: Int) -> Meaning? {
+        let next = steps[(index + 1)...].first { $0.accounts.contains(new.address) }
+        return next?.program == new.program ? next?.meaning : nil
+    }
+
     private mutating func handleAccount(_ label: String, _ words: Wording) {
-        handlesAccounts = true
+        features.insert(.accounts)
         details.append(Detail(label, words))
+    }
+
+    // MARK: Staking
+
+    private static let stakeAccountBytes: UInt64 = 200
+
+    private mutating func read(_ staking: SolanaInstruction.Staking, at index: Int, _ place: Instruction) {
+        if readsStaking {
+            features.insert(.staking)
+        } else {
+            addUnread(index, place, why: "the rule does not have \"staking\" in \"also\"")
+        }
+        switch staking {
+        case .initialize(let account, let authority):
+            details.append(Detail("Initialize", "the stake account \(account), for \(authority)"))
+            // As a side effect, so that a rule for hand-overs alone does not permit the transaction.
+            let handOver = Self.handOver(of: account, place, isUnread: true)
+            guard signers.contains(authority) else { return actions.append(handOver) }
+            stakeAuthorities.append((authority.neutral, handOver))
+        case .delegate(let account, let validator):
+            stakeAll(of: account, with: validator, " (a validator)", place)
+        case .merge(let account, let target):
+            // Anyone can give the wallet a stake account that is staked with their validator, so rules must name it.
+            stakeAll(of: account, with: target, " (a stake account)", place)
+        case .split(let account, let target, let lamports):
+            details.append(Detail("Split", "\(Money(coins: lamports)) of the stake account \(account) into \(target)"))
+        case .deactivate(let account):
+            actions.append(.unstake(Unstaking(nil, from: account.neutral, "all in the stake account \(account)")))
+        case .withdraw(let withdrawal, let authority):
+            guard withdrawal.receiver == authority else { return pay(withdrawal, place) }
+            let money = Money(coins: withdrawal.lamports)
+            let words: Wording = "\(money) from the stake account \(withdrawal.account) to its authority \(authority)"
+            actions.append(.unstake(Unstaking(money, from: withdrawal.account.neutral, words)))
+        }
+    }
+
+    private mutating func pay(_ withdrawal: SolanaInstruction.Withdrawal, _ place: Instruction) {
+        let remark: Wording = ", from the stake account \(withdrawal.account)"
+        pay(withdrawal.lamports, to: Receiver(withdrawal.receiver.neutral), place, remark)
+    }
+
+    private mutating func stakeAll(
+        of account: SolanaAccount, with receiver: SolanaAccount, _ kind: Wording, _ place: Instruction
+    ) {
+        guard readsStaking else { return }
+        let remark: Wording = "\(kind), from the stake account \(account)"
+        actions.append(.stake(Transfer(wholeBalanceTo: Receiver(receiver.neutral), place: place.place, remark: remark)))
+    }
+
+    /// - Returns: false unless the account becomes its payer's stake account, or takes a split and only its rent.
+    private mutating func createStakeAccount(
+        _ new: SolanaInstruction.NewAccount, at index: Int, _ place: Instruction
+    ) -> Bool {
+        switch firstUse(of: new, after: index) {
+        case .staking(.initialize(new.address, authority: new.payer)):
+            let receiver = Receiver(new.address.neutral, isOwn: true)
+            let remark: Wording = ", a new stake account of \(new.payer)"
+            actions.append(
+                .stake(Transfer(Money(coins: new.lamports), to: receiver, place: place.place, remark: remark)))
+        case .staking(.split(_, into: new.address, _)):
+            // The lamports go to the withdrawer of the account that is split, who can be anyone.
+            guard new.lamports <= Self.rent(forBytes: Self.stakeAccountBytes) else { return false }
+            rent = rent + Amount(new.lamports)
+        default: return false
+        }
+        details.append(Detail("Create", "the stake account \(new.address); \(new.payer) pays its rent"))
+        return true
     }
 
     // MARK: What is not read

@@ -9,8 +9,9 @@ extension SolanaInstruction {
     private static let handOverTags: [SolanaAccount: [UInt8]] = [
         // Allocate, after which anyone can make a nonce account of it; AllocateWithSeed; CreateAccountAllowPrefund
         .system: [8, 9, 13],
-        // The four forms of Authorize, and the two of SetLockup, whose custodian decides when the stake can leave
-        .stake: [1, 8, 10, 11, 6, 12],
+        // The four forms of Authorize; the two of SetLockup, whose custodian decides when the stake can leave; and the
+        // two of Initialize, which are read if they name one authority and no lock-up
+        .stake: [1, 8, 10, 11, 6, 12, 0, 9],
         // The four forms of Authorize
         .vote: [1, 7, 10, 11],
         // The two forms of SetAuthority

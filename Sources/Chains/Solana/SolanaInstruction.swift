@@ -49,6 +49,7 @@ struct SolanaInstruction: Equatable, Sendable {
         case wrap(SolanaAccount)
         /// Gives an account to another program or authority.
         case handOver(SolanaAccount)
+        case staking(Staking)
         case advanceNonce(SolanaAccount)
         case memo([UInt8])
         case unitLimit(UInt32)
@@ -80,6 +81,7 @@ struct SolanaInstruction: Equatable, Sendable {
         case .tokenAccounts: ofAssociatedAccounts
         case .memo, .firstMemo: .memo(data)
         case .budget: ofBudget
+        case .stake: staking.map(Meaning.staking)
         default: nil
         }
     }
@@ -87,13 +89,13 @@ struct SolanaInstruction: Equatable, Sendable {
     /// Whether it uses an account whose address only the network knows. The compute budget ignores its accounts.
     var usesLookupTable: Bool { program != .budget && accounts.contains { $0.bytes.isEmpty } }
 
-    private func number(at start: Int, bytes count: Int = 8) -> UInt64 {
+    func number(at start: Int, bytes count: Int = 8) -> UInt64 {
         Amount(bytes: data[start..<start + count].reversed()).low
     }
 
-    private func key(at start: Int) -> SolanaAccount { .key(Array(data[start..<start + 32])) }
+    func key(at start: Int) -> SolanaAccount { .key(Array(data[start..<start + 32])) }
 
-    private func has(tag: [UInt8], bytes count: Int) -> Bool { data.count == count && data.starts(with: tag) }
+    func has(tag: [UInt8], bytes count: Int) -> Bool { data.count == count && data.starts(with: tag) }
 
     /// Whether it has this many accounts, apart from references: bystanders by which a receiver finds its payment.
     private func has(accounts count: Int) -> Bool {

@@ -13,36 +13,33 @@ struct SignableSolanaTransaction: Signable {
     let intent: Intent
     private let transaction: SolanaTransaction
     private let path: DerivationPath
-    private let created: [(account: Address, by: Instruction, isUnread: Bool)]
+    private let effects: SolanaEffects
 
     init(_ request: SigningRequest) throws {
         transaction = try SolanaTransaction(request.content)
         guard transaction.signatures.contains(SolanaTransaction.noSignature) else { throw RequestError.alreadySigned() }
         let message = transaction.message
+        func makeIntent(_ effects: SolanaEffects, withStakingUnread: Intent?) -> Intent {
+            Intent(
+                network: request.network, chainID: nil, path: "\(request.path)", payer: nil,
+                subject: .transaction(
+                    message.fee(rent: effects.rent), message.hasDurableNonce ? .untilUsed : .aboutAMinute, .none),
+                actions: effects.actions, features: effects.features,
+                order: [Detail("Blockhash", "\(SolanaAccount.key(message.blockhash))")],
+                details: message.details + effects.details, withStakingUnread: withStakingUnread)
+        }
         let effects = SolanaEffects(message)
-        intent = Intent(
-            network: request.network, chainID: nil, path: "\(request.path)", payer: nil,
-            subject: .transaction(
-                message.fee(rent: effects.rent), message.hasDurableNonce ? .untilUsed : .aboutAMinute, .none),
-            actions: effects.actions, features: effects.handlesAccounts ? [.accounts] : [],
-            order: [Detail("Blockhash", "\(SolanaAccount.key(message.blockhash))")],
-            details: message.details + effects.details)
-        created = effects.created
+        let unread = effects.features.contains(.staking) ? SolanaEffects(message, readsStaking: false) : nil
+        intent = makeIntent(effects, withStakingUnread: unread.map { makeIntent($0, withStakingUnread: nil) })
+        self.effects = effects
         path = request.path
     }
 
     var payload: [UInt8] { transaction.message.bytes }
     var fixedBytes: [UInt8]? { transaction.message.fixedBytes }
 
-    /// A wallet without lamports can be made an account of a program, which then controls all that it receives.
     func intent(signedBy address: Address) -> Intent {
-        let handOvers = created.filter { $0.account == address }.map { creation in
-            Action.delegate(
-                Delegation(
-                    to: nil, instruction: creation.by, "makes the wallet's own address an account of a program",
-                    isSideEffect: creation.isUnread))
-        }
-        return intent.signed(by: address).read(as: intent.actions + handOvers)
+        intent.signed(by: address, adding: effects.handOvers(by: address))
     }
 
     func key(in keys: Keychain) throws -> ExtendedKey {
@@ -78,6 +75,20 @@ struct SignableSolanaTransaction: Signable {
         return SignedTexts(
             signature: Hex.encode(signature), transaction: Base64.encode(signed.encoded),
             identifier: place == 0 ? Base58.usual.encode(signature) : nil)
+    }
+}
+
+extension SolanaEffects {
+    /// Those that show only once the wallet's address is known. A wallet without lamports can be made an account of a
+    /// program, which then controls all that it receives.
+    fileprivate func handOvers(by wallet: Address) -> [Action] {
+        let ofWallet = created.filter { $0.account == wallet }.map { creation in
+            Action.delegate(
+                Delegation(
+                    to: nil, instruction: creation.by, "makes the wallet's own address an account of a program",
+                    isSideEffect: creation.isUnread))
+        }
+        return ofWallet + stakeAuthorities.filter { $0.authority != wallet }.map(\.handOver)
     }
 }
 

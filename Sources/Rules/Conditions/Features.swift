@@ -67,7 +67,9 @@ package struct Features: ContentCondition {
             permitted = Set(named.compactMap { Feature(rawValue: $0) })
             permitsCancelling = named.contains(Self.cancel)
         } else {
-            permitted = rule.kind.permitsUnread ? Set(all) : []
+            // Where a program stakes, `unread` lets that program pass. See ``Rule/judged(_:)``.
+            let needsWord: Set<Feature> = rule.family?.corePrograms == nil ? [] : [.staking]
+            permitted = rule.kind.permitsUnread ? Set(all).subtracting(needsWord) : []
             permitsCancelling = false
         }
         withoutWord = rule.kind.reliesOnApprovers && all.contains(.largeAccessLists) ? [.largeAccessLists] : []

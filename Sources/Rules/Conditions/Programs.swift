@@ -42,6 +42,12 @@ package struct Programs: ContentCondition {
         return nil
     }
 
+    /// Whether the instructions of the stake program may pass unread.
+    package var passesStaking: Bool {
+        guard let permitted, !kind.permitsUnread else { return true }
+        return permitted.contains { $0.description == SolanaProgram.stake.rawValue }
+    }
+
     /// Whether the field has the program that carries out a hand-over.
     func lists(programOf delegation: Delegation) -> Bool {
         guard let instruction = delegation.instruction else { return false }

@@ -93,7 +93,7 @@ package struct Receivers: ContentCondition {
                 addresses.contains(owner) ? "without the memo that the rule demands" : "which the rule does not name"
             let advice = addresses.contains(owner) ? "" : intent.advice(for: transfer)
             let place = transfer.place.map { " in \($0)" } ?? ""
-            return "\(transfer.money)\(place) goes to \(transfer.receiver.address), \(flaw)\(advice)"
+            return "\(transfer.amountWords)\(place) goes to \(transfer.receiver.address), \(flaw)\(advice)"
         }
         return nil
     }

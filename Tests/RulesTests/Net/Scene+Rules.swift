@@ -122,7 +122,8 @@ extension Scene {
         case "programs": return .texts(random.oneIn(5) || model.programs.isEmpty ? ["*"] : model.programs)
         case "also":
             let own = intent?.features.map(\.rawValue).sorted() ?? []
-            return .texts(own.isEmpty ? [random.any(of: network.family.features + [.staking]).rawValue] : own)
+            let words = network.family.features.filter { $0 != .staking } + [.staking]
+            return .texts(own.isEmpty ? [random.any(of: words).rawValue] : own)
         case "chain_ids":
             let own = [intent?.chainID ?? .number(Amount(1))]
             return .array((chains.isEmpty || random.oneIn(2) ? own : chains).map(\.json))
