@@ -86,8 +86,15 @@ struct SolanaInstruction: Equatable, Sendable {
         }
     }
 
-    /// Whether it uses an account whose address only the network knows. The compute budget ignores its accounts.
-    var usesLookupTable: Bool { program != .budget && accounts.contains { $0.bytes.isEmpty } }
+    /// Whether its effect depends on an account whose address only the network knows.
+    var usesLookupTable: Bool { decidingAccounts.contains { $0.bytes.isEmpty } }
+
+    /// The compute budget ignores its accounts. A new token account costs its payer at most the same rent, and belongs
+    /// to the same owner, whichever token it is for.
+    private var decidingAccounts: [SolanaAccount] {
+        if case .createTokenAccount(let new) = meaning { return [new.payer, new.address, new.owner] }
+        return program == .budget ? [] : accounts
+    }
 
     func number(at start: Int, bytes count: Int = 8) -> UInt64 {
         Amount(bytes: data[start..<start + count].reversed()).low

@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """Rules for Solana's accounts and programs. Each signature is executed in LiteSVM, and costs no more than it said."""
 
+import base64
 import csv
 import struct
 
@@ -9,9 +10,10 @@ import pytest
 from solana_cluster import ANN, SOL, STAKE, THIEF, TOKEN, WRAPPED, Cluster, readable, writable
 from solders import system_program as system
 from solders.account import Account
+from solders.address_lookup_table_account import AddressLookupTableAccount
 from solders.hash import Hash
 from solders.instruction import Instruction
-from solders.message import Message
+from solders.message import Message, MessageV0, to_bytes_versioned
 from solders.pubkey import Pubkey
 from solders.signature import Signature
 from solders.sysvar import CLOCK, RENT
@@ -73,6 +75,29 @@ def test_sol_is_wrapped_and_unwrapped(cluster):
     assert cluster.run(cluster.create_wrapped(), cluster.pay(SOL, cluster.wrapped), sync) == SOL + 2_039_280 + 5000
     assert "instructions[0]" in cluster.refusal(cluster.close_wrapped(THIEF))
     assert cluster.run(cluster.close_wrapped(cluster.payer)) == 5000 - SOL - 2_039_280
+
+
+def test_the_mint_of_a_new_token_account_may_be_in_a_lookup_table(cluster):
+    table = Pubkey(b"\7" * 32)
+
+    def request(addresses, *instructions):
+        tables = [AddressLookupTableAccount(table, addresses)]
+        message = MessageV0.try_compile(cluster.payer, instructions, tables, cluster.svm.latest_blockhash())
+        assert message.address_table_lookups
+        return {"chain": "solana", "transaction": base64.b64encode(to_bytes_versioned(message)).decode()}
+
+    program = Pubkey.from_string("AddressLookupTab1e1111111111111111111111111")
+    cluster.svm.set_account(table, Account(SOL, b"\1\0\0\0" + b"\xff" * 8 + bytes(44) + bytes(WRAPPED), program))
+    cluster.svm.warp_to_slot(cluster.svm.get_clock().slot + 1)
+    cluster.load(OWN_ACCOUNTS)
+    wrap = cluster.create_wrapped(), cluster.pay(SOL, cluster.wrapped), Instruction(
+        TOKEN, b"\x11", [writable(cluster.wrapped)])
+    signed = cluster.wallet.call("/sign", **request([WRAPPED], *wrap))["signed_transaction"]
+    outcome = cluster.svm.send_transaction(VersionedTransaction.from_bytes(base64.b64decode(signed)))
+    assert isinstance(outcome, TransactionMetadata), outcome
+    assert cluster.svm.get_balance(cluster.payer) == 99 * SOL - 2_039_280 - 5000
+    for refused in request([cluster.wrapped], wrap[0]), request([WRAPPED], pay_tokens(cluster, ANN)):
+        assert "lookup table" in cluster.wallet.refuses("not_permitted", "/sign", **refused)["error"]
 
 
 def test_only_listed_programs_pass_unread(cluster):
