@@ -10,9 +10,11 @@ import Wallets
 
 /// `wsh(sortedmulti(…))` or `wsh(multi(…))`, with keys for both branches (BIP382, BIP383, BIP389).
 struct MultisigDescriptor: Sendable {
-    private static let ending = "/<0;1>/*"
+    private static let bothBranches = "/<0;1>/*"
+    /// How wallet apps end a key. Each means both branches, as a key without an ending does.
+    private static let endings = [bothBranches, "/0/*", "/**"]
 
-    /// Without its checksum.
+    /// Without its checksum, and with ``bothBranches`` after each key.
     private let text: String
     private let threshold: Int
     private let isSorted: Bool
@@ -38,27 +40,37 @@ struct MultisigDescriptor: Sendable {
             throw node.refusal(
                 .badRules, "must have a threshold, and then at least as many keys, up to \(MultisigScript.mostKeys)")
         }
+        let keys = try Self.withoutEndings(Array(parts.dropFirst()), node)
         var signers: [PublicNode] = []
-        for key in parts.dropFirst() { signers.append(try Self.signer(key, node, format)) }
+        for key in keys { signers.append(try Self.signer(key, node, format)) }
         branches = [0, 1].map { branch in signers.compactMap { $0.child(branch) } }
         guard branches.allSatisfy({ Set($0.map(\.key)).count == signers.count }) else {
             throw node.refusal(.badRules, "has a key that is invalid, or a key twice")
         }
-        self.text = text
+        let list = keys.map { "\($0)\(Self.bothBranches)" }.joined(separator: ",")
+        self.text = "\(form)\(parts[0]),\(list)))"
         self.threshold = threshold
     }
 
+    /// Keys with different endings would be those of another wallet.
+    private static func withoutEndings(_ written: [Substring], _ node: JSONNode) throws(RequestError) -> [Substring] {
+        let ending = endings.first { ending in written.allSatisfy { $0.hasSuffix(ending) } } ?? ""
+        let keys = written.map { $0.dropLast(ending.count) }
+        guard !keys.contains(where: { withoutOrigin($0).contains("/") }) else {
+            throw node.refusal(
+                .badRules, "must end all keys alike: in \(endings.joined(separator: ", ")) or nothing",
+                hint: "use the descriptor of the receiving addresses; it stands for the change addresses too")
+        }
+        return keys
+    }
+
     /// The origin in brackets only tells signers where their keys are.
+    private static func withoutOrigin(_ key: Substring) -> String { String(key.split(separator: "]").last ?? "") }
+
     private static func signer(
         _ text: Substring, _ node: JSONNode, _ format: BitcoinFormat
     ) throws(RequestError) -> PublicNode {
-        guard text.hasSuffix(ending) else {
-            throw node.refusal(
-                .badRules, "must have \(ending) after each key",
-                hint: "write it in place of /0/*; it stands for the receiving and the change addresses")
-        }
-        let key = text.dropLast(ending.count).split(separator: "]").last ?? ""
-        guard let bytes = Base58.usual.decodeChecked(String(key)), bytes.count == 78,
+        guard let bytes = Base58.usual.decodeChecked(withoutOrigin(text)), bytes.count == 78,
             bytes.starts(with: format.accountVersion.byteSwapped.littleEndianBytes)
         else {
             throw node.refusal(

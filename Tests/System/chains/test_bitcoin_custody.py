@@ -44,9 +44,10 @@ def test_the_node_mines_a_2_of_3_with_the_enclave_as_one_signer(node, custody, t
     name = f"{turn}-{function}"
     second = cosigner(name)
     vault = Multisig([second, custody.wallet, cosigner("third")], function=function)
-    custody.load(RULE | {"descriptor": vault.descriptor})
     key = second.key(vault.account)
     create_wallet(node, name, vault.descriptor.replace(key.to_public().to_base58(TPUB), key.to_base58(TPRV)))
+    receiving, = (each for each in node.call("listdescriptors", wallet=name)["descriptors"] if not each["internal"])
+    custody.load(RULE | {"descriptor": receiving["desc"] if turn == "first" else vault.descriptor})
     coins = node.fund(name, [node.call("getnewaddress", "", "bech32", wallet=name) for _ in range(2)], 2)
     built = node.call("walletcreatefundedpsbt", coins, {COLD: 1}, 0, {"changePosition": 1}, wallet=name)
     change = "change", vault.lock(1, 0).address(CHAIN), 3 * COIN - round(built["fee"] * COIN)

@@ -9,8 +9,10 @@ import re
 
 import pytest
 from embit import ec
+from embit.descriptor import Descriptor
 from embit.descriptor.checksum import add_checksum
 from embit.psbt import PSBT
+from instances import ROOT
 from psbts import COIN, PHRASE, TPUB, Lock, Multisig, cosigner, effects, single, spend
 from regtest import Custody
 from wallet_trial import Wallet
@@ -62,6 +64,15 @@ def test_the_account_of_bip48_gives_the_key_for_the_descriptor(custody):
 def test_each_spelling_of_the_descriptor_names_the_wallet(custody, descriptor):
     custody.load(PLAIN | {"descriptor": descriptor})
     assert has_only_our_signatures(custody.sign(payment())["psbt"])
+
+
+@pytest.mark.parametrize("ending", ["/0/*", "/**", ""])
+def test_each_ending_of_the_keys_stands_for_both_branches(custody, ending):
+    custody.load(PLAIN | {"descriptor": add_checksum(VAULT.descriptor.replace("/<0;1>/*", ending))})
+    receiving = Descriptor.from_string(VAULT.descriptor.replace("<0;1>", "0"))
+    assert receiving.derive(7).script_pubkey() == VAULT.lock(0, 7).script
+    assert has_only_our_signatures(custody.sign(payment())["psbt"])
+    custody.refuses("not_permitted", payment(VAULT.lock(2, 3)))
 
 
 @pytest.mark.parametrize("rule", [
@@ -179,7 +190,11 @@ BAD_RULES = {  # and what the refusal must mention
     "a threshold above the keys": (changed("(2,", "(4,"), "threshold"),
     "another kind of script": (changed("wsh(", "sh("), "wsh("),
     "a missing bracket": (changed("))", ")"), "wsh("),
-    "one branch": (changed("/<0;1>/*", "/0/*"), "/<0;1>/*"),
+    "different endings": (changed("/<0;1>/*", "/0/*"), "alike"),
+    "one key without an ending": (changed("/<0;1>/*", ""), "alike"),
+    "the change branch": ({"descriptor": VAULT.descriptor.replace("<0;1>", "1")}, "receiving"),
+    "a further step": ({"descriptor": VAULT.descriptor.replace("<0;1>", "5/0")}, "alike"),
+    "the checksum of another form": ({"descriptor": add_checksum(VAULT.descriptor).replace("<0;1>", "0")}, "checksum"),
     "a mistyped key": (changed(TEXT, TEXT[:-2] + TEXT[:-3:-1]), "key"),
     "a private key": (changed(TEXT, KEY.to_base58(bytes.fromhex("04358394"))), "key"),
     "a key twice": ({"descriptor": Multisig([US, SECOND, SECOND]).descriptor}, "twice"),
@@ -202,3 +217,8 @@ def test_checking_rules_offline_knows_the_change(custody):
         custody.trial.write("request.json", json.dumps({
             "wallet_id": custody.subjects["wallets"][0], "chain": CHAIN, "transaction": str(payment(change))}))
         custody.trial.run("", "renclave rules check draft.json request.json --caller payouts", code)
+
+
+def test_rules_of_version_16_still_open(custody):
+    files = ROOT / "Tests/Vectors/files"
+    custody.trial.run("", f"cd '{files}'; renclave rules check 16/descriptor/rules.json --quorum 6/trial.quorum")
