@@ -118,7 +118,7 @@ struct BitcoinSpending: Sendable {
         var brought: [BitcoinAccount: UInt64] = [:]
         for coin in coins { brought[coin.origin.account(holding: coin.kind), default: 0] += coin.output.amount }
         return try psbt.transaction.outputs.enumerated().map { index, output in
-            let claims = try changeClaims(of: index, in: psbt, fingerprint: coins.first?.origin.fingerprint)
+            let claims = try changeClaims(of: index, in: psbt, input: coins.first?.origin)
             for claim in claims where format.scriptKinds.contains(claim.kind) {
                 let account = claim.origin.account(holding: claim.kind)
                 guard let left = brought[account] else { continue }
@@ -132,11 +132,11 @@ struct BitcoinSpending: Sendable {
 
     /// The claims that an output is at a place of this wallet where wallet apps look for its kind of script.
     private static func changeClaims(
-        of index: Int, in psbt: PSBT, fingerprint: [UInt8]?
+        of index: Int, in psbt: PSBT, input: KeyOrigin?
     ) throws -> [(origin: KeyOrigin, kind: ScriptKind)] {
         let script = psbt.transaction.outputs[index].script
-        return try origins(ofOutput: index, in: psbt).compactMap { origin in
-            guard origin.fingerprint == fingerprint, origin.isWhereWalletsLook else { return nil }
+        return try origins(ofOutput: index, in: psbt).compactMap { claim in
+            guard let input, let origin = claim.asChange(of: input), origin.isWhereWalletsLook else { return nil }
             // Below an account's key, the signer checks that the kind is that of the account's purpose.
             let kinds = origin.beginsAtAccount ? ScriptKind.allCases : [ScriptKind(origin.path)]
             return kinds.first { $0.script(for: origin.key) == script }.map { (origin, $0) }

@@ -51,7 +51,16 @@ struct KeyOrigin: Sendable, CustomStringConvertible {
 
     /// False if it names the master key of another wallet.
     func mayBelong(toWallet own: [UInt8]) -> Bool {
-        fingerprint == own || fingerprint == [0, 0, 0, 0] || beginsAtAccount
+        fingerprint == own || lacksFingerprint || beginsAtAccount
+    }
+
+    private var lacksFingerprint: Bool { fingerprint == [0, 0, 0, 0] }
+
+    /// This claim of an output, if it names the same key as an input's claim does, or none. Below an account's key, the
+    /// fingerprint tells the account, so zeros stand for the input's.
+    func asChange(of input: KeyOrigin) -> KeyOrigin? {
+        guard lacksFingerprint else { return fingerprint == input.fingerprint ? self : nil }
+        return beginsAtAccount ? KeyOrigin(key: key, fingerprint: input.fingerprint, path: path) : self
     }
 
     /// Whether wallet apps look for money here: on branch 0 or 1 of an account, at an index of up to 100,000.
