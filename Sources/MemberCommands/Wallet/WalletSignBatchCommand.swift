@@ -17,7 +17,8 @@ struct WalletSignBatchCommand: MemberCommand {
         commandName: "sign-batch", abstract: "Show many transactions or messages in words, and sign them in one call.",
         discussion: """
             The file is a JSON list of up to \(Limits.batchRequests.upperBound) bodies of POST /sign, such as \
-            [{"chain":"ethereum","message":"hello"}]. The wallet is for those that name none. The command prints a \
+            [{"chain":"ethereum","message":"hello"}]. It can also have one in each line, or be the body of \
+            POST /sign/batch. The wallet is for those that name none. The command prints a \
             line for each, in order. If one is refused, the others are signed, and the exit status is 1. With \
             --json, it prints results and receipt.
             """)
@@ -37,10 +38,12 @@ struct WalletSignBatchCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([requests] + wallet.files)
         let shared = try await wallet.read(through: access, in: session)
-        var source = JSONObject(capacity: 16_384)
-        shared.write(to: &source)
+        var fields = JSONObject(capacity: 16_384)
+        shared.write(to: &fields)
+        let source = fields.finished()
+        let file = try BatchFile(MemberFiles.read(requests, "list of requests", in: session), source: source)
         // A request that cannot be shown is not sent.
-        let batch = try nodes(in: session).map(BatchRequest.read)
+        let batch = file.requests.map(BatchRequest.read)
         try await show(batch, sharing: shared, in: session)
         let readable = batch.compactMap { try? $0.get() }.count
         if readable > 0 {
@@ -48,23 +51,9 @@ struct WalletSignBatchCommand: MemberCommand {
             try Confirmation.ask("Sign \(readable) of \(batch.count)?", isGiven: yes, in: session)
         }
         return try await access.withClient(needsProof: false, in: session) { client in
-            let answer = try await send(batch, source: source.finished(), with: client)
+            let answer = try await send(batch, source: source, with: client)
             return try tell(answer, to: batch, from: client.gateway.address, on: session.output)
         }
-    }
-
-    private func nodes(in session: CommandSession) throws(CommandFailure) -> [JSONNode] {
-        let list = try JSONNode(file: MemberFiles.read(requests, "list of requests", in: session), "list of requests")
-        guard list.kind == .array else {
-            throw .failed(
-                "The requests must be a JSON list.", hint: #"Write them as [{"chain":"ethereum","message":"hello"}]."#)
-        }
-        let most = Limits.batchRequests.upperBound
-        guard let nodes = try? list.elements(atMost: most) else {
-            throw .failed("A batch has at most \(most) requests. Nothing was signed.", hint: "Split the list.")
-        }
-        guard !nodes.isEmpty else { throw .failed("The list of requests is empty.") }
-        return nodes
     }
 
     private func show(

@@ -34,6 +34,17 @@ def test_it_shows_each_request_and_prints_the_results_in_order(ruled, run):
     assert ran.stderr.count("of the wallet that it names") == 1
 
 
+@pytest.mark.parametrize(("count", "write"), [
+    (2, lambda requests: {"requests": requests}),
+    (2, lambda requests: json.dumps({"seed_type": "hot", "seed_data": "1", "requests": requests}, indent=2)),
+    (2, lambda requests: "\n".join(map(json.dumps, requests))),
+    (2, lambda requests: "\ufeff" + "".join(f" {json.dumps(each)}\r\n \r\n" for each in requests)),
+    (1, lambda requests: requests[0])], ids=["body", "body with its wallet", "lines", "lines from Windows", "one line"])
+def test_it_takes_the_body_of_the_call_and_json_lines(ruled, run, count, write):
+    requests = [payment(nonce=nonce) for nonce in range(count)]
+    assert run(write(requests)).stdout.splitlines() == [alone(ruled, each) for each in requests]
+
+
 def test_it_signs_256_from_standard_input_and_its_json_has_the_receipt(ruled, run):
     ruled.trial.write("many.json", [payment(nonce=nonce) for nonce in range(256)])
     printed = ruled.trial.run(ruled.instance.url, f"{COMMAND} --requests - --yes --json <many.json | tee answer.json")
@@ -56,8 +67,13 @@ def test_a_refused_request_keeps_its_place_and_fails_the_command(ruled, run):
 
 
 @pytest.mark.parametrize(("requests", "options", "code", "words"), [
-    ("[{", "--yes", 1, "not valid JSON"), ("", "--yes", 1, "not valid JSON"), (payment(), "--yes", 1, "a JSON list"),
+    ("[{", "--yes", 1, "not valid JSON"), ("", "--yes", 1, "not valid JSON"), (7, "--yes", 1, "a JSON list"),
     ([], "--yes", 1, "is empty"), ([payment()] * 257, "--yes", 1, "at most 256"), ([{}], "--yes", 1, "is not sent"),
+    ({"requests": []}, "--yes", 1, "is empty"), ({"requests": payment()}, "--yes", 1, "must be a JSON list"),
+    ({"requests": [payment()], "dry_run": True}, "--yes", 1, "dry_run"),
+    ({"requests": [payment()], "seed_type": "hot", "seed_data": "2"}, "--yes", 1, "does not agree"),
+    ({"requests": [payment()], "passphrase": "other"}, "--yes", 1, "does not agree"),
+    (f"{json.dumps(payment())}\n\n{{oops}}\n", "--yes", 1, "line 3"), ("{}\n" * 257, "--yes", 1, "at most 256"),
     ([payment()], "", 2, "--yes")], ids=lambda value: str(value)[-20:])
 def test_a_bad_file_or_no_confirmation_signs_nothing(ruled, run, requests, options, code, words):
     before = len(entries(ruled.instance))
