@@ -97,9 +97,9 @@ package enum Family: Sendable {
     /// nil if rules cannot tell chains apart.
     package var chainIDs: ChainIDs? {
         switch self {
-        case .evm: .numbers
+        case .evm, .aptos: .numbers
         case .cosmos: .texts
-        case .bitcoin, .solana, .tron, .xrp, .stellar, .aptos, .sui: nil
+        case .bitcoin, .solana, .tron, .xrp, .stellar, .sui: nil
         }
     }
 

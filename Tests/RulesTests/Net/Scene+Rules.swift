@@ -70,7 +70,8 @@ extension Scene {
         let isTyped = intent.kind == .typedData
         let namesDomain = isTyped && (intent.chainID == nil || intent.typedMessage?.contract == nil || random.oneIn(6))
         if isTyped { fields += ["primary_type"] + (namesDomain ? ["domain"] : ["chain_ids", "contract"]) }
-        if network.family.chainIDs != nil, !isTyped, control == "budgets" || random.oneIn(2) {
+        // A draw for Aptos would change the documents of the frozen verdicts. It gets the field as a flaw.
+        if network.family.chainIDs != nil, network.name != "aptos", !isTyped, control == "budgets" || random.oneIn(2) {
             fields.append("chain_ids")
         }
         if !isTyped, control == "limits" || random.oneIn(2) { fields.append("max_fee") }

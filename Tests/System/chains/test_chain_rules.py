@@ -190,6 +190,16 @@ def test_a_rule_for_one_chain_id_of_cosmos_permits_no_other(company):
     assert "chain_ids" in company.refuses("cosmos", account.document(parts, chain_id="cosmoshub-44"))["error"]
 
 
+def test_a_rule_for_aptos_permits_every_chain_unless_it_names_some(company):
+    main = ACCOUNTS["aptos"].payment(ANN["aptos"], 5)
+    test = main[:-2] + "02"
+    company.load("anyone")
+    company.sign("aptos", test)
+    company.load_rules(limits("aptos", name="main", chain_ids=[1]))
+    company.sign("aptos", main)
+    assert "not for the chain 2" in company.refuses("aptos", test)["error"]
+
+
 @pytest.mark.parametrize("chain", ACCOUNTS)
 def test_members_approve_what_is_unread_but_that_hands_over_no_account(company, chain):
     company.load("unread")
