@@ -25,9 +25,12 @@ package func checkTransaction(_ bytes: [UInt8], on name: String, isInBase64: Boo
     guard let signable = read(bytes) else { return }
     let intent = signable.intent
     // Only XRP's field for the public key, and Stellar's empty list of signatures, are not approved with the rest.
-    precondition(signable.payload == bytes || name == "xrp" || signable.payload + [0, 0, 0, 0] == bytes)
-    precondition(read(bytes + [0])?.payload != signable.payload)
-    if name == "xrp" { precondition(read(signable.payload)?.payload == signable.payload) }
+    // Aptos's libraries print one transaction in several forms.
+    if name != "aptos" {
+        precondition(signable.payload == bytes || name == "xrp" || signable.payload + [0, 0, 0, 0] == bytes)
+        precondition(read(bytes + [0])?.payload != signable.payload)
+    }
+    if name == "xrp" || name == "aptos" { precondition(read(signable.payload)?.payload == signable.payload) }
     let rows = Screen.rows(of: intent)
     precondition(rows.count > intent.actions.count)
     precondition(rows.allSatisfy { ($0.label + $0.text).utf8.allSatisfy { (0x20..<0x7F).contains($0) } })

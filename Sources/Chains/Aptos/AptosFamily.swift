@@ -36,7 +36,7 @@ struct AptosFamily: ChainFamily {
     }
 
     func read(_ request: SigningRequest) throws -> any Signable {
-        try request.transactionOrDigest { try AptosTransaction(bytes: $0.hexTransaction()) }
+        try request.transactionOrDigest { try AptosTransaction.read($0) }
     }
 
     /// - Parameter name: with all 64 digits of its address.

@@ -7,7 +7,7 @@ import Primitives
 import TextFormats
 import Wallets
 
-/// A `RawTransaction`.
+/// A `RawTransaction`, perhaps with another account that pays its fee.
 struct AptosTransaction: AccountTransaction {
     /// The lengths of a script's arguments by their kinds: numbers without a sign, an address, and numbers with one.
     private static let argumentLengths: [UInt64: Int] = [
@@ -16,16 +16,31 @@ struct AptosTransaction: AccountTransaction {
 
     let owner: Address?
     let chainID: ChainID?
-    let fee: Fee
     private(set) var effects: Effects
     let order: [Detail]
-    let payload: [UInt8]
-    let fixedBytes: [UInt8]?
+    /// The address zero lets any account pay.
+    var feePayer: Address?
+    private let raw: [UInt8]
+    private let fixedBytesOfRaw: [UInt8]
+    private let mostFee: Amount
 
     var publicKey: [UInt8]? { nil }
+    var payload: [UInt8] { raw + markedFeePayer }
+    var fixedBytes: [UInt8]? { fixedBytesOfRaw + markedFeePayer }
 
-    init(bytes: [UInt8]) throws {
-        var reader = TransactionReader(bytes)
+    /// As a `SimpleTransaction` ends. Before the raw bytes, the mark could pass for the start of a sender.
+    private var markedFeePayer: [UInt8] { feePayer.map { [1] + $0.bytes } ?? [] }
+
+    /// A sponsored fee counts too: the fee payer can be an account of the same key.
+    var fee: Fee {
+        guard let feePayer else { return Fee(mostFee, isExact: false, remark: "") }
+        let isOpen = feePayer == .move(system: 0)
+        return Fee(mostFee, isExact: false, remark: isOpen ? ", paid by any sponsor" : ", paid by \(feePayer)")
+    }
+
+    /// Reads a `RawTransaction`, and leaves what follows it.
+    init(raw reader: inout TransactionReader) throws {
+        let bytes = reader.rest
         owner = try reader.moveAddress()
         let sequence = try reader.number(UInt64.self)
         let content: [UInt8]
@@ -37,12 +52,9 @@ struct AptosTransaction: AccountTransaction {
         let network = try reader.byte()
         chainID = .number(Amount(UInt64(network)))
         effects.details.append(Detail(ofFee: "Gas", "\(gas) at \(price) octas"))
-        fixedBytes = bytes.prefix(32) + content + [network]
-        // A key and a signature of Ed25519, with their lengths.
-        guard reader.rest.count != 99 || !reader.rest.starts(with: [0, 32]) else { throw RequestError.alreadySigned() }
-        try reader.requireEnd()
-        fee = Fee(Amount(gas).times(price), isExact: false, remark: "")
-        payload = bytes
+        fixedBytesOfRaw = bytes.prefix(32) + content + [network]
+        mostFee = Amount(gas).times(price)
+        raw = Array(bytes.dropLast(reader.rest.count))
     }
 
     private static func effects(_ reader: inout TransactionReader) throws -> Effects {
@@ -128,19 +140,26 @@ struct AptosTransaction: AccountTransaction {
         }
     }
 
-    private static func prefix(_ type: String) -> [UInt8] { ChainHash.sha3(Array("APTOS::\(type)".utf8)) }
+    static func prefix(_ type: String) -> [UInt8] { ChainHash.sha3(Array("APTOS::\(type)".utf8)) }
 
-    func signature(by key: ExtendedKey) throws -> [UInt8] { try key.sign(Self.prefix("RawTransaction") + payload) }
+    func signature(by key: ExtendedKey) throws -> [UInt8] {
+        guard let feePayer else { return try key.sign(Self.prefix("RawTransaction") + raw) }
+        // The case with a fee payer, and an empty list of secondary signers.
+        let withData: [UInt8] = [1] + raw + [0] + feePayer.bytes
+        return try key.sign(Self.prefix("RawTransactionWithData") + withData)
+    }
 
     /// The zeros stand for Ed25519, and for a user's transaction.
     func texts(signature: [UInt8], publicKey: [UInt8]) -> SignedTexts {
-        let signed = payload + [0] + publicKey.counted + signature.counted
+        // The signed transaction and its id would need the fee payer's signature.
+        guard feePayer == nil else { return SignedTexts(signature: Hex.encode(signature)) }
+        let signed = raw + [0] + publicKey.counted + signature.counted
         return SignedTexts(
             signature: Hex.encode(signature), transaction: Hex.encode(signed),
             identifier: "0x" + Hex.encode(ChainHash.sha3(Self.prefix("Transaction") + [0] + signed)))
     }
 
     func publicKey(in answer: SignedTexts) -> [UInt8] {
-        Array((answer.transaction.flatMap(Hex.decode) ?? []).dropFirst(payload.count + 2).prefix(32))
+        Array((answer.transaction.flatMap(Hex.decode) ?? []).dropFirst(raw.count + 2).prefix(32))
     }
 }

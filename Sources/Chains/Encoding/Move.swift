@@ -36,6 +36,19 @@ extension TransactionReader {
     }
 }
 
+extension JSONNode {
+    /// The bytes of a transaction.
+    ///
+    /// - Parameter hint: for anything but a text in the chain's encoding, such as a library's JSON.
+    func moveTransaction(hint: String, decode: (JSONNode) throws -> [UInt8]) throws -> [UInt8] {
+        do {
+            return try decode(self)
+        } catch let error as RequestError {
+            throw RequestError(error.reason, field: error.field, message: error.message, hint: hint)
+        }
+    }
+}
+
 extension Collection<UInt8> {
     var isMoveIdentifier: Bool { (1...255).contains(count) && isAlphanumeric(or: "_") }
 }

@@ -137,6 +137,18 @@ def test_each_other_chain_signs_one_later_order(chains, chain):
     assert chains.ask(request(2), chains.phrase) != waiting
 
 
+def test_the_fee_payer_on_aptos_stays_fixed(chains):
+    aptos = account_on("aptos")
+
+    def ask(end, sequence=0):
+        transaction = aptos.payment(aptos.stranger(random.Random(0)), 9, sequence=sequence) + end
+        return chains.ask({"chain": "aptos", "transaction": transaction,
+                           "flexible": {"id": "sponsored", "max_fee": "1 APT"}}, chains.phrase)
+
+    own, named, other = ask(""), ask("01" + "07" * 32), ask("01" + "08" * 32)
+    assert len({own, named, other}) == 3 and (ask("00", 1), ask("01" + "07" * 32, 1)) == (own, named)
+
+
 def test_it_is_refused_where_the_order_matters(chains):
     sui = account_on("sui")
     xrp, stellar, terms = account_on("xrp"), account_on("stellar"), {"flexible": {"id": "1", "max_fee": "10000000000"}}

@@ -144,7 +144,7 @@ def test_payloads_that_are_newer_than_the_library_are_read(wallet, name):
     payload, words = NEWER[name]
     transaction = with_payload(payload)
     assert [each["action"] for each in actions(wallet, transaction)] == words
-    refuses(wallet, APTOS, transaction + "00", "trailing_bytes")
+    refuses(wallet, APTOS, transaction + "0000", "trailing_bytes")
     refuses_every_part(wallet, APTOS, bytes.fromhex(transaction), bytes.hex)
 
 
@@ -172,7 +172,7 @@ def bad_transactions():
         "an overlong length": (replaced(good, name, "8800" + name[2:]), bad, "shortest"),
         "four billion arguments": (replaced(good, name + "0002", name + "00ffffffff0f"), bad),
         "a name that is no identifier": (replaced(good, name, b"\x08trans\nfe".hex()), bad),
-        "a byte after the end": (good + "00", "trailing_bytes"),
+        "a byte after the end": (good + "02", "trailing_bytes"),
         "a missing byte": (good[:-2], bad, "ends too early"),
         "no hexadecimal digits": ("xyz", "bad_encoding"),
         "another owner": (APTOS.transaction(entry("0x1::aptos_account::transfer", FRIEND, 5), sender=FRIEND),
