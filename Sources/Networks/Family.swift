@@ -53,9 +53,15 @@ package enum Family: Sendable {
     package var tokens: Tokens {
         switch self {
         case .evm, .tron: .byMethod
-        case .solana, .cosmos, .xrp, .stellar, .aptos: .byInstruction
-        case .bitcoin, .sui: .unknown
+        case .solana, .cosmos, .xrp, .stellar, .aptos, .sui: .byInstruction
+        case .bitcoin: .unknown
         }
+    }
+
+    /// Whether money can move as an object whose type the transaction does not name, and which may be the coin. Only
+    /// `unread` permits that, and any other rule permits tokens only with `contract` or `max_amount`.
+    package var hasCoinObjects: Bool {
+        if case .sui = self { true } else { false }
     }
 
     /// The decimals of every token; nil if each has its own.

@@ -69,10 +69,8 @@ struct AptosCall {
         case .firstArgument:
             return AptosFamily.asset(try TransactionReader.whole(arguments[0]) { try $0.moveAddress() }.description)
         case .typeArgument:
-            guard function.types.count == 1, case .structure(let coin) = function.types[0], coin.types.isEmpty else {
-                return nil
-            }
-            return AptosFamily.asset(coin.text)
+            guard function.types.count == 1 else { return nil }
+            return function.types[0].nameOfCoin.map(AptosFamily.asset)
         }
     }
 

@@ -21,12 +21,8 @@ struct AptosFamily: ChainFamily {
 
     /// Reads the address of a fungible asset, or the type of a coin.
     func token(in node: JSONNode) throws(RequestError) -> Address {
-        let parts = try node.string().split(separator: "::", omittingEmptySubsequences: false)
-        let digits = parts.first?.hasPrefix("0x") == true ? Array(parts[0].utf8) : []
-        guard let number = Amount(digits: digits[...]), number.bitCount <= 256, [1, 3].contains(parts.count),
-            parts.dropFirst().allSatisfy(\.utf8.isMoveIdentifier),
-            let token = Self.asset((["\(Address.move(number.word))"] + parts.dropFirst()).joined(separator: "::"))
-                .contract
+        guard let path = try node.movePath(), [1, 3].contains(path.count),
+            let token = Self.asset(path.joined(separator: "::")).contract
         else {
             throw node.refusal(
                 .badEncoding, "is not a token on aptos",
@@ -40,8 +36,5 @@ struct AptosFamily: ChainFamily {
     }
 
     /// - Parameter name: with all 64 digits of its address.
-    static func asset(_ name: String) -> Asset {
-        namesOfCoin.contains(name)
-            ? .coin : .token(contract: Address(bytes: Array(name.utf8), text: name), decimals: nil)
-    }
+    static func asset(_ name: String) -> Asset { namesOfCoin.contains(name) ? .coin : .move(token: name) }
 }

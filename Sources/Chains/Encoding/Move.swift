@@ -37,6 +37,16 @@ extension TransactionReader {
 }
 
 extension JSONNode {
+    /// An address with all 64 digits, and the names that follow it after `::`; nil for any other text.
+    func movePath() throws(RequestError) -> [String]? {
+        let parts = try string().split(separator: "::", omittingEmptySubsequences: false)
+        let digits = parts.first?.hasPrefix("0x") == true ? Array(parts[0].utf8) : []
+        guard let number = Amount(digits: digits[...]), number.bitCount <= 256,
+            parts.dropFirst().allSatisfy(\.utf8.isMoveIdentifier)
+        else { return nil }
+        return ["\(Address.move(number.word))"] + parts.dropFirst().map(String.init)
+    }
+
     /// The bytes of a transaction.
     ///
     /// - Parameter hint: for anything but a text in the chain's encoding, such as a library's JSON.
@@ -59,6 +69,13 @@ extension Address {
 
     /// One of the framework's, such as 0x1.
     static func move(system number: UInt8) -> Address { move([UInt8](repeating: 0, count: 31) + [number]) }
+}
+
+extension Asset {
+    /// - Parameter name: with all 64 digits of its address.
+    static func move(token name: String) -> Asset {
+        .token(contract: Address(bytes: Array(name.utf8), text: name), decimals: nil)
+    }
 }
 
 /// The chains have different kinds of types.
@@ -135,6 +152,11 @@ indirect enum MoveType: Sendable {
         let parameters = try reader.vector(parameter).joined(separator: ", ")
         let results = try reader.vector(parameter).joined(separator: ", ")
         return "|\(parameters)|(\(results)) with abilities \(try reader.byte())"
+    }
+
+    /// Its name as a type of coin; nil unless it is a struct without type arguments.
+    var nameOfCoin: String? {
+        if case .structure(let name) = self, name.types.isEmpty { name.text } else { nil }
     }
 
     var text: String {

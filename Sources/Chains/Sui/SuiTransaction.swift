@@ -27,13 +27,13 @@ struct SuiTransaction: AccountTransaction {
         try reader.requireFirstCase(of: "version")
         try reader.requireFirstCase(of: "kind of transaction")
         let (program, written) = try reader.recording(SuiProgram.init)
-        effects = try program.effects(bytes: written)
         let sender = try reader.moveAddress()
         let coins = try reader.vector { try $0.objectReference() }
         try Effects.requireFew(coins.count)
         let (payer, price, budget) = (
             try reader.moveAddress(), try reader.number(UInt64.self), try reader.number(UInt64.self)
         )
+        effects = try program.effects(bytes: written, sender: sender, isSponsored: payer != sender)
         effects.details.append(Detail(ofFee: "Gas price", "\(price)"))
         order = coins.map { Detail("Gas coin", "\($0)") } + (try Self.expiry(&reader))
         try reader.requireEnd()

@@ -66,6 +66,10 @@ package struct TargetContract: ContentCondition {
 
     private func objection(toToken transfer: Transfer, in intent: Intent) -> Wording? {
         guard case .token(let contract, _) = transfer.money.asset else { return nil }
+        if contract == nil, intent.network.family.hasCoinObjects, !kind.permitsUnread {
+            let way = "Pay with 0x2::coin::send_funds, which names it, or let members approve under unread"
+            return "No limit holds for the coin object in \(transfer.place ?? "this"), whose type is not named. \(way)"
+        }
         let movesTokens = kind.transactions.canMoveTokens
         if movesTokens, address == nil || contract == address { return nil }
         let advice = movesTokens ? intent.advice(for: transfer) : ""

@@ -47,19 +47,21 @@ struct WrittenRule {
         self.method = method
         names = RuleNames(vocabulary: vocabulary, network: network, chainIDs: chainIDs)
         kind = RuleKind(
-            allowed: allowed, network: network, transactions: Self.transactions(object, on: network, calling: method),
+            allowed: allowed, network: network,
+            transactions: Self.transactions(object, on: network, allowed: allowed, calling: method),
             typedData: Self.typedData(object, named: primaryType, allowed: allowed, calling: method),
             primaryType: primaryType, approvals: approvals, budgets: budgets)
     }
 
     private static func transactions(
-        _ object: JSONBody, on network: Network?, calling method: TransactionKind?
+        _ object: JSONBody, on network: Network?, allowed: Set<OperationKind>, calling method: TransactionKind?
     ) -> TransactionKind {
         switch network?.family.tokens {
         case .unknown, nil: return .coins
         case .byMethod: return method ?? .coins
         case .byInstruction:
             if object.has(.contract) || object.has(.tokenLimit) { return .tokens }
+            if network?.family.hasCoinObjects == true { return allowed.contains(.unread) ? .coinsAndTokens : .coins }
             return object.has(.coinLimit) || object.has(.budgets) ? .coins : .coinsAndTokens
         }
     }

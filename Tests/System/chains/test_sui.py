@@ -30,11 +30,11 @@ WITHDRAWAL = bcs.FundsWithdrawal(bcs.Reservation("Amount", 5), bcs.WithdrawalTyp
 OTHERS = {
     "the whole gas coin": lambda builder: builder.transfer_objects(pure(FRIEND), [GAS]),
     "an object": lambda builder: builder.transfer_objects(pure(FRIEND), [owned(builder, 1)]),
-    "a part of another coin": lambda builder: pay(builder, FRIEND, 5, coin=owned(builder, 1)),
+    "a part of a shared coin": lambda builder: pay(builder, FRIEND, 5, coin=shared(builder, "0x5")),
     "a part of a part": lambda builder: pay(builder, FRIEND, 5, coin=builder.split_coin(GAS, [pure(9)])),
     "a part and an object": lambda builder: builder.transfer_objects(
         pure(FRIEND), [builder.split_coin(GAS, [pure(9)]), owned(builder, 1)]),
-    "a merge": lambda builder: builder.merge_coins(GAS, [owned(builder, 1), owned(builder, 2)]),
+    "a merge into a shared coin": lambda builder: builder.merge_coins(shared(builder, "0x5"), [owned(builder, 1)]),
     "a call": lambda builder: move_call(builder, "0x3::pool::swap", shared(builder, "0x5"), pure(9), GAS, types=TYPES),
     "a namesake of aliases": lambda builder: move_call(builder, "0x3::address_alias::add", pure(FRIEND)),
     "a received object": lambda builder: move_call(builder, "0x3::inbox::take", builder.input_obj_from_objarg(

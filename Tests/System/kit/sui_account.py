@@ -60,9 +60,11 @@ class SuiAccount:
     def stranger(self, rng):
         return f"0x{rng.randbytes(32).hex()}"
 
-    def transaction(self, builder, sequence=0, coins=1, price=1000, budget=5_000_000, expiry=("None",), sender=None):
+    def transaction(self, builder, sequence=0, coins=1, price=1000, budget=5_000_000, expiry=("None",), sender=None,
+                    sponsor=None):
         sender = bcs.Address.from_str(sender or self.address)
-        gas = bcs.GasData([reference(200 + place, 1 + sequence) for place in range(coins)], sender, price, budget)
+        payer = bcs.Address.from_str(sponsor) if sponsor else sender
+        gas = bcs.GasData([reference(200 + place, 1 + sequence) for place in range(coins)], payer, price, budget)
         data = bcs.TransactionDataV1(builder.finish_for_inspect(), sender, gas, bcs.TransactionExpiration(*expiry))
         return to_base64(bcs.TransactionData("V1", data).serialize())
 
@@ -71,7 +73,8 @@ class SuiAccount:
 
     def unread(self):
         builder = ProgrammableTransactionBuilder()
-        return self.transaction(pay(builder, "0x" + "11" * 32, 5, coin=owned(builder, 1)))
+        builder.transfer_objects(pure("0x" + "11" * 32), [owned(builder, 1)])
+        return self.transaction(builder)
 
     def handover(self, to):
         builder = ProgrammableTransactionBuilder()
