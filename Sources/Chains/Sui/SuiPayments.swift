@@ -120,7 +120,7 @@ struct SuiPayments {
         // A sponsor keeps its gas coin, with all that is merged into it.
         if target == .gasCoin, isSponsored { throw Unreadable() }
         let added = try take(source)
-        guard let before = funds[target] else { throw Unreadable() }
+        guard let before = funds[target], !isOfSponsor(added) else { throw Unreadable() }
         if let asset = assets[added.origin] { try learn(asset, of: before.origin) }
         if let asset = assets[before.origin] { try learn(asset, of: added.origin) }
         var merged = Funds(origin: before.origin, amount: nil, isRest: true)
@@ -133,12 +133,15 @@ struct SuiPayments {
 
     private mutating func send(_ source: Argument, to receiver: Address, at index: Int) throws {
         let sent = try take(source)
-        if sent.isRest, receiver == sender { return }
+        if sent.isRest, receiver == sender, !isOfSponsor(sent) { return }
         guard let amount = sent.amount else { throw Unreadable() }
         payments.append((amount, sent.origin, receiver, index))
     }
 
     // MARK: Values
+
+    /// Such funds are never the sender's change: the same signature can count for a sponsor that is a multisig account.
+    private func isOfSponsor(_ part: Funds) -> Bool { isSponsored && part.origin == .gasCoin }
 
     /// Uses up a coin or a balance. The gas coin never leaves whole, so a flexible approval can leave it open.
     private mutating func take(_ source: Argument) throws -> Funds {

@@ -147,6 +147,17 @@ def test_a_merge_into_the_gas_coin_is_unread_if_a_sponsor_keeps_it(wallet):
     reads(wallet, SUI.transaction(builder, sponsor=THIEF), [UNREAD])
 
 
+def test_a_part_of_a_sponsors_gas_coin_is_never_change(wallet):
+    builder = Builder()
+    merged(builder, owned(builder, 1), builder.split_coin(GAS, [pure(10**12)]))
+    reads(wallet, SUI.transaction(builder, sponsor=THIEF), [UNREAD])
+    builder = Builder()
+    part = builder.split_coin(GAS, [pure(100)])
+    send(builder, COIN, builder.split_coin(part, [pure(1)]), ANN)
+    reads(wallet, SUI.transaction(send(builder, COIN, part, SUI.address), sponsor=THIEF),
+          [action("pay", ANN, 1, "coin"), action("pay", SUI.address, 99, "coin")])
+
+
 def test_the_wallet_is_never_the_sponsor_of_another_sender(wallet):
     refuses(wallet, SUI, SUI.transaction(pay(Builder(), ANN, 5), sender=THIEF, sponsor=SUI.address), "foreign_key")
 
