@@ -7,6 +7,8 @@ import FuzzKit
 /// Reads a transaction of Tron.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
-    checkTransaction(unsafe Array(FuzzInput(start, count).rest), on: "tron", isInBase64: false)
+    let bytes = unsafe Array(FuzzInput(start, count).rest)
+    checkTransaction(bytes, on: "tron", isInBase64: false)
+    checkJSONForm(bytes, on: "tron")
     return 0
 }

@@ -7,7 +7,7 @@ import Intent
 /// The one operation of a transaction, which Tron calls its contract.
 struct TronContract {
     /// The types that are read, by their numbers. The names are those of their messages, without `Contract`.
-    private enum Kind: UInt64 {
+    enum Kind: UInt64, CaseIterable {
         case transfer = 1
         case withdrawBalance = 13
         case triggerSmart = 31

@@ -20,37 +20,74 @@ struct TronTransaction: AccountTransaction {
     /// it, and room for the result.
     private static let otherBytes = 67 + 3 + 64
 
+    /// The fields of a transaction in JSON. The last four, from nodes and tronpy, tell nothing that is signed.
+    private static let fields = [
+        "raw_data", "raw_data_hex", "txID", "signature", "visible", "permission", "ret", "contract_address",
+    ]
+
     let owner: Address?
     let fee: Fee
     let effects: Effects
     let order: [Detail]
     let payload: [UInt8]
     let fixedBytes: [UInt8]?
+    private let hasKnownType: Bool
 
     var publicKey: [UInt8]? { nil }
     var chainID: ChainID? { nil }
 
-    /// Reads hexadecimal digits, or a node's JSON. Of that, only `raw_data_hex` is signed.
+    /// Reads hexadecimal digits or JSON, also inside the response of a node.
     init(_ written: JSONNode) throws {
         let node = try written.unwrapped()
         guard node.kind == .object else {
-            try self.init(bytes: node.hexTransaction())
+            try self.init(bytes: Self.rawData(in: node.hexTransaction()))
             return
         }
         let outer = try node.object(["transaction"]) { _ in }
-        let object = try (outer["transaction"] ?? node).object(["raw_data_hex", "txID", "signature"]) { _ in }
+        let object = try (outer["transaction"] ?? node).object(Self.fields)
         guard try object["signature"]?.elements(atMost: 16).isEmpty != false else { throw RequestError.alreadySigned() }
-        try self.init(bytes: object.required("raw_data_hex").hexTransaction())
-        if let stated = object["txID"], try stated.hex() != SHA256.digest(payload) {
-            throw stated.refusal(.badTransaction, "is not the hash of raw_data_hex", hint: "encode raw_data again")
+        if let digits = object["raw_data_hex"] {
+            try self.init(bytes: digits.hexTransaction())
+        } else {
+            let raw = try object.required("raw_data", hint: "send tronpy's to_json(), or what TronWeb has built")
+            try self.init(bytes: TronJSON.bytes(ofRawData: raw))
         }
+        try requireAgreement(with: object)
+    }
+
+    /// Refuses JSON whose parts describe different transactions.
+    private func requireAgreement(with object: JSONBody) throws {
+        if let raw = object["raw_data"], object["raw_data_hex"] != nil, try !isDescribed(by: raw) {
+            throw raw.refusal(
+                .badTransaction, "does not agree with raw_data_hex",
+                hint: "after a change, call TronWeb's transactionBuilder.newTxID")
+        }
+        if let stated = object["txID"], try stated.hex() != SHA256.digest(payload) {
+            throw stated.refusal(
+                .badTransaction, "is not the hash of raw_data",
+                hint: "leave it out; tronpy's build(offline=True) makes it without a memo and a Permission_id")
+        }
+    }
+
+    /// JSON of an unread type cannot be encoded, so it only has to come with bytes that are unread too.
+    private func isDescribed(by raw: JSONNode) throws -> Bool {
+        guard try TronJSON.hasKnownType(raw) else { return !hasKnownType }
+        return try TronJSON.bytes(ofRawData: raw) == payload
+    }
+
+    /// The `raw_data` of a whole `Transaction`; any other bytes as they are. A whole one has no contract of its own,
+    /// and more in its first field than the two bytes of `ref_block_bytes`.
+    private static func rawData(in bytes: [UInt8]) throws -> [UInt8] {
+        guard var whole = try? ProtobufMessage(bytes, name: "Transaction"), (try? whole.list(11, "contract")) == [],
+            let raw = try whole.message(1, "raw_data"), raw.count > 2
+        else { return bytes }
+        guard try whole.list(2, "signature").isEmpty else { throw RequestError.alreadySigned() }
+        try whole.requireNoOther()
+        return raw
     }
 
     init(bytes: [UInt8]) throws {
         var message = try ProtobufMessage(bytes, name: "raw_data")
-        // `raw_data` has no field 2. A whole transaction has its signatures there.
-        var whole = message
-        if (try? whole.list(2, "signature"))?.first?.count == 65 { throw RequestError.alreadySigned() }
         let raw = (
             block: try message.bytes(1, "ref_block_bytes"), hash: try message.bytes(4, "ref_block_hash"),
             expiration: try message.natural(8, "expiration"), note: try message.bytes(10, "data"),
@@ -71,6 +108,7 @@ struct TronTransaction: AccountTransaction {
             effects.details.append(Detail("Permission", "\(contract.permission)"))
         }
         owner = contract.owner
+        hasKnownType = contract.hasKnownType
         let unreadPrice = contract.hasKnownType ? 0 : contract.price
         fee = Fee(
             Amount(raw.feeLimit + burned), isExact: false,

@@ -142,13 +142,6 @@ def test_the_fee_of_an_unread_contract_has_the_price_of_its_type(wallet, kind):
     assert PRICES[kind] < int(fee["amount"]) < PRICES[kind] + TRX
 
 
-def test_the_json_of_a_node_is_signed_by_its_bytes_whatever_else_it_says(wallet):
-    transaction = TRON.payment(FRIEND, 5)
-    node = {"visible": False, "raw_data": {"contract": []}, "raw_data_hex": transaction}
-    for form in node, {"result": {"result": True}, "transaction": node}:
-        TRON.verify(transaction, wallet.call("/sign", chain="tron", transaction=form))
-
-
 def transfer_with(change=bytes, **fields):
     """A payment of 5 sun, with changed bytes in its TransferContract."""
     contract = TRON.contract("TransferContract", **{"to_address": FRIEND, "amount": 5} | fields)
