@@ -7,6 +7,8 @@ import FuzzKit
 /// Reads a transaction of XRP.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
-    checkTransaction(unsafe Array(FuzzInput(start, count).rest), on: "xrp", isInBase64: false)
+    let bytes = unsafe Array(FuzzInput(start, count).rest)
+    checkTransaction(bytes, on: "xrp", isInBase64: false)
+    checkJSONForm(bytes, on: "xrp")
     return 0
 }

@@ -22,20 +22,31 @@ struct XRPFamily: ChainFamily {
     /// Reads `USD.rIssuer`. A longer code has 40 hexadecimal digits.
     func token(in node: JSONNode) throws(RequestError) -> Address {
         let parts = try node.string().split(separator: ".", omittingEmptySubsequences: false).map(String.init)
-        if parts.count == 2, let issuer = Self.address(parts[1]) {
-            let currency = parts[0].utf8.count == 3 ? Self.currency(Array(parts[0].utf8)) : Hex.decode(parts[0]) ?? []
-            if currency.count == 20, parts[0] != "XRP" { return .xrpToken(currency, of: issuer) }
+        if parts.count == 2, let currency = Self.currency(named: parts[0]), let issuer = Self.address(parts[1]) {
+            return .xrpToken(currency, of: issuer)
         }
         throw node.refusal(.badEncoding, "is not a token on xrp", hint: "write its currency and its issuer: USD.r…")
     }
 
     func read(_ request: SigningRequest) throws -> any Signable {
-        try request.transactionOrDigest { try XRPTransaction(bytes: $0.hexTransaction()) }
+        try request.transactionOrDigest { written in
+            let node = try written.unwrapped()
+            return try XRPTransaction(bytes: node.kind == .object ? XRPJSON.bytes(of: node) : node.hexTransaction())
+        }
     }
 
-    private static func address(_ text: String) -> Address? {
+    /// Reads a classic address.
+    static func address(_ text: String) -> Address? {
         guard let bytes = Base58.ripple.decodeChecked(text), bytes.count == 21, bytes[0] == 0 else { return nil }
         return .xrp(Array(bytes.dropFirst()))
+    }
+
+    /// The 20 bytes of a token's code; nil for XRP itself.
+    static func currency(named name: String) -> [UInt8]? {
+        let code = Array(name.utf8)
+        if code.count == 3 { return name == "XRP" ? nil : currency(code) }
+        guard let bytes = Hex.decode(name), bytes.count == 20 else { return nil }
+        return bytes
     }
 
     /// The 20 bytes of a code of three characters.

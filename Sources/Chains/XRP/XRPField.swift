@@ -32,22 +32,38 @@ struct XRPField: Sendable {
             return whole
         }
 
-        /// For refusals: the fields that decide about money.
-        private static let names: [Key: String] = [
-            Key(1, 2): "TransactionType", Key(2, 2): "Flags", Key(2, 4): "Sequence", Key(2, 14): "DestinationTag",
-            Key(6, 1): "Amount", Key(6, 3): "LimitAmount", Key(6, 8): "Fee", Key(6, 9): "SendMax",
-            Key(6, 10): "DeliverMin", Key(8, 1): "Account", Key(8, 3): "Destination", Key(18, 1): "Paths",
+        /// The fields that JSON may have and that refusals name, as in `sfields.macro` of the ledger's server.
+        static let byName: [String: Key] = [
+            "TransactionType": Key(1, 2), "SignerWeight": Key(1, 3), "NetworkID": Key(2, 1), "Flags": Key(2, 2),
+            "SourceTag": Key(2, 3), "Sequence": Key(2, 4), "Expiration": Key(2, 10), "TransferRate": Key(2, 11),
+            "DestinationTag": Key(2, 14), "QualityIn": Key(2, 20), "QualityOut": Key(2, 21),
+            "OfferSequence": Key(2, 25), "LastLedgerSequence": Key(2, 27), "SetFlag": Key(2, 33),
+            "ClearFlag": Key(2, 34), "SignerQuorum": Key(2, 35), "TicketCount": Key(2, 40),
+            "TicketSequence": Key(2, 41), "EmailHash": Key(4, 1), "WalletLocator": Key(5, 7),
+            "AccountTxnID": Key(5, 9), "InvoiceID": Key(5, 17), "DomainID": Key(5, 34), "Amount": Key(6, 1),
+            "LimitAmount": Key(6, 3), "TakerPays": Key(6, 4), "TakerGets": Key(6, 5), "Fee": Key(6, 8),
+            "SendMax": Key(6, 9), "DeliverMin": Key(6, 10), "MessageKey": Key(7, 2), "SigningPubKey": Key(7, 3),
+            "Domain": Key(7, 7), "MemoType": Key(7, 12), "MemoData": Key(7, 13), "MemoFormat": Key(7, 14),
+            "Account": Key(8, 1), "Destination": Key(8, 3), "RegularKey": Key(8, 8), "NFTokenMinter": Key(8, 9),
+            "Memo": Key(14, 10), "SignerEntry": Key(14, 11), "SignerEntries": Key(15, 4), "Memos": Key(15, 9),
+            "TickSize": Key(16, 16), "Paths": Key(18, 1), "CredentialIDs": Key(19, 5),
         ]
 
-        var description: String { Self.names[self] ?? "field \(number) of type \(type)" }
+        var description: String { Self.byName.first { $0.value == self }?.key ?? "field \(number) of type \(type)" }
+
+        /// The bytes that stand before a field's value.
+        var encoded: [UInt8] {
+            let first: UInt8 = (type < 16 ? type << 4 : 0) | (number < 16 ? number : 0)
+            return [first] + [type, number].filter { $0 >= 16 }
+        }
 
         static func < (one: Key, other: Key) -> Bool { (one.type, one.number) < (other.type, other.number) }
     }
 
     /// As in the ledger's server.
     private static let deepest = 10
-    private static let endOfObject = Key(14, 1)
-    private static let endOfArray = Key(15, 1)
+    static let endOfObject = Key(14, 1)
+    static let endOfArray = Key(15, 1)
     /// Numbers, hashes and currencies.
     private static let fixedLengths: [UInt8: Int] = [
         1: 2, 2: 4, 3: 8, 4: 16, 5: 32, 9: 12, 10: 4, 11: 8, 16: 1, 17: 20, 20: 12, 21: 24, 22: 48, 23: 64, 26: 20,
@@ -63,7 +79,7 @@ struct XRPField: Sendable {
 
     /// A field of type 7 with up to 192 bytes.
     init(blob key: Key, _ value: [UInt8]) {
-        self.init(key, value, [], encoded: [key.type << 4 | key.number, UInt8(clamping: value.count)] + value)
+        self.init(key, value, [], encoded: key.encoded + [UInt8(clamping: value.count)] + value)
     }
 
     private init(_ key: Key, _ value: [UInt8], _ inner: [XRPField], encoded: [UInt8]) {
