@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
-import Intent
+package import Contract
+package import Intent
 import Networks
 import Primitives
 import TextFormats
@@ -12,6 +12,8 @@ import Wallets
 protocol AccountTransaction: Sendable {
     /// nil if it names no account.
     var owner: Address? { get }
+    /// Whether the network may take the signature of another key than the owner's own. Rules then judge the owner.
+    var takesOtherKeys: Bool { get }
     /// The public key that it names, if any.
     var publicKey: [UInt8]? { get }
     var chainID: ChainID? { get }
@@ -35,6 +37,8 @@ protocol AccountTransaction: Sendable {
 }
 
 extension AccountTransaction {
+    var takesOtherKeys: Bool { false }
+
     func publicKey(in answer: SignedTexts) -> [UInt8] { [] }
 }
 
@@ -111,6 +115,13 @@ struct Effects: Sendable {
     }
 }
 
+extension RequestError {
+    /// A transaction of another account than that of the key.
+    package static func foreignOwner(_ owner: Address, own: Address) -> RequestError {
+        RequestError(.foreignKey, "transaction", "has the owner \(owner), but the address at this path is \(own)")
+    }
+}
+
 extension Money {
     init(coins: UInt64) {
         self.init(Amount(coins), .coin)
@@ -154,9 +165,9 @@ private struct SignableAccountTransaction: Signable {
 
     func key(in keys: Keychain) throws -> ExtendedKey {
         let key = try keys.key(at: path)
-        if let owner = transaction.owner, case let own = try address(of: key), owner != own {
-            throw RequestError(
-                .foreignKey, "transaction", "has the owner \(owner), but the address at this path is \(own)")
+        if !transaction.takesOtherKeys, let owner = transaction.owner, case let own = try address(of: key), owner != own
+        {
+            throw RequestError.foreignOwner(owner, own: own)
         }
         if let named = transaction.publicKey, try named != key.publicKey() {
             throw RequestError(.foreignKey, "transaction", "names another public key than the one at this path")

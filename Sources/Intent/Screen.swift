@@ -89,6 +89,9 @@ package struct Screen {
             wallet.append(("Strength", "\(origin.strength) bits"))
         }
         if let identifier = use.walletID { wallet.append(("Wallet id", Hex.encode(identifier))) }
+        if use.controlledAccount != nil, let key = use.keyAddress {
+            wallet.append(("Signed by", "\(key), for ANOTHER account"))
+        }
         return wallet
     }
 
@@ -122,8 +125,11 @@ package struct Screen {
     private var place: [Statement] {
         var rows: [Statement] = [("Chain", intent.network.shown)]
         if let path { rows.append(("Path", path)) }
-        // Only typed data signs who pays. Elsewhere that is the caller's claim, until the wallet is open.
-        if intent.kind == .typedData, let payer = intent.payer { rows.append(("From", speller.text(payer))) }
+        // Elsewhere, who pays is the key's own account, or the caller's claim until the wallet is open.
+        let canBeOther = intent.kind == .transaction && intent.network.family.hasControlledAccounts
+        if intent.kind == .typedData || canBeOther, let payer = intent.payer {
+            rows.append(("From", speller.text(payer)))
+        }
         return rows
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Networks
 package import TextFormats
 
 /// A signature or an export with one wallet: what rules decide on, and what members see.
@@ -21,6 +22,8 @@ package struct WalletUse: Sendable {
     package var isImported = false
     /// Whether a passphrase makes a derived wallet another one than its origin alone gives.
     package var hasPassphrase = false
+    /// The address of the key that signs. Only the enclave knows it, with the open wallet.
+    package var keyAddress: Address?
     /// The caller's own words, for screens and the audit log. No rule reads them.
     package var note: String?
     /// The caller's name for the payment. Like the note, no rule reads it.
@@ -43,6 +46,13 @@ package struct WalletUse: Sendable {
 
     /// The path of the key that signs; nil if there is no such path.
     package var path: String? { isImported ? nil : intent?.path }
+
+    /// The account that a transaction spends from, if that is known to be another than the key's own.
+    package var controlledAccount: Address? {
+        guard let keyAddress, let intent, intent.kind == .transaction, intent.network.family.hasControlledAccounts
+        else { return nil }
+        return intent.payer == keyAddress ? nil : intent.payer
+    }
 
     /// The same use with more knowledge of its intent.
     package func with(_ intent: Intent) -> WalletUse {

@@ -136,6 +136,14 @@ package enum Family: Sendable {
         if case .evm = self { true } else { false }
     }
 
+    /// Whether an account can let the key of another sign for it, so that a rule names it in `from`.
+    package var hasControlledAccounts: Bool {
+        switch self {
+        case .tron, .xrp: true
+        case .bitcoin, .evm, .solana, .cosmos, .stellar, .aptos, .sui: false
+        }
+    }
+
     /// Whether several keys can hold coins together, as a descriptor says.
     package var hasDescriptors: Bool {
         if case .bitcoin(let format) = self { format.witnessPrefix != nil } else { false }

@@ -48,6 +48,8 @@ package struct Exposure: Sendable {
     package let rule: String
     /// Those of the rule's wallets that have a name.
     package let walletNames: [String]
+    /// The accounts that lose it; empty for those of the wallets' own keys.
+    package let payers: [Address]
     /// A body for `rules check` that costs this much. nil if none was found; the amount is then only an upper bound.
     package let request: JSONValue?
     package let uncounted: Uncounted?
@@ -100,7 +102,7 @@ extension SigningRules {
                             network: whole.subject == .export ? nil : rule.kind.network, chainID: whole.chainID,
                             stake: stake, most: most,
                             rule: rule.name, walletNames: names.wallets.filter(rule.covers).map(\.name),
-                            request: request, uncounted: whole.uncounted,
+                            payers: whole.namedPayers, request: request, uncounted: whole.uncounted,
                             budgets: whole.budgets(counting: stake), isOnlyFee: stake == .coin && whole.coins == .zero))
                 }
             }
@@ -125,7 +127,7 @@ extension [Exposure] {
     fileprivate mutating func add(_ new: Exposure) {
         let same = firstIndex {
             ($0.network, $0.chainID, $0.stake, $0.uncounted) == (new.network, new.chainID, new.stake, new.uncounted)
-                && $0.budgets.map(\.name) == new.budgets.map(\.name)
+                && $0.budgets.map(\.name) == new.budgets.map(\.name) && $0.payers == new.payers
         }
         guard let same else { return append(new) }
         let isOnlyFee = self[same].isOnlyFee && new.isOnlyFee
@@ -141,6 +143,12 @@ extension RuleShape {
     var subject: OperationKind { subjects.first ?? .export }
     /// Of a part; nil for every chain.
     var chainID: ChainID? { chainIDs?.first }
+
+    /// Of a part; empty unless it is for the transactions of the accounts in `from`.
+    fileprivate var namedPayers: [Address] {
+        guard subject == .sign(.transaction), let payers else { return [] }
+        return payers.sorted { $0.description < $1.description }
+    }
 
     /// The rule for one caller, with one subject and one chain in each part. They have no cancellations.
     fileprivate func parts(for caller: String) -> [RuleShape] {

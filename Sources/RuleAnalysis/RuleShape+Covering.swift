@@ -47,6 +47,7 @@ private struct Comparison {
         case .domain: !isTypedData || wide.domain == narrow.domain
         case .contract: coversContract
         case .descriptor: !isTransaction || coversDescriptor
+        case .payers: !isTransaction || coversPayers
         case .delegations: coversHandOvers
         case .method: coversMethod
         case .understood: coversUnread
@@ -100,6 +101,12 @@ private struct Comparison {
     private var coversDescriptor: Bool {
         if wide.descriptor == narrow.descriptor { return true }
         return wide.descriptor == nil && wide.kind.permitsUnread && wide.coinLimit == .unlimited && wide.payees == nil
+    }
+
+    /// The rules do not tell the address of a key, so its own account is never known to be in a list.
+    private var coversPayers: Bool {
+        guard let mine = wide.payers, let theirs = narrow.payers else { return wide.payers == narrow.payers }
+        return mine.isSuperset(of: theirs)
     }
 
     private var coversMethod: Bool {

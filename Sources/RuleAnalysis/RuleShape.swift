@@ -42,6 +42,8 @@ struct RuleShape {
     var contract: Address? { rule.contract.address }
     var domain: [NamedValue]? { rule.domain.fields }
     var descriptor: String? { rule.descriptor.wallet?.text }
+    /// nil for the key's own account.
+    var payers: Set<Address>? { rule.payers.accounts }
     var arguments: [ArgumentBound] { rule.arguments.bounds }
     /// nil for all.
     var programs: Set<Address>? { rule.programs.permitted }
@@ -90,6 +92,7 @@ extension RuleShape {
         return sharedSubjects(other).contains { subject in
             guard subject == .sign(.transaction) || subject == .sign(.typedData) else { return true }
             guard descriptor == other.descriptor else { return false }
+            guard (payers == nil) == (other.payers == nil), payers.meets(other.payers) else { return false }
             guard kind.allowed.contains(subject) == other.kind.allowed.contains(subject), payees.meets(other.payees)
             else { return false }
             guard subject == .sign(.transaction), !transactions.contains(where: \.isCall) else { return sharesContract }

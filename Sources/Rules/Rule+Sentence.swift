@@ -16,7 +16,12 @@ extension Rule {
         let subjects = (OperationKind.allowable + [.sign(.authorization)]).filter(kind.subjects.contains)
         let deeds = subjects.flatMap(deeds(of:))
         let who = Self.list(callers.names, or: "callers")
-        return "\(place)\(who) may \(deeds.joined(separator: ", and "))\(restraint)."
+        return "\(place)\(who) may \(deeds.joined(separator: ", and "))\(source)\(restraint)."
+    }
+
+    private var source: String {
+        guard let accounts = payers.accounts else { return "" }
+        return ", from \(Self.list(accounts.map { names.shortText($0) }, or: "accounts"))"
     }
 
     private var place: String {

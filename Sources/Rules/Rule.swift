@@ -19,6 +19,7 @@ package final class Rule: Sendable {
     package let domain: Domain
     package let contract: TargetContract
     package let descriptor: Descriptor
+    package let payers: Payers
     package let understood: Understood
     package let programs: Programs
     package let features: Features
@@ -55,6 +56,7 @@ package final class Rule: Sendable {
         let maxAmount = try rule[.tokenLimit].map { try Quantity($0, in: rule.names) }
         contract = TargetContract(address, in: rule, maxAmount: maxAmount)
         descriptor = try Descriptor(rule)
+        payers = try Payers(rule)
         understood = Understood(rule)
         programs = try Programs(rule)
         features = try Features(rule)
@@ -72,7 +74,7 @@ package final class Rule: Sendable {
             tokens: tokens.limit, fee: fee.limit, spent: arguments.bounds.flatMap(\.spends))
         places = [
             callers, wallets, Allowed(kind: kind), OnNetwork(network: kind.network), recipients, chainIDs,
-            PrimaryType(rule), domain, contract, descriptor,
+            PrimaryType(rule), domain, contract, descriptor, payers,
         ]
         effects = [
             Delegations(kind: kind), Method(kind: kind), understood, programs, features, arguments, memos, receivers,

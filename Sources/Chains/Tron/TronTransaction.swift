@@ -26,6 +26,8 @@ struct TronTransaction: AccountTransaction {
     ]
 
     let owner: Address?
+    /// Under an active permission. The numbers 0 and 1 are those of the owner and of a witness.
+    let takesOtherKeys: Bool
     let fee: Fee
     let effects: Effects
     let order: [Detail]
@@ -108,6 +110,7 @@ struct TronTransaction: AccountTransaction {
             effects.details.append(Detail("Permission", "\(contract.permission)"))
         }
         owner = contract.owner
+        takesOtherKeys = contract.permission >= 2
         hasKnownType = contract.hasKnownType
         let unreadPrice = contract.hasKnownType ? 0 : contract.price
         fee = Fee(

@@ -26,6 +26,8 @@ struct XRPTransaction: AccountTransaction {
     /// Without `SigningPubKey`, which clients leave empty, and the signer fills in.
     private let fields: [XRPField]
 
+    /// Nothing in the bytes tells a regular key from the master key.
+    var takesOtherKeys: Bool { true }
     var payload: [UInt8] { fields.flatMap(\.encoded) }
 
     init(bytes: [UInt8]) throws {

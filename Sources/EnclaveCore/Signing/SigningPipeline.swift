@@ -104,6 +104,9 @@ struct SigningPipeline: Sendable {
         try enclave.read { $0.holdings.rules?.rules }?.cost(of: intent) ?? 0
     }
 
+    /// Whether rules are in force. Only they can let a key sign for another account.
+    func hasRules() throws -> Bool { try enclave.read { $0.holdings.rules != nil } }
+
     /// Whether a PSBT may have inputs of other wallets. Without a rule for them, they are a mistake of the client.
     func permitsForeignInputs(on network: Network) throws -> Bool {
         guard network.family.features.contains(.foreignInputs) else { return false }

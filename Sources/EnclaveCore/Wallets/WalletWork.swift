@@ -110,6 +110,10 @@ final class WalletWork: Sendable {
         let walletID = wallet.names.identifier
         var operation = WalletOperation(signable, from: request.content, origin: call.source.origin, walletID: walletID)
         operation.use = operation.use.with(signable.intent(signedBy: address))
+        operation.use.keyAddress = address
+        if let account = operation.use.controlledAccount, try !pipeline.hasRules() {
+            throw RequestError.foreignOwner(account, own: address)
+        }
         operation.use.isImported = call.source.networkOfKey != nil
         operation.use.hasPassphrase = call.source.origin != nil && call.source.hasPassphrase
         operation.use.note = call.note

@@ -106,6 +106,9 @@ struct RulesExposureCommand: MemberCommand {
 
 extension Exposure {
     private func chain(of network: Network) -> String {
+        guard payers.isEmpty else {
+            return "\(network.name), from \(payers.map(\.description).joined(separator: " or "))"
+        }
         if let chainID { return "\(network.name) \(chainID)" }
         return network.family.hasManyCoins ? "every chain of \(network.name)" : network.name
     }
@@ -151,6 +154,7 @@ extension Exposure {
             "asset": .string(name),
             "most": .string(most?.description ?? "no limit"), "rule": .string(rule),
             "wallet_names": walletNames.isEmpty ? nil : .array(walletNames.map(JSONValue.string)),
+            "from": payers.isEmpty ? nil : .array(payers.map { .string($0.description) }),
             "budgets": budgets.isEmpty ? nil : .array(budgets.map { .string($0.name) }),
             "not_counted": uncounted.map { .string($0.word) },
             "request": request,

@@ -15,6 +15,7 @@ package enum ConditionName: String, CaseIterable, Sendable {
     case primaryType = "primary_type"
     case features = "also"
     case memos = "memo"
+    case payers = "from"
     case receivers = "to"
     case coinLimit = "max_value"
     case tokenLimit = "max_amount"
@@ -28,6 +29,7 @@ package enum ConditionName: String, CaseIterable, Sendable {
     /// cancellation.
     var namesTarget: Bool {
         switch self {
+        case .payers: false
         case .contract, .method, .arguments, .receivers: true
         case .lifetimeLimit: false
         case .callers, .wallets, .allows, .chain, .chainIDs, .recipients, .primaryType, .domain, .descriptor, .programs,

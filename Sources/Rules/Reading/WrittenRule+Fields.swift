@@ -11,6 +11,7 @@ extension WrittenRule {
         ["name", "callers", "seed_types", "wallets", "allows", "approvals"] + ApprovalTerms.fields
     private static let conditions: [any ContentCondition.Type] = [
         Recipients.self, ChainIDs.self, PrimaryType.self, Domain.self, TargetContract.self, Descriptor.self,
+        Payers.self,
         Method.self, Programs.self, Features.self, Arguments.self, Memos.self, Receivers.self, CoinLimit.self,
         TokenLimit.self, FeeLimit.self, Budgets.self, LifetimeLimit.self,
     ]
