@@ -13,6 +13,8 @@ protocol ChainFamily: Sendable {
     func address(of key: ExtendedKey) throws -> Address
     /// Reads an address that a rule names.
     func address(in node: JSONNode) throws(RequestError) -> Address
+    /// As ``AddressFormats/taggedAddress(in:on:)``.
+    func taggedAddress(in node: JSONNode) throws(RequestError) -> TaggedAddress?
     /// Reads a token that a rule names.
     func token(in node: JSONNode) throws(RequestError) -> Address
 
@@ -24,6 +26,9 @@ protocol ChainFamily: Sendable {
 }
 
 extension ChainFamily {
+    /// By default, no address has room for a tag.
+    func taggedAddress(in node: JSONNode) throws(RequestError) -> TaggedAddress? { nil }
+
     /// By default, a token has an address like any other.
     func token(in node: JSONNode) throws(RequestError) -> Address { try address(in: node) }
 

@@ -60,6 +60,11 @@ package struct ChainAddresses: AddressFormats {
     }
 
     /// Asks the network's family.
+    package func taggedAddress(in node: JSONNode, on network: Network) throws -> TaggedAddress? {
+        try network.code.taggedAddress(in: node)
+    }
+
+    /// Asks the network's family.
     package func token(in node: JSONNode, on network: Network) throws -> Address { try network.code.token(in: node) }
 
     /// Asks the network's family.

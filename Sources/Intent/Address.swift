@@ -56,10 +56,15 @@ package struct OwnedAccounts: Sendable {
     }
 }
 
+/// An address that is written together with the memo that its payments must carry, if any.
+package typealias TaggedAddress = (address: Address, memo: [UInt8]?)
+
 /// How networks write addresses. Rules know no chain, so the program that reads them provides this.
 package protocol AddressFormats: Sendable {
     /// Reads an address that a rule names.
     func address(in node: JSONNode, on network: Network) throws -> Address
+    /// Reads the form of an address that has room for a tag; nil for any other text.
+    func taggedAddress(in node: JSONNode, on network: Network) throws -> TaggedAddress?
     /// Reads a token that a rule names.
     func token(in node: JSONNode, on network: Network) throws -> Address
     /// The address in the 32 bytes of a method's argument; nil if they hold more than that.

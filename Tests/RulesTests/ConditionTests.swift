@@ -11,6 +11,7 @@ import Testing
 
 private struct PlainNames: AddressFormats {
     func address(in node: JSONNode, on network: Network) throws -> Address { .named(try node.string()) }
+    func taggedAddress(in node: JSONNode, on network: Network) throws -> TaggedAddress? { nil }
     func token(in node: JSONNode, on network: Network) throws -> Address { .named(try node.string()) }
     func address(inWord word: [UInt8], on network: Network) -> Address? { Address(bytes: word.suffix(20), text: "?") }
 

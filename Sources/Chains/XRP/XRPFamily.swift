@@ -19,7 +19,20 @@ struct XRPFamily: ChainFamily {
         return address
     }
 
-    /// Reads `USD.rIssuer`. A longer code has 40 hexadecimal digits.
+    /// Reads an X-address (XLS-5): two bytes for the main network, the account, whether it has a tag, and the tag in
+    /// eight bytes, the lowest first.
+    func taggedAddress(in node: JSONNode) throws(RequestError) -> TaggedAddress? {
+        guard let bytes = Base58.ripple.decodeChecked(try node.string()), bytes.count == 31 else { return nil }
+        let (hasTag, tag) = (bytes[22] == 1, Amount(bytes: bytes[23...].reversed()))
+        guard bytes.starts(with: [0x05, 0x44]), bytes[22] <= 1, tag.bitCount <= (hasTag ? 32 : 0) else {
+            throw node.refusal(
+                .badEncoding, "is not an X-address of the main network",
+                hint: "write the classic address, and its tag as \"memo\"")
+        }
+        return (.xrp(Array(bytes[2..<22])), hasTag ? Array(tag.description.utf8) : nil)
+    }
+
+    /// Reads `USD.rIssuer`. A longer code is its name, such as `RLUSD`, or 40 hexadecimal digits.
     func token(in node: JSONNode) throws(RequestError) -> Address {
         let parts = try node.string().split(separator: ".", omittingEmptySubsequences: false).map(String.init)
         if parts.count == 2, let currency = Self.currency(named: parts[0]), let issuer = Self.address(parts[1]) {
@@ -45,6 +58,9 @@ struct XRPFamily: ChainFamily {
     static func currency(named name: String) -> [UInt8]? {
         let code = Array(name.utf8)
         if code.count == 3 { return name == "XRP" ? nil : currency(code) }
+        if (4...20).contains(code.count), code.isAlphanumeric(or: "_-") {
+            return code + [UInt8](repeating: 0, count: 20 - code.count)
+        }
         guard let bytes = Hex.decode(name), bytes.count == 20 else { return nil }
         return bytes
     }

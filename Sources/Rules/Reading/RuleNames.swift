@@ -18,9 +18,9 @@ struct RuleNames: Sendable {
     private static let shortestAddress = 26
 
     /// An address, the name of one, or the symbol of a token.
-    func payee(_ node: JSONNode) throws -> Payee { try payee(node, read: vocabulary.formats.address(in:on:)) }
+    func payee(_ node: JSONNode) throws -> Payee { try payee(node, read: vocabulary.formats.payee(in:on:)) }
 
-    private func payee(_ node: JSONNode, read: (JSONNode, Network) throws -> Address) throws -> Payee {
+    private func payee(_ node: JSONNode, read: (JSONNode, Network) throws -> Payee) throws -> Payee {
         guard let network else { throw NetworkName.missing }
         let text = try node.string()
         if let known = vocabulary.names.addresses.first(where: { $0.name == text && $0.network == network.name }) {
@@ -29,7 +29,7 @@ struct RuleNames: Sendable {
         let contracts = Set(assets(named: text).compactMap(\.contract))
         if let contract = contracts.first, contracts.count == 1 { return Payee(contract, memo: nil) }
         do {
-            return Payee(try read(node, network), memo: nil)
+            return try read(node, network)
         } catch  where text.utf8.count < Self.shortestAddress && !text.hasPrefix("0x") {
             throw node.refusal(
                 .badRules, "is neither an address nor a name that \"addresses\" has for \(network.name)",
@@ -42,7 +42,8 @@ struct RuleNames: Sendable {
 
     /// A contract or a token, its name, or its symbol.
     func contract(_ node: JSONNode) throws -> Address {
-        try withoutMemo(payee(node, read: vocabulary.formats.token(in:on:)), node)
+        let token = try payee(node) { Payee(try vocabulary.formats.token(in: $0, on: $1), memo: nil) }
+        return try withoutMemo(token, node)
     }
 
     private func withoutMemo(_ payee: Payee, _ node: JSONNode) throws -> Address {
@@ -107,5 +108,13 @@ struct RuleNames: Sendable {
         case .text(let text): ForeignText.quoted(String(decoding: text, as: UTF8.self))
         case .list, .tuple: "…"
         }
+    }
+}
+
+extension AddressFormats {
+    /// An address in any of its forms.
+    func payee(in node: JSONNode, on network: Network) throws -> Payee {
+        if let tagged = try taggedAddress(in: node, on: network) { return Payee(tagged.address, memo: tagged.memo) }
+        return Payee(try address(in: node, on: network), memo: nil)
     }
 }

@@ -112,8 +112,11 @@ final class Vocabulary: Sendable {
             $0.kind == .number ? Array("\(try $0.amount(bits: 64))".utf8) : try $0.utf8()
         }
         guard memo?.isEmpty != true else { throw try object.required("memo").refusal(.badRules, "must not be empty") }
-        return Names.KnownAddress(
-            name, on: network, address: try formats.address(in: object.required("address"), on: network), memo: memo)
+        let payee = try formats.payee(in: object.required("address"), on: network)
+        if let memo, let tag = payee.memo, memo != tag {
+            throw try object.required("memo").refusal(.badRules, "is not the tag that the address has")
+        }
+        return Names.KnownAddress(name, on: network, address: payee.address, memo: payee.memo ?? memo)
     }
 
     /// What members vouch for with these entries.

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Rules take tokens and addresses of XRP and Tron as people write them."""
+
+import pytest
+from chain_company import ACCOUNTS, ANN, EXCHANGE, NAMES, THIEF, Company, limits
+from tron_account import USDT, call_data
+from xrp_account import ISSUER
+from xrpl.core.addresscodec import classic_address_to_xaddress
+
+XRP, TRON = ACCOUNTS["xrp"], ACCOUNTS["tron"]
+
+
+@pytest.fixture(scope="module")
+def company(share, development_ceremony):
+    return Company(share(development_ceremony))
+
+
+def complaint(company, rule, **names):
+    members = company.shared.members
+    members.version += 1
+    members.trial.write("bad.json", members.document(company.subjects | {"name": "bad"} | rule, **names))
+    return members.trial.run("", "! renclave rules check bad.json 2>&1").stdout
+
+
+def tagged(tag, is_test=False):
+    return classic_address_to_xaddress(EXCHANGE["xrp"], tag, is_test)
+
+
+def test_a_long_code_is_the_token_of_its_digits(company):
+    def token(name):
+        return f"{name.encode().hex().upper():0<40}.{ISSUER}"
+
+    company.load_rules({"name": "a", "chain": "xrp", "max_amount": "5 RLUSD", "max_fee": "100"},
+                       assets=[{"symbol": "RLUSD", "chain": "xrp", "contract": f"RLUSD.{ISSUER}"}])
+    company.sign("xrp", XRP.payment(ANN["xrp"], 1, token("RLUSD")))
+    for other in "rlusd", "RLUSDX":
+        company.refuses("xrp", XRP.payment(ANN["xrp"], 1, token(other)))
+
+
+@pytest.mark.parametrize(("to", "tag"), [(tagged(None), None), (tagged(0), "0"), (tagged(2**32 - 2), str(2**32 - 2)),
+                                         ("Exchange", "104577")])
+def test_an_x_address_demands_its_tag(company, to, tag):
+    company.load_rules(limits("xrp", name="a", to=[to]),
+                       addresses=[{"name": "Exchange", "chain": "xrp", "address": tagged(104577)}])
+    company.sign("xrp", XRP.payment(EXCHANGE["xrp"], 5, memo=tag))
+    for other in {None, "0", "7"} - {tag}:
+        company.refuses("xrp", XRP.payment(EXCHANGE["xrp"], 5, memo=other))
+
+
+def test_an_x_address_is_refused_where_its_tag_or_its_network_would_be_lost(company):
+    assert "main network" in complaint(company, limits("xrp", to=[tagged(7, is_test=True)]))
+    assert "with a memo" in complaint(company, limits("xrp", **{"from": [tagged(7)]}))
+    assert "is not the tag" in complaint(company, limits("xrp"), addresses=[
+        {"name": "Exchange", "chain": "xrp", "address": tagged(7), "memo": "8"}])
