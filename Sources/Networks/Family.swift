@@ -136,6 +136,11 @@ package enum Family: Sendable {
         if case .evm = self { true } else { false }
     }
 
+    /// Whether a rule that names a token and no method is for the token's `transfer`.
+    package var impliesTransfer: Bool {
+        if case .tron = self { true } else { false }
+    }
+
     /// Whether an account can let the key of another sign for it, so that a rule names it in `from`.
     package var hasControlledAccounts: Bool {
         switch self {

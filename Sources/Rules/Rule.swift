@@ -52,8 +52,9 @@ package final class Rule: Sendable {
         recipients = try Recipients(rule)
         chainIDs = ChainIDs(rule)
         domain = try Domain(rule)
-        let address = try rule[.contract].map(rule.names.contract)
+        let named = try rule[.contract].map(rule.names.contract)
         let maxAmount = try rule[.tokenLimit].map { try Quantity($0, in: rule.names) }
+        let address = try named ?? rule.impliedContract(by: maxAmount)
         contract = TargetContract(address, in: rule, maxAmount: maxAmount)
         descriptor = try Descriptor(rule)
         payers = try Payers(rule)

@@ -25,7 +25,7 @@ package struct TargetContract: ContentCondition {
         switch rule.kind.transactions {
         case .coins: return rule.family?.tokens == .byInstruction ? .optional : .useless
         case .tokens, .coinsAndTokens: return .optional
-        case .tokenMethod, .method: return .required
+        case .tokenMethod, .method: return rule.impliesTransfer ? .optional : .required
         case .anyCall: return rule.kind.reliesOnApprovers ? .optional : .required
         }
     }

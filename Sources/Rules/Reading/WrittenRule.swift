@@ -32,6 +32,8 @@ struct WrittenRule {
     let names: RuleNames
     /// What the field `method` is for, also on a chain where it does not apply; nil without it.
     let method: TransactionKind?
+    /// Whether ``method`` is a token's `transfer` only because the rule names a token.
+    let impliesTransfer: Bool
     let kind: RuleKind
 
     init(_ object: JSONBody, vocabulary: Vocabulary) throws {
@@ -40,7 +42,9 @@ struct WrittenRule {
         let network = try object[.chain].map(NetworkName().read)
         let chainIDs = try object[.chainIDs]?.set { try ChainID($0, on: network) }
         let permitsAnyCall = allowed.contains(.unread) && network?.family.tokens == .byMethod
-        let method = try object[.method].map(TransactionKind.init(method:)) ?? (permitsAnyCall ? .anyCall : nil)
+        var method = try object[.method].map(TransactionKind.init(method:)) ?? (permitsAnyCall ? .anyCall : nil)
+        impliesTransfer = method == nil && network?.family.impliesTransfer == true && Self.namesOnlyToken(object)
+        if impliesTransfer { method = .tokenMethod(try MethodSignature(TokenMethod.transfer.rawValue)) }
         let primaryType = try object[.primaryType]?.string()
         let budgets = try object[.budgets].map(vocabulary.budgets(namedBy:)) ?? []
         self.object = object
@@ -51,6 +55,20 @@ struct WrittenRule {
             transactions: Self.transactions(object, on: network, allowed: allowed, calling: method),
             typedData: Self.typedData(object, named: primaryType, allowed: allowed, calling: method),
             primaryType: primaryType, approvals: approvals, budgets: budgets)
+    }
+
+    private static func namesOnlyToken(_ object: JSONBody) -> Bool {
+        (object.has(.contract) || object.has(.tokenLimit)) && !object.has(.arguments) && !object.has(.primaryType)
+    }
+
+    /// The contract of a rule without that field: for an implied `transfer`, the token of the symbol in `max_amount`.
+    func impliedContract(by maxAmount: Quantity?) throws -> Address? {
+        guard impliesTransfer else { return nil }
+        guard let token = maxAmount?.entries.first?.asset.contract else {
+            throw try object.required(ConditionName.tokenLimit.rawValue).refusal(
+                .badRules, "must have the symbol of a token, unless the rule has \"contract\"")
+        }
+        return token
     }
 
     private static func transactions(

@@ -53,3 +53,24 @@ def test_an_x_address_is_refused_where_its_tag_or_its_network_would_be_lost(comp
     assert "with a memo" in complaint(company, limits("xrp", **{"from": [tagged(7)]}))
     assert "is not the tag" in complaint(company, limits("xrp"), addresses=[
         {"name": "Exchange", "chain": "xrp", "address": tagged(7), "memo": "8"}])
+
+
+@pytest.mark.parametrize("token", [{"max_amount": "50 USD"}, {"contract": USDT, "max_amount": "50000000"}])
+def test_a_token_without_a_method_permits_only_its_transfer(company, token):
+    def call(method, *arguments, **fields):
+        return TRON.transaction(TRON.contract(
+            "TriggerSmartContract", contract_address=USDT, data=call_data(method, *arguments), **fields))
+
+    ann = ANN["tron"]
+    company.load_rules({"name": "a", "chain": "tron", "to": [ann], "max_fee": "20 TRX"} | token, **NAMES)
+    company.sign("tron", TRON.payment(ann, 50 * 10**6, USDT))
+    for other in (TRON.payment(ann, 50 * 10**6 + 1, USDT), TRON.payment(THIEF["tron"], 1, USDT),
+                  TRON.payment(ann, 1, THIEF["tron"]), TRON.payment(ann, 1), call("approve(address,uint256)", ann, 1),
+                  call("transferFrom(address,address,uint256)", ann, ann, 1),
+                  call("transfer(address,uint256)", ann, 1, call_value=1)):
+        company.refuses("tron", other)
+
+
+@pytest.mark.parametrize("amount", ["5", "5 TRX"])
+def test_a_limit_for_tokens_must_name_its_token(company, amount):
+    assert "symbol of a token" in complaint(company, {"chain": "tron", "max_amount": amount, "max_fee": "20 TRX"})
