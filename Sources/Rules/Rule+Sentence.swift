@@ -14,9 +14,16 @@ extension Rule {
     /// Who may do what, and what holds them back. ``statements`` has all conditions.
     package var sentence: String {
         let subjects = (OperationKind.allowable + [.sign(.authorization)]).filter(kind.subjects.contains)
-        let deeds = subjects.flatMap(deeds(of:))
+        let deeds = subjects.flatMap(deedsWithSource(of:))
         let who = Self.list(callers.names, or: "callers")
-        return "\(place)\(who) may \(deeds.joined(separator: ", and "))\(source)\(restraint)."
+        return "\(place)\(who) may \(deeds.joined(separator: ", and "))\(restraint)."
+    }
+
+    /// `from` holds only for transactions. A digest can stand for a payment of any account that the key controls.
+    private func deedsWithSource(of subject: OperationKind) -> [String] {
+        let all = deeds(of: subject)
+        guard subject == .sign(.transaction), let last = all.last else { return all }
+        return Array(all.dropLast()) + [last + source]
     }
 
     private var source: String {

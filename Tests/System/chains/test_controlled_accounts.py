@@ -97,6 +97,12 @@ def test_another_account_permits_more(company, old, new, is_more):
     assert '"xrp" changes' in shown and ("PERMITS MORE" in shown) == is_more, shown
 
 
+def test_the_sentence_does_not_keep_digests_to_the_named_accounts(company):
+    both = rule("xrp", COLD["xrp"], allows=["transaction", "digest"], approvals=2)
+    checked = " ".join(tool(company, "rules check new.json", new=[both]).split())
+    assert f"from {COLD['xrp']}, and sign ANY digest" in checked and "any payment, from" not in checked
+
+
 def test_the_field_is_refused_on_other_chains(company):
     assert "does not apply" in tool(company, "rules check new.json", new=[rule("stellar", ANN["stellar"])])
 
