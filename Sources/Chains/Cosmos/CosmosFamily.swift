@@ -35,7 +35,7 @@ struct CosmosFamily: ChainFamily {
     }
 
     func read(_ request: SigningRequest) throws -> any Signable {
-        try request.transactionOrDigest { try CosmosTransaction(bytes: $0.base64Transaction(), in: self) }
+        try request.transactionOrDigest { try CosmosTransaction(bytes: $0.signDocBytes(), in: self) }
     }
 
     /// Reads bech32 in lower case. Contracts and modules have 32 bytes.
