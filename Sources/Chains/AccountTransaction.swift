@@ -26,6 +26,9 @@ protocol AccountTransaction: Sendable {
     /// As ``Signable/fixedBytes``.
     var fixedBytes: [UInt8]? { get }
 
+    /// A key's address, as the transaction's chain writes it.
+    func address(of key: ExtendedKey, on network: Network) throws -> Address
+
     /// The signature, in the form of the chain.
     func signature(by key: ExtendedKey) throws -> [UInt8]
 
@@ -38,6 +41,8 @@ protocol AccountTransaction: Sendable {
 
 extension AccountTransaction {
     var takesOtherKeys: Bool { false }
+
+    func address(of key: ExtendedKey, on network: Network) throws -> Address { try network.address(of: key) }
 
     func publicKey(in answer: SignedTexts) -> [UInt8] { [] }
 }
@@ -174,6 +179,8 @@ private struct SignableAccountTransaction: Signable {
         }
         return key
     }
+
+    func address(of key: ExtendedKey) throws -> Address { try transaction.address(of: key, on: intent.network) }
 
     func sign(with keys: Keychain, entropy: EntropySource) throws -> SignedTexts {
         let key = try key(in: keys)

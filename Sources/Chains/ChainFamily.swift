@@ -15,6 +15,9 @@ protocol ChainFamily: Sendable {
     func address(in node: JSONNode) throws(RequestError) -> Address
     /// As ``AddressFormats/taggedAddress(in:on:)``.
     func taggedAddress(in node: JSONNode) throws(RequestError) -> TaggedAddress?
+
+    /// The same where it may be of another chain than the network's own.
+    func receiver(in node: JSONNode) throws(RequestError) -> Address
     /// Reads a token that a rule names.
     func token(in node: JSONNode) throws(RequestError) -> Address
 
@@ -28,6 +31,9 @@ protocol ChainFamily: Sendable {
 extension ChainFamily {
     /// By default, no address has room for a tag.
     func taggedAddress(in node: JSONNode) throws(RequestError) -> TaggedAddress? { nil }
+
+    /// By default, all chains write addresses alike.
+    func receiver(in node: JSONNode) throws(RequestError) -> Address { try address(in: node) }
 
     /// By default, a token has an address like any other.
     func token(in node: JSONNode) throws(RequestError) -> Address { try address(in: node) }

@@ -65,6 +65,11 @@ package struct ChainAddresses: AddressFormats {
     }
 
     /// Asks the network's family.
+    package func receiver(in node: JSONNode, on network: Network) throws -> Address {
+        try network.code.receiver(in: node)
+    }
+
+    /// Asks the network's family.
     package func token(in node: JSONNode, on network: Network) throws -> Address { try network.code.token(in: node) }
 
     /// Asks the network's family.

@@ -65,10 +65,20 @@ package protocol AddressFormats: Sendable {
     func address(in node: JSONNode, on network: Network) throws -> Address
     /// Reads the form of an address that has room for a tag; nil for any other text.
     func taggedAddress(in node: JSONNode, on network: Network) throws -> TaggedAddress?
+
+    /// The same where it may be of another chain than the network's own.
+    func receiver(in node: JSONNode, on network: Network) throws -> Address
     /// Reads a token that a rule names.
     func token(in node: JSONNode, on network: Network) throws -> Address
     /// The address in the 32 bytes of a method's argument; nil if they hold more than that.
     func address(inWord word: [UInt8], on network: Network) -> Address?
     /// Reads a descriptor that a rule names.
     func sharedWallet(in node: JSONNode, on network: Network) throws -> SharedWallet
+}
+
+extension AddressFormats {
+    /// By default, all chains write addresses alike.
+    package func receiver(in node: JSONNode, on network: Network) throws -> Address {
+        try address(in: node, on: network)
+    }
 }

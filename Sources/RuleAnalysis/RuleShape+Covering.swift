@@ -42,7 +42,7 @@ private struct Comparison {
         case .allows: allowsSubject
         case .chain: subject == .export || wide.kind.network == narrow.kind.network
         case .recipients: subject != .export || wide.recipients.isSuperset(of: narrow.recipients)
-        case .chainIDs: subject == .export || subject.namesNoChain || wide.chainIDs.covers(narrow.chainIDs)
+        case .chainIDs: subject == .export || subject.namesNoChain || coversChains
         case .primaryType: !isTypedData || wide.kind.primaryType == narrow.kind.primaryType
         case .domain: !isTypedData || wide.domain == narrow.domain
         case .contract: coversContract
@@ -78,6 +78,14 @@ private struct Comparison {
     private var allowsSubject: Bool {
         wide.subjects.contains(subject)
             && (wide.kind.allowed.contains(subject) || !narrow.kind.allowed.contains(subject))
+    }
+
+    /// A rule for every chain leaves out those with their own addresses. If the narrow one permits them as a last resort,
+    /// ``coversUnread`` decides.
+    private var coversChains: Bool {
+        guard wide.chainIDs.covers(narrow.chainIDs) else { return false }
+        let own = wide.rule.chainIDs
+        return own.identifiers != nil || own.permitsUnnamedPrefixes || !narrow.rule.chainIDs.namesOtherPrefixes
     }
 
     private var coversHandOvers: Bool {

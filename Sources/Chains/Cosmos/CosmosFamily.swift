@@ -3,6 +3,7 @@
 
 import Contract
 import Intent
+import Networks
 import Primitives
 import Wallets
 
@@ -27,6 +28,12 @@ struct CosmosFamily: ChainFamily {
         return address
     }
 
+    /// An address of any chain.
+    func receiver(in node: JSONNode) throws(RequestError) -> Address {
+        if let address = Self.address(withAnyPrefix: try node.utf8()) { return address }
+        return try address(in: node)
+    }
+
     func token(in node: JSONNode) throws(RequestError) -> Address {
         guard let token = asset(try node.utf8())?.contract else {
             throw node.refusal(.badEncoding, "is not the denom of a token, such as ibc/…")
@@ -36,6 +43,26 @@ struct CosmosFamily: ChainFamily {
 
     func read(_ request: SigningRequest) throws -> any Signable {
         try request.transactionOrDigest { try CosmosTransaction(bytes: $0.signDocBytes(), in: self) }
+    }
+
+    /// The family for the chain of a transaction's owner. A prefix that has a network of its own is signed only there.
+    func following(owner text: [UInt8], on chain: ChainID) -> CosmosFamily {
+        guard Family.cosmos(prefix: prefix, denom: denom).admitsOtherPrefixes(onChain: chain.description),
+            let other = Self.prefix(of: text)
+        else { return self }
+        let hasNetwork = Network.all.contains { ($0.code as? CosmosFamily)?.prefix == other }
+        return hasNetwork ? self : CosmosFamily(prefix: other, denom: denom)
+    }
+
+    /// The lower-case letters before the separator of bech32.
+    private static func prefix(of text: [UInt8]) -> String? {
+        let letters = text.prefix(30).prefix { (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0) }
+        guard !letters.isEmpty, text.dropFirst(letters.count).first == UInt8(ascii: "1") else { return nil }
+        return String(decoding: letters, as: UTF8.self)
+    }
+
+    static func address(withAnyPrefix text: [UInt8]) -> Address? {
+        prefix(of: text).flatMap { address(text, prefix: $0) }
     }
 
     /// Reads bech32 in lower case. Contracts and modules have 32 bytes.

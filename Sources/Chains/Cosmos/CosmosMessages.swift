@@ -21,13 +21,16 @@ struct CosmosMessages {
         static let handingOver: [Kind] = [.grant, .grantAllowance, .addAuthenticator]
     }
 
-    private let family: CosmosFamily
+    /// With the owner's prefix, once a message has named the owner.
+    private(set) var family: CosmosFamily
+    private let chain: ChainID
     private(set) var effects = Effects()
     /// nil while no message that is read has named it.
     private(set) var owner: Address?
 
-    init(_ family: CosmosFamily) {
+    init(_ family: CosmosFamily, on chain: ChainID) {
         self.family = family
+        self.chain = chain
     }
 
     mutating func read(_ bytes: [UInt8], place: String) throws {
@@ -43,14 +46,15 @@ struct CosmosMessages {
     }
 
     private mutating func read(_ kind: Kind, _ message: inout ProtobufMessage, _ place: String) throws {
-        if kind != .multiSend { try note(owner: account(&message, 1, kind == .send ? "from_address" : "sender")) }
+        let label = kind == .send ? "from_address" : "sender"
+        if kind != .multiSend { try note(owner: message.bytes(1, label), label) }
         switch kind {
         case .send: try pay(&message, receiver: 2, place)
         case .multiSend:
             // The chain demands that the inputs have the sum of the outputs.
             for input in try message.list(1, "inputs") {
                 try ProtobufMessage.whole(input, name: "\(place).inputs") { input in
-                    try note(owner: account(&input, 1, "address"))
+                    try note(owner: input.bytes(1, "address"), "address")
                     _ = try input.list(2, "coins").map(family.money)
                 }
             }
@@ -80,7 +84,9 @@ struct CosmosMessages {
         }
     }
 
-    private mutating func note(owner named: Address) throws {
+    private mutating func note(owner text: [UInt8], _ label: String) throws {
+        if owner == nil { family = family.following(owner: text, on: chain) }
+        let named = try Self.address(text, prefix: family.prefix, label)
         guard owner == nil || owner == named else {
             throw RequestError(.foreignKey, "transaction", "has messages of several owners")
         }

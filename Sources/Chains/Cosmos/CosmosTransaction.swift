@@ -3,6 +3,7 @@
 
 import Contract
 import Intent
+import Networks
 import Primitives
 import TextFormats
 import Wallets
@@ -24,6 +25,8 @@ struct CosmosTransaction: AccountTransaction {
     let fixedBytes: [UInt8]?
     /// `TxRaw` without its signature.
     private let unsigned: [UInt8]
+    /// With the prefix of the owner.
+    private let family: CosmosFamily
 
     init(bytes: [UInt8], in family: CosmosFamily) throws {
         let document = try ProtobufMessage.whole(bytes, name: "SignDoc") { document in
@@ -43,7 +46,7 @@ struct CosmosTransaction: AccountTransaction {
             (try $0.list(1, "signer_infos"), try $0.message(2, "fee"))
         }
         let signer = try Self.onlySigner(signers)
-        var messages = CosmosMessages(family)
+        var messages = CosmosMessages(family, on: chain)
         for (index, message) in body.messages.enumerated() { try messages.read(message, place: "messages[\(index)]") }
         var effects = messages.effects
         let payment: [UInt8]
@@ -59,6 +62,7 @@ struct CosmosTransaction: AccountTransaction {
             + payment.asField(4)
         unsigned = document.body.asField(1) + document.info.asField(2)
         self.effects = effects
+        self.family = messages.family
     }
 
     private struct Body {
@@ -129,6 +133,8 @@ struct CosmosTransaction: AccountTransaction {
             return (Fee(coins, isExact: true, remark: ""), payment)
         }
     }
+
+    func address(of key: ExtendedKey, on network: Network) throws -> Address { try family.address(of: key) }
 
     func signature(by key: ExtendedKey) throws -> [UInt8] { Array(try key.sign(SHA256.digest(payload)).prefix(64)) }
 

@@ -13,6 +13,10 @@ package struct ChainIDs: ContentCondition {
     package let identifiers: Set<ChainID>?
     /// Whether it signs something that names a chain.
     private let isChainNamed: Bool
+    /// Whether it names a chain whose addresses may begin otherwise than the network's.
+    package let namesOtherPrefixes: Bool
+    /// Only the members' last resort matches on such a chain without naming it.
+    package let permitsUnnamedPrefixes: Bool
 
     static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
         if subject == .sign(.typedData) { return rule.has(.domain) ? .useless : .required }
@@ -22,10 +26,15 @@ package struct ChainIDs: ContentCondition {
 
     init(_ rule: WrittenRule) {
         identifiers = rule.names.chainIDs
+        namesOtherPrefixes = rule.family?.admitsOtherPrefixes(onAnyOf: identifiers) == true
+        permitsUnnamedPrefixes = rule.kind.permitsUnread
         isChainNamed = rule.kind.subjects.contains { Self.need(for: $0, in: rule) != .useless }
     }
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
+        if identifiers == nil, !permitsUnnamedPrefixes, let intent = use.intent, intent.hasOtherPrefix {
+            return "This chain has its own addresses, so the rule must name it in \"chain_ids\""
+        }
         guard let identifiers, let intent = use.intent, ![.message, .digest].contains(intent.kind)
         else {
             return nil
@@ -37,5 +46,19 @@ package struct ChainIDs: ContentCondition {
     func statements(in names: RuleNames) -> [Statement] {
         if let identifiers { return [("chain ids", identifiers.map(\.description).listed)] }
         return isChainNamed ? [("chain ids", "ANY")] : []
+    }
+}
+
+extension Family {
+    /// False without a list.
+    func admitsOtherPrefixes(onAnyOf chains: Set<ChainID>?) -> Bool {
+        chains?.contains { admitsOtherPrefixes(onChain: $0.description) } == true
+    }
+}
+
+extension Intent {
+    fileprivate var hasOtherPrefix: Bool {
+        guard let payer else { return false }
+        return network.family.hasOtherPrefix(payer.description)
     }
 }

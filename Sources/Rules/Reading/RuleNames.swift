@@ -13,12 +13,16 @@ struct RuleNames: Sendable {
     let network: Network?
     /// nil for any.
     let chainIDs: Set<ChainID>?
+    /// Otherwise, an address of another chain is a mistake.
+    let reachesOtherChains: Bool
 
     /// No address is shorter, so a shorter text was meant as a name.
     private static let shortestAddress = 26
 
     /// An address, the name of one, or the symbol of a token.
-    func payee(_ node: JSONNode) throws -> Payee { try payee(node, read: vocabulary.formats.payee(in:on:)) }
+    func payee(_ node: JSONNode) throws -> Payee {
+        try payee(node) { try vocabulary.formats.payee(in: $0, on: $1, mayBeOfOtherChain: reachesOtherChains) }
+    }
 
     private func payee(_ node: JSONNode, read: (JSONNode, Network) throws -> Payee) throws -> Payee {
         guard let network else { throw NetworkName.missing }
@@ -113,8 +117,9 @@ struct RuleNames: Sendable {
 
 extension AddressFormats {
     /// An address in any of its forms.
-    func payee(in node: JSONNode, on network: Network) throws -> Payee {
+    func payee(in node: JSONNode, on network: Network, mayBeOfOtherChain: Bool) throws -> Payee {
         if let tagged = try taggedAddress(in: node, on: network) { return Payee(tagged.address, memo: tagged.memo) }
+        if mayBeOfOtherChain { return Payee(try receiver(in: node, on: network), memo: nil) }
         return Payee(try address(in: node, on: network), memo: nil)
     }
 }

@@ -112,7 +112,7 @@ final class Vocabulary: Sendable {
             $0.kind == .number ? Array("\(try $0.amount(bits: 64))".utf8) : try $0.utf8()
         }
         guard memo?.isEmpty != true else { throw try object.required("memo").refusal(.badRules, "must not be empty") }
-        let payee = try formats.payee(in: object.required("address"), on: network)
+        let payee = try formats.payee(in: object.required("address"), on: network, mayBeOfOtherChain: true)
         if let memo, let tag = payee.memo, memo != tag {
             throw try object.required("memo").refusal(.badRules, "is not the tag that the address has")
         }

@@ -49,7 +49,9 @@ struct WrittenRule {
         let budgets = try object[.budgets].map(vocabulary.budgets(namedBy:)) ?? []
         self.object = object
         self.method = method
-        names = RuleNames(vocabulary: vocabulary, network: network, chainIDs: chainIDs)
+        let hasOtherPrefixes = network?.family.admitsOtherPrefixes(onAnyOf: chainIDs) == true
+        names = RuleNames(
+            vocabulary: vocabulary, network: network, chainIDs: chainIDs, reachesOtherChains: hasOtherPrefixes)
         kind = RuleKind(
             allowed: allowed, network: network,
             transactions: Self.transactions(object, on: network, allowed: allowed, calling: method),

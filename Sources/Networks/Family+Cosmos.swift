@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+extension Family {
+    /// The network that also stands for the chains of its coin type that have no row, such as Noble.
+    private static let hubPrefix = "cosmos"
+    private static let hubChain = "cosmoshub-4"
+
+    /// Whether the addresses of a chain may begin otherwise than the network's own.
+    package func admitsOtherPrefixes(onChain identifier: String) -> Bool {
+        guard case .cosmos(let prefix, _) = self else { return false }
+        return prefix == Self.hubPrefix && identifier != Self.hubChain
+    }
+
+    /// Whether an account's address begins otherwise than the network's own.
+    package func hasOtherPrefix(_ address: String) -> Bool {
+        guard case .cosmos(let prefix, _) = self else { return false }
+        return !address.hasPrefix("\(prefix)1")
+    }
+}
