@@ -35,6 +35,8 @@ package struct Transfer: Sendable {
     package private(set) var owner: Address?
     /// Whether it stakes all that an account holds. Only the network knows how much, and ``money`` is zero.
     package private(set) var isWholeBalance = false
+    /// Set if the receiver is on another chain.
+    package var channel: Channel?
 
     package init(_ money: Money, to receiver: Receiver, place: String?, remark: Wording) {
         self.money = money

@@ -105,6 +105,7 @@ private struct Members {
 
     mutating func add(_ action: String, _ transfer: Transfer) {
         add(action: action, to: transfer.receiver.address, owner: transfer.owner)
+        add("channel", text: transfer.channel?.description)
         if !transfer.isWholeBalance { add(transfer.money) }
     }
 

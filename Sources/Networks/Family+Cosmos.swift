@@ -6,6 +6,11 @@ extension Family {
     private static let hubPrefix = "cosmos"
     private static let hubChain = "cosmoshub-4"
 
+    /// Whether it sends money to other chains through the channels of IBC.
+    package var hasChannels: Bool {
+        if case .cosmos = self { true } else { false }
+    }
+
     /// Whether the addresses of a chain may begin otherwise than the network's own.
     package func admitsOtherPrefixes(onChain identifier: String) -> Bool {
         guard case .cosmos(let prefix, _) = self else { return false }

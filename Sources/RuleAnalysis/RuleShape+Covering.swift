@@ -54,6 +54,7 @@ private struct Comparison {
         case .programs: !isTransaction || wide.programs.covers(narrow.programs)
         case .features: isTypedData ? coversBatches : !subject.isTransaction || coversFeatures
         case .arguments: !isTransaction && !isTypedData || coversArguments
+        case .channels: !isTransaction || wide.rule.channels.permitted.covers(narrow.rule.channels.permitted)
         case .memos: !judgesPayments || coversMemos
         case .receivers: coversReceivers
         case .coinLimit: !judgesPayments && subject != .deploy || covers(\.coinLimit)

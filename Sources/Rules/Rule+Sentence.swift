@@ -80,6 +80,9 @@ extension Rule {
             }
         if programs.permitted != [] { deeds.append("run programs UNREAD") }
         if features.permitted.contains(.staking) { deeds.append("stake ANY amount, UNCOUNTED") }
+        if let channels = channels.permitted, !channels.isEmpty {
+            deeds.append("pay so on OTHER CHAINS, through \(Self.list(channels.map(\.description), or: "channels"))")
+        }
         if features.permitted.contains(.trades) { deeds.append("trade with ANYONE") }
         if features.permitsCancelling { deeds.append("cancel transactions") }
         return deeds

@@ -24,6 +24,7 @@ package final class Rule: Sendable {
     package let programs: Programs
     package let features: Features
     package let arguments: Arguments
+    package let channels: Channels
     package let memos: Memos
     package let receivers: Receivers
     package let coins: CoinLimit
@@ -62,6 +63,7 @@ package final class Rule: Sendable {
         programs = try Programs(rule)
         features = try Features(rule)
         arguments = try Arguments(rule, maxAmount: maxAmount)
+        channels = try Channels(rule)
         let permitsMemos = try Memos.arePermitted(in: rule)
         receivers = try Receivers(rule, maxAmount: maxAmount)
         memos = Memos(arePermitted: permitsMemos, kind, receivers: receivers)
@@ -79,7 +81,7 @@ package final class Rule: Sendable {
         ]
         effects = [
             Delegations(kind: kind), Method(kind: kind), understood, programs, features, arguments, memos, receivers,
-            coins, tokens, fee, try Budgets(rule, reach: reach), canWait, lifetime,
+            channels, coins, tokens, fee, try Budgets(rule, reach: reach), canWait, lifetime,
         ]
     }
 

@@ -27,6 +27,8 @@ struct CosmosMessages {
     private(set) var effects = Effects()
     /// nil while no message that is read has named it.
     private(set) var owner: Address?
+    /// Whether a receiver is on another chain.
+    private(set) var crossesChains = false
 
     init(_ family: CosmosFamily, on chain: ChainID) {
         self.family = family
@@ -35,6 +37,14 @@ struct CosmosMessages {
 
     mutating func read(_ bytes: [UInt8], place: String) throws {
         let (type, value) = try ProtobufMessage.any(bytes, name: place)
+        if type.elementsEqual(IBCTransfer.type.utf8), let transfer = IBCTransfer(value, in: family),
+            isOnThisChain(transfer.sender)
+        {
+            try note(owner: transfer.sender, "sender")
+            transfer.add(to: &effects, place: place)
+            crossesChains = true
+            return
+        }
         guard let kind = String(validating: type, as: UTF8.self).flatMap(Kind.init) else {
             effects.details.append(Detail(place, text: type))
             // Some messages carry others, such as MsgExec.
@@ -82,6 +92,10 @@ struct CosmosMessages {
             _ = try (message.bytes(2, "authenticator_type"), message.bytes(3, "data"))
             effects.handOver(to: nil, "adds another way to sign for the account")
         }
+    }
+
+    private func isOnThisChain(_ sender: [UInt8]) -> Bool {
+        CosmosFamily.address(sender, prefix: family.following(owner: sender, on: chain).prefix) != nil
     }
 
     private mutating func note(owner text: [UInt8], _ label: String) throws {

@@ -51,7 +51,8 @@ struct CosmosTransaction: AccountTransaction {
         var effects = messages.effects
         let payment: [UInt8]
         (fee, payment) = try Self.fee(price ?? [], in: family, &effects)
-        effects.memo(body.memo, in: .note)
+        // The memo stays on this chain, so an exchange on another one cannot find its customer by it.
+        effects.memo(body.memo, in: messages.crossesChains ? .attachment : .note)
         owner = messages.owner
         publicKey = signer.key
         chainID = chain

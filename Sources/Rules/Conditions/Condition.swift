@@ -14,6 +14,7 @@ package enum ConditionName: String, CaseIterable, Sendable {
     case chainIDs = "chain_ids"
     case primaryType = "primary_type"
     case features = "also"
+    case channels
     case memos = "memo"
     case payers = "from"
     case receivers = "to"
@@ -31,7 +32,7 @@ package enum ConditionName: String, CaseIterable, Sendable {
         switch self {
         case .payers: false
         case .contract, .method, .arguments, .receivers: true
-        case .lifetimeLimit: false
+        case .lifetimeLimit, .channels: false
         case .callers, .wallets, .allows, .chain, .chainIDs, .recipients, .primaryType, .domain, .descriptor, .programs,
             .features, .memos, .coinLimit, .tokenLimit, .feeLimit, .budgets, .delegations, .understood, .canWait:
             false

@@ -13,7 +13,7 @@ extension WrittenRule {
         Recipients.self, ChainIDs.self, PrimaryType.self, Domain.self, TargetContract.self, Descriptor.self,
         Payers.self,
         Method.self, Programs.self, Features.self, Arguments.self, Memos.self, Receivers.self, CoinLimit.self,
-        TokenLimit.self, FeeLimit.self, Budgets.self, LifetimeLimit.self,
+        TokenLimit.self, FeeLimit.self, Budgets.self, LifetimeLimit.self, Channels.self,
     ]
     static let fields = general + [OnNetwork.name.rawValue] + conditions.map { $0.name.rawValue }
 

@@ -51,7 +51,8 @@ struct WrittenRule {
         self.method = method
         let hasOtherPrefixes = network?.family.admitsOtherPrefixes(onAnyOf: chainIDs) == true
         names = RuleNames(
-            vocabulary: vocabulary, network: network, chainIDs: chainIDs, reachesOtherChains: hasOtherPrefixes)
+            vocabulary: vocabulary, network: network, chainIDs: chainIDs,
+            reachesOtherChains: hasOtherPrefixes || object.has(.channels))
         kind = RuleKind(
             allowed: allowed, network: network,
             transactions: Self.transactions(object, on: network, allowed: allowed, calling: method),
