@@ -37,6 +37,8 @@ package struct Transfer: Sendable {
     package private(set) var isWholeBalance = false
     /// Set if the receiver is on another chain.
     package var channel: Channel?
+    /// Whether it is a fee in a token. That is a payment, so that the token's limits and budgets count it.
+    package var isFee = false
 
     package init(_ money: Money, to receiver: Receiver, place: String?, remark: Wording) {
         self.money = money

@@ -11,6 +11,11 @@ extension Family {
         if case .cosmos = self { true } else { false }
     }
 
+    /// Whether a fee can be paid in a token.
+    package var hasFeesInTokens: Bool {
+        if case .cosmos = self { true } else { false }
+    }
+
     /// Whether the addresses of a chain may begin otherwise than the network's own.
     package func admitsOtherPrefixes(onChain identifier: String) -> Bool {
         guard case .cosmos(let prefix, _) = self else { return false }

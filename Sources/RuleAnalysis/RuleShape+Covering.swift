@@ -59,7 +59,7 @@ private struct Comparison {
         case .receivers: coversReceivers
         case .coinLimit: !judgesPayments && subject != .deploy || covers(\.coinLimit)
         case .tokenLimit: !judgesPayments || coversTokens
-        case .feeLimit: !subject.isTransaction || covers(\.feeLimit)
+        case .feeLimit: !subject.isTransaction || covers(\.feeLimit) && coversFeeInToken
         case .lifetimeLimit: coversLifetime
         case .budgets: coversBudgets
         case .canWait: !isTransaction || waitsAsLong
@@ -81,8 +81,8 @@ private struct Comparison {
             && (wide.kind.allowed.contains(subject) || !narrow.kind.allowed.contains(subject))
     }
 
-    /// A rule for every chain leaves out those with their own addresses. If the narrow one permits them as a last resort,
-    /// ``coversUnread`` decides.
+    /// A rule for every chain leaves out those with their own addresses. If the narrow one permits them as a last
+    /// resort, ``coversUnread`` decides.
     private var coversChains: Bool {
         guard wide.chainIDs.covers(narrow.chainIDs) else { return false }
         let own = wide.rule.chainIDs
@@ -226,6 +226,20 @@ private struct Comparison {
             guard let their = theirs.amount(on: chain) else { return true }
             guard chain != nil || mine.entries.allSatisfy({ $0.asset.chainID == nil }) else { return false }
             return mine.amount(on: chain).map { their <= $0 } ?? false
+        }
+    }
+
+    /// Without a token in `max_fee`, only a rule without receivers pays such a fee, up to its limit for tokens.
+    private var coversFeeInToken: Bool {
+        guard narrow.kind.transactions.canMoveTokens else { return true }
+        switch (wide.rule.fee.inToken, narrow.rule.fee.inToken) {
+        case (nil, nil): return true
+        case (nil, .some): return wide.rule.receivers.payees == nil
+        case (.some, nil): return narrow.rule.receivers.payees != nil
+        case (let mine?, let theirs?):
+            return theirs.entries.allSatisfy { their in
+                mine.entries.contains { $0.asset == their.asset && $0.amount >= their.amount }
+            }
         }
     }
 

@@ -71,6 +71,7 @@ package final class Rule: Sendable {
         tokens = try TokenLimit(maxAmount, in: rule, contract: address)
         fee = try FeeLimit(rule)
         lifetime = try LifetimeLimit(rule)
+        try fee.requireMovable(in: rule, contract: address, maxAmount: maxAmount)
         canWait = CanWait(kind, programs: programs)
         let reach = Budgets.Reach(
             kind: kind, chainIDs: chainIDs.identifiers, domain: domain, contract: address, coins: coins.limit,

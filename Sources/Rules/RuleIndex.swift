@@ -149,10 +149,10 @@ extension Intent {
         return calls.first?.contract ?? transfers.first?.receiver.address
     }
 
-    /// An address that ``Receivers`` must list itself: not the payer's own, an account with an owner, or one behind a
-    /// proxy.
+    /// An address that ``Receivers`` must list itself: not a fee's, the payer's own, an account with an owner, or one
+    /// behind a proxy.
     fileprivate var firstPaid: Address? {
-        transfers.first { !$0.receiver.isOwn && $0.receiver.accounts == nil && $0.receiver.proxy == nil }?.receiver
-            .address
+        let receivers = transfers.lazy.filter { !$0.isFee }.map(\.receiver)
+        return receivers.first { !$0.isOwn && $0.accounts == nil && $0.proxy == nil }?.address
     }
 }

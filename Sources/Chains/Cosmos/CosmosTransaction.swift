@@ -121,7 +121,9 @@ struct CosmosTransaction: AccountTransaction {
                 if money.asset == .coin {
                     coins = coins + money.amount
                 } else {
-                    try effects.pay(money, to: validators, place: "the fee", remark: ", as a fee")
+                    var transfer = Transfer(money, to: Receiver(validators), place: "the fee", remark: ", as a fee")
+                    transfer.isFee = true
+                    effects.actions.append(.pay(transfer))
                     payment += written.asField(1)
                 }
             }

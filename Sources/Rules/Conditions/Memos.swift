@@ -68,7 +68,8 @@ package struct Memos: ContentCondition {
     /// A field for memos belongs to the receiver: the tag of one exchange means a stranger's account at another.
     private func isDemanded(_ memo: Memo, in intent: Intent) -> Bool {
         guard intent.network.family.memos == .inField else { return demanding.contains { $0.memo == memo.bytes } }
-        let receivers = intent.transfers.map(\.receiver.address) + intent.delegations.compactMap(\.target)
+        let payments = intent.transfers.filter { !$0.isFee }
+        let receivers = payments.map(\.receiver.address) + intent.delegations.compactMap(\.target)
         return [.tag, .note].contains(memo.carrier) && !receivers.isEmpty
             && receivers.allSatisfy { demanding.contains(Payee($0, memo: memo.bytes)) }
     }

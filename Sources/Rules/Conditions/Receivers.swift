@@ -41,6 +41,8 @@ package struct Receivers: ContentCondition {
     package let role: Role
     private let addresses: Set<Address>
     private let kind: RuleKind
+    /// Whether `max_fee` bounds what validators get in a token. Otherwise they are a receiver that no rule can name.
+    private let permitsFeeInToken: Bool
     private let derived = DerivedAccounts()
 
     static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
@@ -56,6 +58,7 @@ package struct Receivers: ContentCondition {
         payees = try rule[Self.name]?.set(rule.names.payee)
         addresses = Set(payees?.map(\.address) ?? [])
         kind = rule.kind
+        permitsFeeInToken = FeeLimit.inToken(of: rule) != nil
         switch kind.typedData {
         case .safeCalls: role = .calledContracts
         case .safePayments: role = maxAmount == nil ? .payeesAndPaidContracts : .payees
@@ -87,6 +90,10 @@ package struct Receivers: ContentCondition {
         }
         for transfer in intent.transfers + intent.stakes where !transfer.receiver.isOwn {
             if let proxy = transfer.receiver.proxy, names(proxy, memos) { continue }
+            if transfer.isFee {
+                if permitsFeeInToken { continue }
+                return "The fee is \(transfer.money). Beside \"to\", a fee in a token needs its symbol in \"max_fee\""
+            }
             let owner = owner(of: transfer.receiver)
             guard !names(owner, memos) else { continue }
             let flaw =
