@@ -13,7 +13,7 @@ struct StellarContent {
     /// sequence can be far ahead, and leave the account without any.
     let afterOrder: ArraySlice<UInt8>?
 
-    init(_ reader: inout TransactionReader, source: Address) throws {
+    init(_ reader: inout TransactionReader, source: Address, networkID: [UInt8]) throws {
         let sequence = try reader.bigEndian(UInt64.self)
         let hasFurtherConditions = reader.rest.starts(with: [0, 0, 0, 2])
         let conditions = try Self.conditions(&reader)
@@ -33,11 +33,7 @@ struct StellarContent {
             let isForOther = actor != nil && actor != source
             if let actor, isForOther { effects.details.append(Detail("Other source", "\(actor), in \(place)")) }
             if count == 1, StellarOperation.typesOfContracts.contains(type) {
-                let (_, bytes) = try reader.recording { reader in
-                    try reader.part(place) { try $0.skipContractOperation(type: type) }
-                    try reader.part("the resources") { try $0.skipContractResources() }
-                }
-                effects.unread("an operation of a smart contract", bytes)
+                try addContract(&reader, type: type, payer: isForOther ? nil : source, networkID: networkID)
                 effects.actions += memo
                 return
             }
@@ -53,6 +49,22 @@ struct StellarContent {
         }
         effects.actions += memo
         _ = try reader.choice("extension", among: 0...0)
+    }
+
+    /// Reads the only operation, and the resources after it.
+    ///
+    /// - Parameter payer: nil if the operation is for another account.
+    private mutating func addContract(
+        _ reader: inout TransactionReader, type: UInt32, payer: Address?, networkID: [UInt8]
+    ) throws {
+        let place = "operations[0]"
+        let (_, operation) = try reader.part(place) { try $0.recording { try $0.skipContractOperation(type: type) } }
+        let (footprint, resources) = try reader.part("the resources") { try $0.recording { try $0.contractFootprint() } }
+        guard type == StellarOperation.typeOfCall,
+            let transfer = StellarAssetTransfer(operation, footprint: footprint, networkID: networkID),
+            transfer.sender == payer
+        else { return effects.unread("an operation of a smart contract", operation + resources) }
+        try effects.pay(transfer.money, to: transfer.receiver, place: place, remark: ", a contract")
     }
 
     /// With `minSeqNum`, any higher sequence is valid and becomes the account's, as by BumpSequence. None follows

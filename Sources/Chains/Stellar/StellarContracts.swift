@@ -3,8 +3,8 @@
 
 import Contract
 
-// The XDR of Soroban, Stellar's smart contracts. All of it stays unread. Nothing states its length, so it is passed
-// field by field to find its end.
+// The XDR of Soroban, Stellar's smart contracts. Nothing states its length, so it is passed field by field to find its
+// end. All but a `StellarAssetTransfer` stays unread.
 
 extension TransactionReader {
     /// Bounds the stack. Values within values, and calls within calls, count together.
@@ -22,14 +22,20 @@ extension TransactionReader {
     }
 
     /// The extension of a transaction. It has a `SorobanTransactionData` once a node has simulated the transaction.
-    mutating func skipContractResources() throws {
-        guard try choice("extension", among: 0...1) == 1 else { return }
+    ///
+    /// - Returns: the keys of the entries that it uses.
+    mutating func contractFootprint() throws -> [[UInt8]] {
+        guard try choice("extension", among: 0...1) == 1 else { return [] }
         // The places of archived entries.
         if try choice("extension of the resources", among: 0...1) == 1 { try skipEach { try $0.take(4) } }
         // The entries that it reads, and those that it writes.
-        for _ in 0..<2 { try skipEach { try $0.skipFootprintKey() } }
+        var keys: [[UInt8]] = []
+        for _ in 0..<2 {
+            try skipEach { reader in keys.append(try reader.recording { try $0.skipFootprintKey() }.1) }
+        }
         // Three limits, and the part of the transaction's fee that pays for them.
         _ = try take(20)
+        return keys
     }
 
     // MARK: Calls

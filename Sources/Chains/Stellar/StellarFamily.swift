@@ -14,7 +14,7 @@ struct StellarFamily: ChainFamily {
 
     func address(in node: JSONNode) throws(RequestError) -> Address {
         guard let address = Address(stellar: try node.string()) else {
-            throw node.refusal(.badEncoding, "is not an address on stellar", hint: "it begins with G or M")
+            throw node.refusal(.badEncoding, "is not an address on stellar", hint: "it begins with G, M or C")
         }
         return address
     }
@@ -41,21 +41,31 @@ struct StellarFamily: ChainFamily {
 extension Address {
     private static let stellarAlphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".utf8)
 
-    /// A key, or a key and the 8 bytes of a muxed account's id. Its text has a version and a CRC-16/XMODEM (SEP-23).
+    /// A key, or a key and the 8 bytes of a muxed account's id.
     static func stellar(_ bytes: [UInt8]) -> Address {
-        let versioned = [bytes.count == 32 ? 0x30 : 0x60] + bytes
+        Address(bytes: bytes, text: stellarText([bytes.count == 32 ? 0x30 : 0x60] + bytes))
+    }
+
+    /// Its bytes keep their version, so that it never equals the account with the same 32 bytes.
+    static func stellar(contract identifier: [UInt8]) -> Address {
+        let versioned = [0x10] + identifier
+        return Address(bytes: versioned, text: stellarText(versioned))
+    }
+
+    /// With a CRC-16/XMODEM (SEP-23).
+    private static func stellarText(_ versioned: [UInt8]) -> String {
         var check: UInt16 = 0
         for byte in versioned {
             check ^= UInt16(byte) << 8
             for _ in 0..<8 { check = check << 1 ^ (check >> 15) * 0x1021 }
         }
-        return Address(
-            bytes: bytes, text: Base32.text(Base32.regrouped(versioned + check.littleEndianBytes), stellarAlphabet))
+        return Base32.text(Base32.regrouped(versioned + check.littleEndianBytes), stellarAlphabet)
     }
 
     fileprivate init?(stellar text: String) {
-        self = .stellar(Array(Base32.bytes(in: text.utf8.prefix(69), Self.stellarAlphabet).dropFirst().dropLast(2)))
-        guard [32, 40].contains(bytes.count), description == text else { return nil }
+        let content = Array(Base32.bytes(in: text.utf8.prefix(69), Self.stellarAlphabet).dropFirst().dropLast(2))
+        self = text.hasPrefix("C") && content.count == 32 ? .stellar(contract: content) : .stellar(content)
+        guard [32, 40].contains(content.count), description == text else { return nil }
     }
 
     init?(stellarCode code: [UInt8], of issuer: Address) {

@@ -14,6 +14,8 @@ enum StellarOperation {
 
     /// Such an operation is the only one of its transaction.
     static let typesOfContracts: ClosedRange<UInt32> = 24...26
+    /// `InvokeHostFunction`.
+    static let typeOfCall: UInt32 = 24
 
     var handsOver: Bool {
         if case .handOver = self { true } else { false }

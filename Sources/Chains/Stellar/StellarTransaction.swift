@@ -22,7 +22,8 @@ struct StellarTransaction: AccountTransaction {
     let payload: [UInt8]
     private(set) var fixedBytes: [UInt8]?
     private let source: Address
-    private let passphrase: String
+    /// The hash of the network's passphrase.
+    private let networkID: [UInt8]
 
     var owner: Address? { source }
     var publicKey: [UInt8]? { nil }
@@ -42,15 +43,16 @@ struct StellarTransaction: AccountTransaction {
         let most = type == Self.plain ? Amount(bytes: try reader.take(4)) : try reader.stellarAmount()
         fee = Fee(most, isExact: false, remark: "")
         payload = bytes.dropLast(Self.noSignatures.count)
-        self.passphrase = passphrase
+        let networkID = SHA256.digest(Array(passphrase.utf8))
+        self.networkID = networkID
         if type == Self.plain {
-            let content = try StellarContent(&reader, source: source)
+            let content = try StellarContent(&reader, source: source, networkID: networkID)
             effects = content.effects
             order = content.order
             fixedBytes = content.afterOrder.map { sender + $0 }
         } else {
             let (_, inner) = try reader.recording { reader in
-                try reader.part("the inner transaction", Self.skipInnerEnvelope)
+                try reader.part("the inner transaction") { try Self.skipInnerEnvelope(&$0, networkID: networkID) }
                 _ = try reader.choice("extension", among: 0...0)
             }
             effects.unread("a fee bump", inner)
@@ -61,15 +63,15 @@ struct StellarTransaction: AccountTransaction {
 
     /// The signature of a fee bump only pays the fee: its hash is not that of the inner transaction, which needs
     /// signatures of its own. So it hands over nothing, even if the inner transaction is this account's and does.
-    private static func skipInnerEnvelope(_ reader: inout TransactionReader) throws {
+    private static func skipInnerEnvelope(_ reader: inout TransactionReader, networkID: [UInt8]) throws {
         _ = try reader.choice("type of envelope", among: plain...plain)
         let source = try reader.sourceAccount()
-        _ = try (reader.take(4), StellarContent(&reader, source: source))
+        _ = try (reader.take(4), StellarContent(&reader, source: source, networkID: networkID))
         // Each signature follows the last four bytes of its key.
         _ = try reader.array(atMost: 20) { try ($0.take(4), $0.opaque(atMost: 64)) }
     }
 
-    private var hash: [UInt8] { SHA256.digest(SHA256.digest(Array(passphrase.utf8)) + payload) }
+    private var hash: [UInt8] { SHA256.digest(networkID + payload) }
 
     func signature(by key: ExtendedKey) throws -> [UInt8] { try key.sign(hash) }
 
