@@ -24,12 +24,12 @@ package func checkTransaction(_ bytes: [UInt8], on name: String, isInBase64: Boo
     }
     guard let signable = read(bytes) else { return }
     let intent = signable.intent
-    // Only XRP's field for the public key, and Stellar's empty list of signatures, are not approved with the rest.
+    // Only XRP's field for the public key, and Stellar's list of signatures, are not approved with the rest.
     // Aptos's libraries print one transaction in several forms.
     if name != "aptos" {
         let isWholeOfTron = name == "tron" && signable.payload.asField(1) == bytes
-        precondition(
-            signable.payload == bytes || name == "xrp" || isWholeOfTron || signable.payload + [0, 0, 0, 0] == bytes)
+        let isStartOfStellar = name == "stellar" && bytes.starts(with: signable.payload)
+        precondition(signable.payload == bytes || name == "xrp" || isWholeOfTron || isStartOfStellar)
         precondition(read(bytes + [0])?.payload != signable.payload)
     }
     if name == "xrp" || name == "aptos" { precondition(read(signable.payload)?.payload == signable.payload) }

@@ -12,8 +12,15 @@ struct StellarContent {
     /// The bytes that follow the sequence and the bounds of time. nil with further preconditions: under those, a
     /// sequence can be far ahead, and leave the account without any.
     let afterOrder: ArraySlice<UInt8>?
+    /// The accounts for which its operations act, without sponsors.
+    private(set) var actors: Set<Address> = []
+    private let owner: Address
+    /// Whether another account has begun to sponsor the owner.
+    private var isSponsored = false
 
-    init(_ reader: inout TransactionReader, source: Address, networkID: [UInt8]) throws {
+    /// - Parameter owner: the account of the key. Operations for any other are unread.
+    init(_ reader: inout TransactionReader, source: Address, owner: Address, networkID: [UInt8]) throws {
+        self.owner = owner
         let sequence = try reader.bigEndian(UInt64.self)
         let hasFurtherConditions = reader.rest.starts(with: [0, 0, 0, 2])
         let conditions = try Self.conditions(&reader)
@@ -28,23 +35,24 @@ struct StellarContent {
         for index in 0..<count {
             let place = "operations[\(index)]"
             let (actor, type) = try reader.part(place) {
-                (try $0.optional { try $0.sourceAccount() }, try $0.bigEndian(UInt32.self))
+                (try $0.optional { try $0.sourceAccount() } ?? source, try $0.bigEndian(UInt32.self))
             }
-            let isForOther = actor != nil && actor != source
-            if let actor, isForOther { effects.details.append(Detail("Other source", "\(actor), in \(place)")) }
+            let isForOther = actor != owner
+            if isForOther { effects.details.append(Detail("Other source", "\(actor), in \(place)")) }
             if count == 1, StellarOperation.typesOfContracts.contains(type) {
-                try addContract(&reader, type: type, payer: isForOther ? nil : source, networkID: networkID)
+                actors.insert(actor)
+                try addContract(&reader, type: type, payer: isForOther ? nil : owner, networkID: networkID)
                 effects.actions += memo
                 return
             }
             let (operation, bytes) = try reader.part(place) {
                 try $0.recording { try StellarOperation(type: type, &$0) }
             }
-            // The key may be a signer of that account too.
+            if !operation.beginsSponsoring { actors.insert(actor) }
             if isForOther {
-                effects.unread("\(place), for another account,", bytes, handsOver: operation.handsOver)
+                add(operation, of: actor, place: place, bytes: bytes)
             } else {
-                try add(operation, place: place, bytes: bytes)
+                try add(operation, type: type, place: place, bytes: bytes)
             }
         }
         effects.actions += memo
@@ -59,7 +67,9 @@ struct StellarContent {
     ) throws {
         let place = "operations[0]"
         let (_, operation) = try reader.part(place) { try $0.recording { try $0.skipContractOperation(type: type) } }
-        let (footprint, resources) = try reader.part("the resources") { try $0.recording { try $0.contractFootprint() } }
+        let (footprint, resources) = try reader.part("the resources") {
+            try $0.recording { try $0.contractFootprint() }
+        }
         guard type == StellarOperation.typeOfCall,
             let transfer = StellarAssetTransfer(operation, footprint: footprint, networkID: networkID),
             transfer.sender == payer
@@ -78,7 +88,16 @@ struct StellarContent {
             isSideEffect: true)
     }
 
-    private mutating func add(_ operation: StellarOperation, place: String, bytes: [UInt8]) throws {
+    /// The key may be a signer of the other account too. Only a sponsor of the owner is read: that moves nothing.
+    private mutating func add(_ operation: StellarOperation, of other: Address, place: String, bytes: [UInt8]) {
+        guard case .beginSponsoring(let sponsored) = operation, sponsored == owner else {
+            return effects.unread("\(place), for another account,", bytes, handsOver: operation.handsOver)
+        }
+        isSponsored = true
+        effects.details.append(Detail("Sponsor", "\(other) holds the reserves of what \(owner) adds"))
+    }
+
+    private mutating func add(_ operation: StellarOperation, type: UInt32, place: String, bytes: [UInt8]) throws {
         switch operation {
         case .pay(let money, let receiver, let remark):
             try effects.pay(money, to: receiver, place: place, remark: remark)
@@ -90,7 +109,8 @@ struct StellarContent {
             effects.details.append(Detail(place, data: bytes))
             effects.handOver(to: target, words)
             if hasOtherSettings { effects.unreadSettings(in: place) }
-        case .unread(let type): effects.unread("\(place), of type \(type),", bytes)
+        case .endSponsoring where isSponsored: isSponsored = false
+        case .beginSponsoring, .endSponsoring, .unread: effects.unread("\(place), of type \(type),", bytes)
         }
     }
 

@@ -3,6 +3,7 @@
 
 import Contract
 import Intent
+import Networks
 import Protocol
 import Wallets
 
@@ -32,9 +33,23 @@ struct StellarFamily: ChainFamily {
     }
 
     func read(_ request: SigningRequest) throws -> any Signable {
-        try request.transactionOrDigest {
-            try StellarTransaction(bytes: $0.base64Transaction(), passphrase: passphrase)
+        func transaction(for signer: Address?) throws -> StellarTransaction {
+            try StellarTransaction(bytes: request.content.base64Transaction(), passphrase: passphrase, signer: signer)
         }
+        guard request.kind == .transaction else {
+            return try request.transactionOrDigest { _ in try transaction(for: nil) }
+        }
+        let ofSource = try transaction(for: nil)
+        let sourceHasSigned = ofSource.isSigned(by: ofSource.source)
+        guard let actor = ofSource.soleActor, actor != ofSource.source, !ofSource.isSigned(by: actor) else {
+            if sourceHasSigned { throw RequestError.alreadySigned() }
+            return try request.transactionOrDigest { _ in ofSource }
+        }
+        let forActor = try request.transactionOrDigest { _ in try transaction(for: actor) }
+        if sourceHasSigned { return forActor }
+        return StellarChannelTransaction(
+            forActor: forActor, forChannel: try request.transactionOrDigest { _ in ofSource },
+            channel: ofSource.source, path: request.path)
     }
 }
 

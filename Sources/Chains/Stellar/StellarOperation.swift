@@ -10,7 +10,10 @@ enum StellarOperation {
     case trade(most: Money, to: Address, least: Money)
     case trust(limit: Money)
     case handOver(to: Address?, Wording, hasOtherSettings: Bool)
-    case unread(type: UInt32)
+    /// Its source holds the reserves of what this account adds, up to the next ``endSponsoring``.
+    case beginSponsoring(of: Address)
+    case endSponsoring
+    case unread
 
     /// Such an operation is the only one of its transaction.
     static let typesOfContracts: ClosedRange<UInt32> = 24...26
@@ -19,6 +22,10 @@ enum StellarOperation {
 
     var handsOver: Bool {
         if case .handOver = self { true } else { false }
+    }
+
+    var beginsSponsoring: Bool {
+        if case .beginSponsoring = self { true } else { false }
     }
 
     init(type: UInt32, _ reader: inout TransactionReader) throws {
@@ -32,7 +39,7 @@ enum StellarOperation {
         case 2, 13: // PathPaymentStrictReceive and PathPaymentStrictSend
             self = .trade(most: try reader.money(), to: try reader.muxedAccount(), least: try reader.money())
             _ = try reader.array(atMost: 5) { try $0.stellarAsset() }
-        case 5: self = try Self.setOptions(&reader) ?? .unread(type: type)
+        case 5: self = try Self.setOptions(&reader) ?? .unread
         case 6: // ChangeTrust
             guard try reader.passesPoolMark() else {
                 self = .trust(limit: try reader.money())
@@ -42,13 +49,15 @@ enum StellarOperation {
                 reader.choice("kind of pool", among: 0...0), reader.stellarAsset(), reader.stellarAsset(),
                 reader.take(12)
             )
-            self = .unread(type: type)
+            self = .unread
         case 8: // AccountMerge
             let heir = try reader.muxedAccount()
             self = .handOver(to: heir, "deletes the account, and gives its XLM to \(heir)", hasOtherSettings: false)
+        case 16: self = .beginSponsoring(of: try reader.stellarAccount())
+        case 17: self = .endSponsoring
         default:
             try reader.skipOperation(type: type)
-            self = .unread(type: type)
+            self = .unread
         }
     }
 
@@ -86,7 +95,7 @@ extension TransactionReader {
         case 7: // AllowTrust
             _ = try stellarAccount()
             _ = try take(choice("kind of asset", among: 1...2) == 1 ? 8 : 16)
-        case 9, 17: break // Inflation and EndSponsoringFutureReserves
+        case 9: break // Inflation
         case 10: _ = try (opaque(atMost: 64), optional { try $0.opaque(atMost: 64) }) // ManageData
         case 11: _ = try take(8) // BumpSequence
         case 14: // CreateClaimableBalance
@@ -95,7 +104,6 @@ extension TransactionReader {
                 try ($0.choice("kind of claimant", among: 0...0), $0.stellarAccount(), $0.skipPredicate())
             }
         case 15, 20: try skipBalanceID() // ClaimClaimableBalance and ClawbackClaimableBalance
-        case 16: _ = try stellarAccount() // BeginSponsoringFutureReserves
         case 18: // RevokeSponsorship
             if try choice("kind of sponsorship", among: 0...1) == 0 {
                 try skipLedgerKey(kind: choice("kind of ledger entry", among: 0...5))

@@ -7,13 +7,14 @@ import Primitives
 import TextFormats
 import Wallets
 
-/// An envelope without signatures.
+/// An envelope, as the key of one account signs it. Others may have signed it before.
 struct StellarTransaction: AccountTransaction {
     private static let versionZero: UInt32 = 0
     private static let plain: UInt32 = 2
     private static let feeBump: UInt32 = 5
-    /// The length of an empty list.
-    private static let noSignatures: [UInt8] = [0, 0, 0, 0]
+    private static let mostSignatures = 20
+    /// Each signature follows the last bytes of its key.
+    private static let hintBytes = 4
 
     let fee: Fee
     private(set) var effects = Effects()
@@ -21,15 +22,22 @@ struct StellarTransaction: AccountTransaction {
     /// The envelope without its list of signatures.
     let payload: [UInt8]
     private(set) var fixedBytes: [UInt8]?
-    private let source: Address
+    /// The account that gives the sequence and pays the fee.
+    let source: Address
+    /// The one account for which all operations act; nil if there are several.
+    private(set) var soleActor: Address?
+    private let signer: Address
+    /// Those of other signers, as they are written. Approvals do not cover them, and they change no effect.
+    private let signatures: [[UInt8]]
     /// The hash of the network's passphrase.
     private let networkID: [UInt8]
 
-    var owner: Address? { source }
+    var owner: Address? { signer }
     var publicKey: [UInt8]? { nil }
     var chainID: ChainID? { nil }
 
-    init(bytes: [UInt8], passphrase: String) throws {
+    /// - Parameter signer: the account of the key; nil for the source.
+    init(bytes: [UInt8], passphrase: String, signer: Address?) throws {
         var reader = TransactionReader(bytes)
         let type = try reader.bigEndian(UInt32.self)
         guard type != Self.versionZero else {
@@ -38,18 +46,20 @@ struct StellarTransaction: AccountTransaction {
                 hint: "put the bytes 00 00 00 02 before it: that is the same transaction in version 1")
         }
         guard type == Self.plain || type == Self.feeBump else { throw RequestError.unknown("type of envelope", type) }
-        let sender: [UInt8]
-        (source, sender) = try reader.recording { try $0.sourceAccount() }
+        let (source, sender) = try reader.recording { try $0.sourceAccount() }
+        let owner = signer ?? source
+        self.source = source
+        self.signer = owner
         let most = type == Self.plain ? Amount(bytes: try reader.take(4)) : try reader.stellarAmount()
         fee = Fee(most, isExact: false, remark: "")
-        payload = bytes.dropLast(Self.noSignatures.count)
         let networkID = SHA256.digest(Array(passphrase.utf8))
         self.networkID = networkID
         if type == Self.plain {
-            let content = try StellarContent(&reader, source: source, networkID: networkID)
+            let content = try StellarContent(&reader, source: source, owner: owner, networkID: networkID)
             effects = content.effects
             order = content.order
             fixedBytes = content.afterOrder.map { sender + $0 }
+            if content.actors.count == 1 { soleActor = content.actors.first }
         } else {
             let (_, inner) = try reader.recording { reader in
                 try reader.part("the inner transaction") { try Self.skipInnerEnvelope(&$0, networkID: networkID) }
@@ -57,8 +67,22 @@ struct StellarTransaction: AccountTransaction {
             }
             effects.unread("a fee bump", inner)
         }
-        guard try reader.take(4) == Self.noSignatures else { throw RequestError.alreadySigned() }
+        payload = bytes.dropLast(reader.rest.count)
+        signatures = try Self.signatures(&reader, atMost: Self.mostSignatures - 1)
         try reader.requireEnd()
+        if owner != source {
+            effects.details.append(Detail("Channel", "\(source) gives the sequence and the fee, for \(owner)"))
+        }
+    }
+
+    private static func signatures(_ reader: inout TransactionReader, atMost limit: Int) throws -> [[UInt8]] {
+        try reader.array(atMost: limit) { reader in
+            try reader.recording { try ($0.take(hintBytes), $0.opaque(atMost: 64)) }.1
+        }
+    }
+
+    func isSigned(by account: Address) -> Bool {
+        signatures.contains { $0.starts(with: account.bytes.suffix(Self.hintBytes)) }
     }
 
     /// The signature of a fee bump only pays the fee: its hash is not that of the inner transaction, which needs
@@ -66,18 +90,19 @@ struct StellarTransaction: AccountTransaction {
     private static func skipInnerEnvelope(_ reader: inout TransactionReader, networkID: [UInt8]) throws {
         _ = try reader.choice("type of envelope", among: plain...plain)
         let source = try reader.sourceAccount()
-        _ = try (reader.take(4), StellarContent(&reader, source: source, networkID: networkID))
-        // Each signature follows the last four bytes of its key.
-        _ = try reader.array(atMost: 20) { try ($0.take(4), $0.opaque(atMost: 64)) }
+        _ = try (reader.take(4), StellarContent(&reader, source: source, owner: source, networkID: networkID))
+        _ = try signatures(&reader, atMost: mostSignatures)
     }
 
     private var hash: [UInt8] { SHA256.digest(networkID + payload) }
 
     func signature(by key: ExtendedKey) throws -> [UInt8] { try key.sign(hash) }
 
-    /// A list of one signature, after the last four bytes of its key.
+    /// The signature comes after those of the other signers.
     func texts(signature: [UInt8], publicKey: [UInt8]) -> SignedTexts {
-        let parts: [[UInt8]] = [payload, [0, 0, 0, 1], source.bytes.suffix(4), [0, 0, 0, 64], signature]
+        let own: [[UInt8]] = [signer.bytes.suffix(Self.hintBytes), [0, 0, 0, 64], signature]
+        let count: [UInt8] = [0, 0, 0, UInt8(signatures.count + 1)]
+        let parts: [[UInt8]] = [payload, count] + signatures + own
         return SignedTexts(
             signature: Hex.encode(signature), transaction: Base64.encode(parts.flatMap(\.self)),
             identifier: Hex.encode(hash))
