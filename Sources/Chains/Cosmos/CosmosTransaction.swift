@@ -8,7 +8,7 @@ import Primitives
 import TextFormats
 import Wallets
 
-/// A `SignDoc` for one signer, in the direct mode.
+/// A `SignDoc` in the direct mode, for one signer and perhaps a sponsor who pays the fee.
 struct CosmosTransaction: AccountTransaction {
     /// `ModeInfo` with a single signer and `SIGN_MODE_DIRECT`.
     private static let directMode: [UInt8] = [0x0A, 2, 0x08, 1]
@@ -25,6 +25,8 @@ struct CosmosTransaction: AccountTransaction {
     let fixedBytes: [UInt8]?
     /// `TxRaw` without its signature.
     private let unsigned: [UInt8]
+    /// Whether a second signature must follow.
+    private let hasSponsor: Bool
     /// With the prefix of the owner.
     private let family: CosmosFamily
 
@@ -45,12 +47,14 @@ struct CosmosTransaction: AccountTransaction {
         let (signers, price) = try ProtobufMessage.whole(document.info, name: "AuthInfo") {
             (try $0.list(1, "signer_infos"), try $0.message(2, "fee"))
         }
-        let signer = try Self.onlySigner(signers)
+        let signer = try Self.firstSigner(signers)
         var messages = CosmosMessages(family, on: chain)
         for (index, message) in body.messages.enumerated() { try messages.read(message, place: "messages[\(index)]") }
         var effects = messages.effects
-        let payment: [UInt8]
-        (fee, payment) = try Self.fee(price ?? [], in: family, &effects)
+        let (fee, payer, payment) = try Self.fee(price ?? [], in: family, &effects)
+        self.fee = fee
+        hasSponsor = signers.count == 2
+        if hasSponsor { try Self.requireSponsor(signers[1], payer: payer, owner: messages.owner) }
         // The memo stays on this chain, so an exchange on another one cannot find its customer by it.
         effects.memo(body.memo, in: messages.crossesChains ? .attachment : .note)
         owner = messages.owner
@@ -88,10 +92,23 @@ struct CosmosTransaction: AccountTransaction {
         }
     }
 
-    private static func onlySigner(_ signers: [[UInt8]]) throws -> (key: [UInt8]?, sequence: UInt64) {
-        guard signers.count == 1 else {
-            throw RequestError(.notSupported, "transaction", "must have exactly one signer")
+    private static var tooManySigners: RequestError {
+        RequestError(
+            .notSupported, "transaction", "must have exactly one signer, or a second one that only pays the fee")
+    }
+
+    /// The chain wants the signers of the messages first, and then the fee's payer.
+    private static func requireSponsor(_ signer: [UInt8], payer: [UInt8], owner: Address?) throws {
+        guard let owner, let sponsor = CosmosFamily.address(withAnyPrefix: payer), sponsor != owner else {
+            throw tooManySigners
         }
+        _ = try ProtobufMessage.whole(signer, name: "SignerInfo") {
+            (try $0.message(1, "public_key"), try $0.message(2, "mode_info"), try $0.number(3, "sequence"))
+        }
+    }
+
+    private static func firstSigner(_ signers: [[UInt8]]) throws -> (key: [UInt8]?, sequence: UInt64) {
+        guard (1...2).contains(signers.count) else { throw tooManySigners }
         let (key, mode, sequence) = try ProtobufMessage.whole(signers[0], name: "SignerInfo") {
             (try $0.message(1, "public_key"), try $0.message(2, "mode_info"), try $0.number(3, "sequence"))
         }
@@ -110,10 +127,10 @@ struct CosmosTransaction: AccountTransaction {
 
     /// What it pays in tokens is a payment, so that the limits for those hold. It counts even if another account pays.
     ///
-    /// - Returns: also who pays, and what in tokens, as bytes.
+    /// - Returns: also its `payer`, and as bytes who pays and what in tokens.
     private static func fee(
         _ bytes: [UInt8], in family: CosmosFamily, _ effects: inout Effects
-    ) throws -> (Fee, payment: [UInt8]) {
+    ) throws -> (Fee, payer: [UInt8], payment: [UInt8]) {
         try ProtobufMessage.whole(bytes, name: "Fee") { fee in
             var (coins, payment) = (Amount.zero, [UInt8]())
             for written in try fee.list(1, "amount") {
@@ -128,12 +145,13 @@ struct CosmosTransaction: AccountTransaction {
                 }
             }
             effects.details.append(Detail(ofFee: "Gas", "\(try fee.number(2, "gas_limit"))"))
-            for (field, label) in [(3, "payer"), (4, "granter")] as [(UInt64, String)] {
-                let account = try fee.bytes(field, label)
+            let (payer, granter) = (try fee.bytes(3, "payer"), try fee.bytes(4, "granter"))
+            for (field, label, account) in [(3, "payer", payer), (4, "granter", granter)] as [(UInt64, String, [UInt8])]
+            {
                 if !account.isEmpty { effects.details.append(Detail("Fee's \(label)", text: account)) }
                 payment += account.asField(field)
             }
-            return (Fee(coins, isExact: true, remark: ""), payment)
+            return (Fee(coins, isExact: true, remark: ""), payer, payment)
         }
     }
 
@@ -141,10 +159,11 @@ struct CosmosTransaction: AccountTransaction {
 
     func signature(by key: ExtendedKey) throws -> [UInt8] { Array(try key.sign(SHA256.digest(payload)).prefix(64)) }
 
+    /// The id covers the sponsor's signature, so it is not known yet.
     func texts(signature: [UInt8], publicKey: [UInt8]) -> SignedTexts {
         let signed = unsigned + signature.asField(3)
         return SignedTexts(
             signature: Hex.encode(signature), transaction: Base64.encode(signed),
-            identifier: Hex.encode(SHA256.digest(signed)).uppercased())
+            identifier: hasSponsor ? nil : Hex.encode(SHA256.digest(signed)).uppercased())
     }
 }
