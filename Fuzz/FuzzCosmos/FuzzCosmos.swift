@@ -4,9 +4,11 @@
 import FuzzAccountKit
 import FuzzKit
 
-/// Reads a transaction of Cosmos.
+/// Reads a transaction of Cosmos, as bytes and as JSON.
 @c(LLVMFuzzerTestOneInput)
 package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
-    checkTransaction(unsafe Array(FuzzInput(start, count).rest), on: "cosmos", isInBase64: true)
+    let bytes = unsafe Array(FuzzInput(start, count).rest)
+    checkTransaction(bytes, on: "cosmos", isInBase64: true)
+    checkSignDoc(json: bytes)
     return 0
 }

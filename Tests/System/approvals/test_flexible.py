@@ -18,6 +18,7 @@ from solders.message import Message
 from solders.pubkey import Pubkey
 from solders.transaction import VersionedTransaction
 from solders.transaction_metadata import TransactionMetadata
+from stellar_sdk import Asset
 from wallet_chains import psbt_of
 from wallet_trial import Wallet
 
@@ -147,6 +148,27 @@ def test_the_fee_payer_on_aptos_stays_fixed(chains):
 
     own, named, other = ask(""), ask("01" + "07" * 32), ask("01" + "08" * 32)
     assert len({own, named, other}) == 3 and (ask("00", 1), ask("01" + "07" * 32, 1)) == (own, named)
+
+
+def test_a_channel_account_and_a_fee_in_a_token_are_not_left_open(chains):
+    stellar, cosmos = account_on("stellar"), account_on("cosmos")
+
+    def by_channel(sequence, seed):
+        builder = stellar.builder(sequence, source=stellar.stranger(random.Random(seed)))
+        return builder.append_payment_op(stellar.address, Asset.native(), "5", stellar.address).build().to_xdr()
+
+    def with_fee(sequence, fee):
+        return cosmos.transaction(cosmos.send(cosmos.address, 5), sequence=sequence, fee=f"{fee}uusdc")
+
+    for account, build in (stellar, by_channel), (cosmos, with_fee):
+        first, other, later, again = (
+            {"chain": account.chain, "transaction": build(*terms), "flexible": {"id": "fixed", "max_fee": "100"}}
+            for terms in [(0, 1), (0, 2), (1, 1), (2, 1)])
+        waiting = chains.ask(first, chains.phrase)
+        chains.inbox.approve(waiting, chains.dora)
+        assert chains.ask(other, chains.phrase) != waiting
+        account.verify(later["transaction"], chains.phrase.call("/sign", **later))
+        assert chains.ask(again, chains.phrase) != waiting
 
 
 def test_it_is_refused_where_the_order_matters(chains):

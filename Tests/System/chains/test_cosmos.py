@@ -9,6 +9,7 @@ import pytest
 from chain_trial import (
     UNREAD,
     action,
+    compare,
     compare_random,
     if_known,
     memo,
@@ -31,9 +32,11 @@ from cosmpy.protos.cosmwasm.wasm.v1 import tx_pb2 as wasm
 from cosmpy.protos.ibc.applications.transfer.v1 import tx_pb2 as ibc
 from google.protobuf import descriptor_pool, message_factory
 from google.protobuf.any_pb2 import Any
+from google.protobuf.json_format import MessageToDict, MessageToJson
 from signer_process import run_example
 
 COSMOS, OSMOSIS = CosmosAccount(), CosmosAccount("osmosis")
+NOBLE, CELESTIA = CosmosAccount(other=("noble", "noble-1")), CosmosAccount(other=("celestia", "celestia"))
 FRIEND = COSMOS.stranger(random.Random(0))
 AUTHENTICATOR = "/osmosis.smartaccount.v1beta1.MsgAddAuthenticator"  # cosmpy has no messages of Osmosis
 
@@ -88,9 +91,16 @@ def other(account, rng):
     return rng.choice([
         gov.MsgVote(proposal_id=number(rng), voter=own, option=1), authz.MsgRevoke(granter=own, grantee=stranger),
         distribution.MsgSetWithdrawAddress(delegator_address=own, withdraw_address=stranger),
-        ibc.MsgTransfer(source_port="transfer", source_channel="channel-0", token=account.coins(5), sender=own,
-                        receiver=stranger, timeout_timestamp=number(rng)),
+        account.transfer(stranger, 5, memo='{"forward":{}}'),
         wasm.MsgExecuteContract(sender=own, contract=stranger, msg=b'{"swap":{}}', funds=coins(account, rng))])
+
+
+def ibc_transfer(account, rng):
+    return account.transfer(
+        rng.choice([COSMOS, OSMOSIS, NOBLE]).stranger(rng), number(rng, 120), rng.choice([None, USDC]),
+        source_channel=f"channel-{number(rng, 64) - 1}", memo=rng.choice(["", words(rng, 256)]),
+        timeout_timestamp=number(rng) - 1,
+        timeout_height=rng.choice([None, {}, {"revision_number": number(rng), "revision_height": number(rng)}]))
 
 
 def with_first(build):
@@ -125,6 +135,9 @@ def actions_of(account, message):
             return [transfer(account, "pay", fields.to_address, coin) for coin in fields.amount]
         case bank.MsgMultiSend():
             return [transfer(account, "pay", each.address, coin) for each in fields.outputs for coin in each.coins]
+        case ibc.MsgTransfer() if "{" not in fields.memo:
+            note = [memo(fields.memo.encode())] * bool(fields.memo)
+            return [transfer(account, "pay", fields.receiver, fields.token), *note]
         case staking.MsgDelegate():
             return [transfer(account, "stake", fields.validator_address, fields.amount)]
         case staking.MsgBeginRedelegate():
@@ -152,10 +165,65 @@ def decode(account, transaction):
 
 @pytest.mark.random
 def test_random_transactions_are_read_as_cosmpy_reads_them_and_it_accepts_their_signatures(wallet):
-    weights = {send: 8, multi_send: 2, stake: 4, grant: 2, nested: 2, other: 2}
+    weights = {send: 6, ibc_transfer: 2, multi_send: 2, stake: 4, grant: 2, nested: 2, other: 2}
     kinds = {with_first(build): weight for build, weight in weights.items()}
     assert compare_random(wallet, [COSMOS, OSMOSIS], kinds, decode) == {
         "pay", "stake", "unstake", "delegate", "unread", "memo"}
+
+
+@pytest.mark.random
+def test_random_transactions_of_chains_with_other_prefixes_are_read_and_signed(wallet):
+    kinds = {with_first(build): 1 for build in (send, ibc_transfer, multi_send, stake)}
+    assert {"pay", "memo"} <= compare_random(wallet, [NOBLE, CELESTIA], kinds, decode)
+
+
+@pytest.mark.parametrize("account_number", [0, 4711, 2**64 - 1])
+def test_a_sign_doc_as_json_is_signed_as_its_bytes(wallet, account_number):
+    transaction = COSMOS.document(COSMOS.parts(COSMOS.send(FRIEND, 5)), account_number=account_number)
+    document = SignDoc.FromString(base64.b64decode(transaction))
+    cosmjs = MessageToDict(document) | {"accountNumber": str(account_number)}  # SignDoc.toJSON also writes a 0
+    for form in (MessageToDict(document), MessageToDict(document, preserving_proto_field_name=True),
+                 MessageToJson(document), cosmjs):
+        COSMOS.verify(transaction, wallet.call("/sign", chain="cosmos", transaction=form))
+
+
+def test_other_json_is_refused_by_name_with_the_call_that_gives_the_right_one(wallet, subtests):
+    parts = COSMOS.parts(COSMOS.send(FRIEND, 5))
+    good = MessageToDict(SignDoc.FromString(base64.b64decode(COSMOS.document(parts))))
+    for form, reason, field in [
+            (good | {"memo": "hi"}, "unknown_field", "memo"), (MessageToDict(parts), "unknown_field", "body"),
+            ({"chain_id": "cosmoshub-4", "msgs": []}, "unknown_field", "msgs"),
+            (good | {"chain_id": "provider"}, "bad_transaction", "chain_id"),
+            (good | {"bodyBytes": {"0": 10}}, "wrong_type", "bodyBytes"),
+            (good | {"accountNumber": str(2**64)}, "out_of_range", "accountNumber"),
+            ({"bodyBytes": good["bodyBytes"]}, "missing_field", "authInfoBytes")]:
+        with subtests.test(field):
+            refusal = wallet.refuses(reason, "/sign", chain="cosmos", transaction=form)
+            assert refusal["field"] == f"transaction.{field}" and "SignDoc.toJSON" in refusal["hint"]
+
+
+@pytest.mark.parametrize("fields", [
+    {"memo": ' {"wasm":{}}'}, {"source_port": "wasm.cosmos1"}, {"source_channel": "08-wasm-1"},
+    {"source_channel": "channel-01"}, {"receiver": "0x" + "11" * 20}, {"receiver": f"{FRIEND}|transfer/channel-2:x"},
+    {"sender": OSMOSIS.address}], ids=str)
+def test_an_ibc_transfer_that_may_do_more_is_unread(wallet, fields):
+    compare(wallet, COSMOS, COSMOS.transaction(COSMOS.transfer(FRIEND, 5, **fields)),
+            {"from": COSMOS.address, "chain_id": COSMOS.chain_id, "fee": 5000, "actions": [UNREAD]})
+
+
+def test_a_sponsor_of_the_fee_signs_second(wallet):
+    parts = COSMOS.parts(COSMOS.send(FRIEND, 5))
+    parts.auth_info.signer_infos.add(sequence=3).mode_info.single.mode = 1
+    parts.auth_info.fee.payer = FRIEND
+    transaction = COSMOS.document(parts)
+    answer = wallet.call("/sign", chain="cosmos", transaction=transaction)
+    assert "transaction_id" not in answer
+    assert answer["signed_transaction"] == COSMOS.answer(transaction)["signed_transaction"]
+    parts.auth_info.fee.payer = COSMOS.address
+    refuses(wallet, COSMOS, COSMOS.document(parts), "not_supported")
+    parts.body.messages[0].CopyFrom(packed(bank.MsgSend(from_address=FRIEND, to_address=FRIEND,
+                                                        amount=[COSMOS.coins(5)])))
+    refuses(wallet, COSMOS, COSMOS.document(parts), "foreign_key")
 
 
 def bad_encodings():
@@ -199,6 +267,11 @@ def bad_contents():
         **{f"the amount {text}": (COSMOS.payment(FRIEND, text), bad, "amount") for text in ("010", "0x10", "-5", "+5")},
         "a receiver with a wrong checksum": (COSMOS.payment(FRIEND[:-6] + "qqqqqq", 5), bad, "to_address"),
         "a receiver on another chain": (COSMOS.payment(OSMOSIS.address, 5), bad, "to_address"),
+        "a sender on a chain with a name of its own": (OSMOSIS.payment(OSMOSIS.address, 5), bad, "from_address"),
+        "another prefix on the Hub": (COSMOS.transaction(NOBLE.send(NOBLE.address, 5)), bad, "from_address"),
+        "two prefixes": (NOBLE.payment(FRIEND, 5), bad, "to_address"),
+        "another sender of an IBC transfer": (COSMOS.transaction(COSMOS.transfer(FRIEND, 5, sender=FRIEND)),
+                                              "foreign_key"),
         "two signers": (COSMOS.document(two_signers), "not_supported"),
         "Amino's mode": (COSMOS.document(amino), "not_supported"),
         "another public key": (COSMOS.document(other_key), "foreign_key"),

@@ -152,6 +152,8 @@ def action_of(operation, owner):
             return transfer("pay", operation.destination, operation.send_amount, operation.send_asset)
         case sdk.ChangeTrust(asset=sdk.Asset()):
             return transfer("trust", if_known(operation.asset.issuer), operation.limit, operation.asset)
+        case sdk.InvokeHostFunction(auth=[_]):
+            return transfer("pay", CONTRACT, "3", USDC)
         case sdk.AccountMerge():
             return action("delegate", if_known(operation.destination.universal_account_id))
         case sdk.SetOptions() if operation.signer:

@@ -15,6 +15,7 @@ from cosmpy.protos.cosmos.bank.v1beta1.tx_pb2 import MsgSend
 from cosmpy.protos.cosmos.gov.v1beta1.tx_pb2 import MsgVote
 from cosmpy.protos.cosmos.staking.v1beta1.tx_pb2 import MsgDelegate
 from cosmpy.protos.cosmos.tx.v1beta1.tx_pb2 import SignDoc, TxRaw
+from cosmpy.protos.ibc.applications.transfer.v1.tx_pb2 import MsgTransfer
 from google.protobuf.any_pb2 import Any
 
 USDC = "ibc/498A0751C798A0D9A389AA3691123DADA57DAA4FE165D5C75894505B876BA6E4"
@@ -27,8 +28,11 @@ def packed(message):
 
 
 class CosmosAccount:
-    def __init__(self, chain="cosmos"):
+    def __init__(self, chain="cosmos", other=None):
+        """`other` is the prefix and the chain id of a chain without a name of its own."""
         self.prefix, symbol, self.chain_id = NETWORKS[chain]
+        if other:
+            self.prefix, self.chain_id = other
         self.chain, self.coin, self.denom = chain, (symbol, 6), f"u{symbol.lower()}"
         self.key = PrivateKey(secp256k1_secret(118))
         self.public_key = self.key.public_key
@@ -43,10 +47,10 @@ class CosmosAccount:
     def coins(self, amount, token=None):
         return {"denom": token or self.denom, "amount": str(amount)}
 
-    def parts(self, *messages, sequence=0, **options):
+    def parts(self, *messages, sequence=0, fee=None, **options):
         """A Tx of the library, which a test can change. A message may be an Any."""
         signer = SigningCfg.direct(self.public_key, sequence)
-        parts = Transaction().seal(signer, TxFee(f"5000{self.denom}", 200_000), **options).complete().tx
+        parts = Transaction().seal(signer, TxFee(fee or f"5000{self.denom}", 200_000), **options).complete().tx
         parts.body.messages.extend(message if isinstance(message, Any) else packed(message) for message in messages)
         return parts
 
@@ -60,6 +64,11 @@ class CosmosAccount:
 
     def send(self, to, amount, token=None):
         return MsgSend(from_address=self.address, to_address=to, amount=[self.coins(amount, token)])
+
+    def transfer(self, to, amount, token=None, **fields):
+        return MsgTransfer(**{
+            "source_port": "transfer", "source_channel": "channel-1", "token": self.coins(amount, token),
+            "sender": self.address, "receiver": to, "timeout_timestamp": 1_800_000_000 * 10**9} | fields)
 
     def grant(self, to):
         return MsgGrant(granter=self.address, grantee=to, grant={

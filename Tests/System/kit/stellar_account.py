@@ -58,7 +58,7 @@ class StellarAccount:
     def answer(self, transaction):
         envelope = self.envelope(transaction)
         envelope.sign(self.key)
-        return {"signature": envelope.signatures[0].signature.hex(), "transaction_id": envelope.hash_hex(),
+        return {"signature": envelope.signatures[-1].signature.hex(), "transaction_id": envelope.hash_hex(),
                 "signed_transaction": envelope.to_xdr()}
 
     def verify(self, transaction, answer):
