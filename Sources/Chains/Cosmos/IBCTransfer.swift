@@ -55,6 +55,9 @@ struct IBCTransfer {
         transfer.channel = channel
         effects.actions.append(.pay(transfer))
         effects.details.append(Detail("IBC timeout", "\(timeout), in \(place)"))
+        // A screen lists all memos alike, and only this one reaches the receiver's chain.
+        let whose: Wording = memo.isEmpty ? "none" : "a memo of \(memo.count) bytes"
+        effects.details.append(Detail("IBC memo", "\(whose), in \(place)"))
         effects.memo(memo, in: .attachment)
     }
 }

@@ -211,6 +211,14 @@ def test_an_ibc_transfer_that_may_do_more_is_unread(wallet, fields):
             {"from": COSMOS.address, "chain_id": COSMOS.chain_id, "fee": 5000, "actions": [UNREAD]})
 
 
+def test_the_screen_tells_which_ibc_transfer_has_a_memo(wallet):
+    plain, marked = COSMOS.transfer(FRIEND, 5), COSMOS.transfer(FRIEND, 5, memo="7")
+    screens = {tuple(wallet.call("/sign", chain="cosmos", transaction=transaction, dry_run=True)["words"])
+               for transaction in (COSMOS.transaction(marked, plain), COSMOS.transaction(plain, marked),
+                                   COSMOS.transaction(plain, plain, memo="7"))}
+    assert len(screens) == 3
+
+
 def test_a_sponsor_of_the_fee_signs_second(wallet):
     parts = COSMOS.parts(COSMOS.send(FRIEND, 5))
     parts.auth_info.signer_infos.add(sequence=3).mode_info.single.mode = 1
