@@ -11,7 +11,8 @@ extension Screen {
     static func marks(ofReceiversIn intent: Intent, names: Names) -> [Statement] {
         let speller = Speller(intent, names: names)
         var seen: Set<Address> = []
-        let unnamed = intent.transfers.filter { !$0.receiver.isOwn }.map { $0.owner ?? $0.receiver.address }
+        let unnamed = intent.transfers.filter { !$0.receiver.isOwn && !$0.isFee }
+            .map { $0.owner ?? $0.receiver.address }
             .filter { $0 != intent.payer && speller.name(of: $0) == nil && seen.insert($0).inserted }
         guard !unnamed.isEmpty else { return [] }
 
