@@ -29,6 +29,9 @@ protocol AccountTransaction: Sendable {
     /// A key's address, as the transaction's chain writes it.
     func address(of key: ExtendedKey, on network: Network) throws -> Address
 
+    /// Whether it carries a signature of that account's key. Only Stellar's may carry any.
+    func isSigned(by account: Address) -> Bool
+
     /// The signature, in the form of the chain.
     func signature(by key: ExtendedKey) throws -> [UInt8]
 
@@ -43,6 +46,8 @@ extension AccountTransaction {
     var takesOtherKeys: Bool { false }
 
     func address(of key: ExtendedKey, on network: Network) throws -> Address { try network.address(of: key) }
+
+    func isSigned(by account: Address) -> Bool { false }
 
     func publicKey(in answer: SignedTexts) -> [UInt8] { [] }
 }
@@ -172,7 +177,7 @@ private struct SignableAccountTransaction: Signable {
         let key = try keys.key(at: path)
         if !transaction.takesOtherKeys, let owner = transaction.owner, case let own = try address(of: key), owner != own
         {
-            throw RequestError.foreignOwner(owner, own: own)
+            throw transaction.isSigned(by: own) ? RequestError.alreadySigned() : .foreignOwner(owner, own: own)
         }
         if let named = transaction.publicKey, try named != key.publicKey() {
             throw RequestError(.foreignKey, "transaction", "names another public key than the one at this path")

@@ -80,7 +80,7 @@ extension Reason {
         .wrongCoinType: "The key that should sign belongs to another chain.",
         .notSupported: "The chain or the wallet cannot do this, or the transaction has an unknown type.",
         .badTransaction: "The transaction cannot be read, or contradicts itself.",
-        .alreadySigned: "The transaction has a signature.",
+        .alreadySigned: "The transaction has a signature; on Stellar, one of this key.",
         .trailingBytes: "The transaction has bytes after its end.",
         .badChainID: "The chain id of an Ethereum transaction is missing, zero or too high.",
         .badTypedData: "The types of EIP-712 are invalid.",
