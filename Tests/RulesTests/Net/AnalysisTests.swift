@@ -210,7 +210,7 @@ struct AnalysisTests {
         #expect(min(approved, counted, wider) > 20, "\(approved) approved, \(counted) counted, \(wider) wider")
     }
 
-    // MARK: Names of wallets
+    // MARK: Names of wallets, and conditions that a rule opts into
 
     @Test("exposure, changes and unreachable rules also hold where rules list wallets by name")
     func walletNames() {
@@ -223,25 +223,62 @@ struct AnalysisTests {
                 Issue.record("names do not load in\n\(scene)")
                 continue
             }
-            let (exposures, all) = (rules.exposures(of: "app"), rules.rules)
-            let hidden = all.indices.filter { place in all[..<place].contains { $0.covers(all[place]) } }
-            for request in scene.requests {
-                for way in rules.openWays(for: request.use) {
-                    let isMeant = request.use.intent?.features.contains(.largeAccessLists) != true
-                    #expect(!isMeant || !hidden.contains { all[$0] === way.rule }, "\(request)\n\(scene)")
-                    guard way.rule.approvals == 0 else { continue }
-                    signed += 1
-                    #expect(Self.gap(in: exposures, for: way) == nil, "\(request)\n\(scene)")
-                }
-            }
-            for (old, new) in [(first, rules), (rules, first)]
-            where scene.requests.contains(where: { Self.isEasier($0.use, under: new, than: old) }) {
-                wider += 1
-                let isMarked = new.changes(from: old, quote: ForeignText.quoted).contains(where: \.permitsMore)
-                #expect(isMarked, "\(plain)\nand\n\(scene)")
-            }
+            signed += Self.checkSignatures(in: scene, under: rules).count
+            wider += Self.checkChanges(between: (plain, first), and: (scene, rules))
         }
         #expect(min(signed, wider) > 10, "\(signed) are signed, and \(wider) wider")
+    }
+
+    @Test("they also hold for batches, lifetimes, controlled accounts and channels", arguments: OptIn.allCases)
+    func optIns(_ optIn: OptIn) {
+        var (signed, wider) = (0, 0)
+        for seed in 6_000_000..<6_000_000 + UInt64(Self.length(150)) {
+            var plain = Scene(seed: seed, ruleCount: 1 + Int(seed % 3), flaws: 0, among: optIn.specimens)
+            plain.furtherRequests = optIn.specimens.filter { $0.network == plain.network }
+            var (one, other) = (plain, plain)
+            one.add(optIn, seed: seed)
+            other.add(optIn, seed: ~seed)
+            let loaded = [plain, one, other].compactMap { scene in
+                (try? SigningRules(scene.document)).map { (scene: scene, rules: $0) }
+            }
+            for (scene, rules) in loaded {
+                signed += Self.checkSignatures(in: scene, under: rules).count { optIn.isUsed(by: $0) }
+            }
+            for (old, new) in zip(loaded, loaded.dropFirst()) { wider += Self.checkChanges(between: old, and: new) }
+        }
+        #expect(min(signed, wider) > 10, "\(signed) are signed, and \(wider) wider")
+    }
+
+    /// Expects that no unreachable rule decides, and that the exposure tells each signature without approvals.
+    /// Returns those signatures.
+    private static func checkSignatures(in scene: Scene, under rules: SigningRules) -> [SigningRules.Match] {
+        let (exposures, all) = (rules.exposures(of: "app"), rules.rules)
+        let hidden = all.indices.filter { place in all[..<place].contains { $0.covers(all[place]) } }
+        var signed: [SigningRules.Match] = []
+        for request in scene.requests {
+            for way in rules.openWays(for: request.use) {
+                let isMeant = request.use.intent?.features.contains(.largeAccessLists) != true
+                #expect(!isMeant || !hidden.contains { all[$0] === way.rule }, "\(request)\n\(scene)")
+                guard way.rule.approvals == 0 else { continue }
+                signed.append(way)
+                #expect(gap(in: exposures, for: way) == nil, "\(request)\n\(scene)")
+            }
+        }
+        return signed
+    }
+
+    /// Expects that each direction is marked if it makes a request easier. Returns how many of the two do.
+    private static func checkChanges(
+        between one: (scene: Scene, rules: SigningRules), and other: (scene: Scene, rules: SigningRules)
+    ) -> Int {
+        var wider = 0
+        for (old, new) in [(one, other), (other, one)]
+        where other.scene.requests.contains(where: { isEasier($0.use, under: new.rules, than: old.rules) }) {
+            wider += 1
+            let isMarked = new.rules.changes(from: old.rules, quote: ForeignText.quoted).contains(where: \.permitsMore)
+            #expect(isMarked, "\(old.scene)\nto\n\(new.scene)")
+        }
+        return wider
     }
 
     @Test("a rule that is called unreachable decides nothing")

@@ -22,6 +22,14 @@ struct Specimen: Sendable, CustomStringConvertible {
         use = try WalletOperation(JSONNode(parsing: body)).use
     }
 
+    /// The same request, with what only the enclave knows of it.
+    init(_ other: Specimen, _ remark: String, knowing add: (inout WalletUse) -> Void) {
+        var use = other.use
+        add(&use)
+        description = "\(other.description), \(remark)"
+        self.use = use
+    }
+
     /// The same request for another wallet.
     init(_ other: Specimen, origin: WalletOrigin?, walletID: [UInt8]?, hasPassphrase: Bool = false) {
         var use = WalletUse(origin: origin, walletID: walletID, other.use.act)
@@ -64,6 +72,13 @@ extension Specimen {
             specimen.descriptor = try fields["rules"]?.elements(atMost: 16).first?.object()["descriptor"]?.string()
             return specimen
         }
+    }
+
+    /// A file of `Fixtures/requests`.
+    static func request(_ name: String) throws -> Specimen {
+        let text = try Data(contentsOf: fixtures.appending(path: "requests/\(name).json"))
+        let body = try JSONNode(parsing: Array(text)).object().required("request").written
+        return try Specimen(name, Array(wallet.utf8) + body.dropFirst())
     }
 
     private static func ofDeeds() throws -> [Specimen] {

@@ -66,7 +66,7 @@ def test_beside_receivers_a_fee_in_a_token_needs_max_fee_and_counts_as_tokens(co
     company.sign("cosmos", payment(amount=24_980_000))
     company.sign("cosmos", payment(EXCHANGE, memo="7"))
     assert "fails: max_amount" in objection(company, payment(amount=24_980_001))
-    for fee in "20001uusdc", "1uatom", "20000uusdc,1uusdc":
+    for fee in "20001uusdc", "1uatom", "1uatom,20000uusdc":
         assert "fails: max_fee" in objection(company, payment(fee=fee))
     for transaction in payment(fee="1ueure"), payment(THIEF), payment(EXCHANGE):
         company.refuses("cosmos", transaction)

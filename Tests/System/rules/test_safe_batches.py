@@ -176,6 +176,14 @@ def test_without_the_word_a_batch_is_shown_but_judged_as_a_delegate_call(safe):
     assert safe.run(payroll, approved=True)[safe.token.address] == 100 * DOLLAR
 
 
+def test_only_members_approve_a_batch_under_a_rule_that_does_not_read_it(safe):
+    payroll = safe.batch(safe.dollars(ANN, 60))
+    for rule, is_for_members in (HAND_OVER, True), (PAYROLL | {"approvals": 2}, False):
+        safe.load(rule)
+        wanted = safe.treasury.wallet.refuses("approval_required", "/sign", chain="ethereum", typed_data=payroll)
+        assert json.loads(wanted["approval_text"])["members_only"] is is_for_members
+
+
 def test_a_payroll_and_the_same_batch_with_a_new_owner_look_different(safe):
     safe.load(HAND_OVER)
     payments = safe.dollars(ANN, 60), safe.dollars(BEN, 40)

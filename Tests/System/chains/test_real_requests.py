@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Payments as the chains' libraries write them, under the rule that a company would write for each."""
+
+import base64
+import json
+
+import pytest
+from chain_company import Company
+from instances import ROOT
+
+CASES = {path.stem: json.loads(path.read_text()) for path in sorted((ROOT / "Tests/Fixtures/requests").glob("*.json"))}
+# Without these fields, the rule of the case refuses it.
+OPT_INS = {
+    "safe-batch-141": {"also": ["batches"]},
+    "cosmos-ibc-atom": {"channels": ["channel-141"], "to": ["osmo1q5zs2pg9q5zs2pg9q5zs2pg9q5zs2pg9tunwhy"]},
+    "tron-usdt-active-permission": {"from": ["TB8JBJdVX7FSU9WsGPyvQ1i6gGWAhut65r"]}}
+
+
+@pytest.fixture(scope="module")
+def company(share, development_ceremony):
+    return Company(share(development_ceremony))
+
+
+def expecting(*fields):
+    return pytest.mark.parametrize("name", [name for name, case in CASES.items() if set(fields) & set(case["expect"])])
+
+
+def load(company, name, change=None):
+    """Return the request of the case."""
+    case = CASES[name]
+    company.load_rules({"name": "pay"} | case["rule"] | (change or {}), **case.get("document", {}))
+    return case["request"]
+
+
+@expecting("answer", "psbt_has")
+def test_the_response_is_the_one_that_the_chains_library_computes(company, name):
+    expected, answer = CASES[name]["expect"], company.wallet.call("/sign", **load(company, name))
+    assert {field: answer[field] for field in expected.get("answer", {})} == expected.get("answer", {})
+    for pair in expected.get("psbt_has", []):
+        assert any(bytes.fromhex(signature) in base64.b64decode(answer["psbt"]) for signature in pair)
+
+
+@expecting("pays")
+def test_a_dry_run_shows_each_payment(company, name):
+    expected, intent = CASES[name]["expect"], company.wallet.call("/sign", dry_run=True, **load(company, name))["intent"]
+    payments = [action for action in intent["actions"] if action["action"] == "pay"]
+    for payment in expected["pays"]:
+        assert any(payment.items() <= action.items() for action in payments), intent
+    assert intent["from"] == expected.get("from", intent["from"])
+    assert "unread" not in [action["action"] for action in intent["actions"]]
+
+
+@expecting("refused_under")
+def test_a_tighter_rule_refuses_it(company, name):
+    for change in CASES[name]["expect"]["refused_under"]:
+        company.wallet.refuses("not_permitted", "/sign", **load(company, name, change))
+
+
+@expecting("never_signed")
+def test_what_only_looks_like_the_payment_is_refused(company, name):
+    is_batch = "typed_data" in CASES[name]["request"]
+    for change in [{}, OPT_INS["safe-batch-141"]] if is_batch else [{}]:
+        company.wallet.refuses("not_permitted", "/sign", **load(company, name, change))
+
+
+@pytest.mark.parametrize("name", OPT_INS)
+def test_a_new_kind_of_payment_is_signed_only_if_the_rule_opts_in(company, name):
+    company.wallet.refuses("not_permitted", "/sign", **load(company, name))
+    assert company.wallet.call("/sign", **load(company, name, OPT_INS[name]))["signature"]
