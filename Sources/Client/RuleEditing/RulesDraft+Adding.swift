@@ -24,7 +24,8 @@ extension RulesDraft {
     ) throws(CommandFailure) {
         let network = try self.network(of: address, given: network)
         if let known = before.names.addresses.first(where: { $0.name == name && $0.network == network.name }) {
-            guard known.address == network.address(address), known.memo == memo.map({ Array($0.utf8) }) else {
+            let payee = network.payee(address, mayBeOfOtherChain: true)
+            guard known.address == payee?.address, known.memo == memo.map({ Array($0.utf8) }) ?? payee?.memo else {
                 throw .failed(
                     "\(name.quoted) already stands for \(Payee(known.address, memo: known.memo)).",
                     hint: "Choose another name, or remove that receiver.")
@@ -58,7 +59,7 @@ extension RulesDraft {
     private func network(of address: String, given: Network?) throws(CommandFailure) -> Network {
         let used = Network.all.filter { network in before.rules.contains { $0.kind.network == network } }
         let candidates = given.map { [$0] } ?? used
-        let fitting = candidates.filter { $0.address(address) != nil }
+        let fitting = candidates.filter { $0.payee(address, mayBeOfOtherChain: given != nil) != nil }
         if fitting.count == 1 { return fitting[0] }
         if given == nil, let other = Network.all.first(where: { !used.contains($0) && $0.address(address) != nil }) {
             throw .failed(
@@ -89,9 +90,17 @@ extension Network {
     /// nil unless the text is an address on this network.
     func address(_ text: String) -> Address? { try? readAddress(text) }
 
+    /// The same in any form that rules take for a receiver, such as an X-address with its tag.
+    func payee(_ text: String, mayBeOfOtherChain: Bool) -> Payee? {
+        try? ChainAddresses().payee(in: Self.node(text), on: self, mayBeOfOtherChain: mayBeOfOtherChain)
+    }
+
     fileprivate func readAddress(_ text: String) throws -> Address {
-        let node = try JSONNode(parsing: JSONValue.string(text).compact(), name: "address")
-        return try ChainAddresses().address(in: node, on: self)
+        try ChainAddresses().address(in: Self.node(text), on: self)
+    }
+
+    private static func node(_ address: String) throws -> JSONNode {
+        try JSONNode(parsing: JSONValue.string(address).compact(), name: "address")
     }
 }
 

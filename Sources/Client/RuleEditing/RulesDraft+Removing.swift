@@ -30,7 +30,7 @@ extension RulesDraft {
         let (names, networks) = (before.names, network.map { [$0] } ?? Network.all)
         func payee(_ text: String, on network: Network) -> Payee? {
             let known = names.addresses.first { $0.name == text && $0.network == network.name }
-            return known.map { Payee($0.address, memo: $0.memo) } ?? network.address(text).map { Payee($0, memo: nil) }
+            return known.map { Payee($0.address, memo: $0.memo) } ?? network.payee(text, mayBeOfOtherChain: true)
         }
         // An address without a memo also stands for its entries with one.
         func isMeant(_ text: String, on network: Network?) -> Bool {
@@ -38,7 +38,7 @@ extension RulesDraft {
             guard let meant = payee(given, on: network), let listed = payee(text, on: network) else {
                 return text == given
             }
-            return listed == meant || network.address(given) == listed.address
+            return listed == meant || network.payee(given, mayBeOfOtherChain: true) == Payee(listed.address, memo: nil)
         }
         let mentioning = before.rules.indices.filter { place in
             let texts = list("arguments", of: place) + list("contract", of: place)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
-import Intent
-import Networks
+package import Contract
+package import Intent
+package import Networks
 import TextFormats
 
 /// The symbols and names of a document, as they hold on the chains of one rule.
@@ -117,7 +117,7 @@ struct RuleNames: Sendable {
 
 extension AddressFormats {
     /// An address in any of its forms.
-    func payee(in node: JSONNode, on network: Network, mayBeOfOtherChain: Bool) throws -> Payee {
+    package func payee(in node: JSONNode, on network: Network, mayBeOfOtherChain: Bool) throws -> Payee {
         if let tagged = try taggedAddress(in: node, on: network) { return Payee(tagged.address, memo: tagged.memo) }
         if mayBeOfOtherChain { return Payee(try receiver(in: node, on: network), memo: nil) }
         return Payee(try address(in: node, on: network), memo: nil)

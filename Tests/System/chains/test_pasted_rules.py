@@ -2,8 +2,11 @@
 # Copyright (c) the renclave authors
 """Rules take tokens and addresses of XRP and Tron as people write them."""
 
+import random
+
 import pytest
 from chain_company import ACCOUNTS, ANN, EXCHANGE, NAMES, THIEF, Company, limits
+from cosmos_account import CosmosAccount
 from tron_account import USDT, call_data
 from xrp_account import ISSUER
 from xrpl.core.addresscodec import classic_address_to_xaddress
@@ -74,3 +77,17 @@ def test_a_token_without_a_method_permits_only_its_transfer(company, token):
 @pytest.mark.parametrize("amount", ["5", "5 TRX"])
 def test_a_limit_for_tokens_must_name_its_token(company, amount):
     assert "symbol of a token" in complaint(company, {"chain": "tron", "max_amount": amount, "max_fee": "20 TRX"})
+
+
+def test_the_tool_adds_and_removes_receivers_in_the_forms_that_rules_take(company):
+    noble = CosmosAccount(other=("noble", "noble-1")).stranger(random.Random(0))
+    rules = limits("xrp", name="a", to=[ANN["xrp"]]), {
+        "name": "b", "chain": "cosmos", "chain_ids": ["noble-1"], "to": [ANN["cosmos"]], "max_value": "1",
+        "max_fee": "1"}
+    members = company.shared.members
+    members.trial.write("rules.json", members.document(*(company.subjects | rule for rule in rules)) | {"version": 999})
+    for address, chain in (tagged(7), "xrp"), (noble, "cosmos"):
+        members.trial.run("", f"renclave rules add receiver New {address} --chain {chain}")
+        assert address in members.trial.run("", "cat rules.json").stdout
+        members.trial.run("", f"renclave rules remove receiver {address} --chain {chain}")
+        assert address not in members.trial.run("", "cat rules.json").stdout
