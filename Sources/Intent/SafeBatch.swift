@@ -21,6 +21,16 @@ package struct SafeBatch: Sendable {
         self.delegation = delegation
     }
 
+    /// Whether each call only pays, in coins or by a token's `transfer`. The payments then tell all of its data.
+    package var isPayroll: Bool { calls.allSatisfy(Self.onlyPays) }
+
+    private static func onlyPays(_ actions: [Action]) -> Bool {
+        guard case .pay = actions.last else { return false }
+        if actions.count == 1 { return true }
+        guard actions.count == 2, case .call(let call) = actions[0] else { return false }
+        return call.method == TokenMethod.transfer.rawValue && call.value == .zero
+    }
+
     /// The actions if the calls are left unread.
     package var asDelegateCall: [Action] { [.delegate(delegation)] + besides }
 }

@@ -120,6 +120,14 @@ package struct Screen {
         return unchecked("Payment id", paymentID) + unchecked("Note", note)
     }
 
+    private var isPayroll: Bool { intent.batch?.isPayroll == true }
+
+    /// A payroll has one line for each payment, so that the longest fits in the inbox.
+    private var actions: [Action] {
+        guard isPayroll else { return intent.actions }
+        return intent.actions.filter { if case .call = $0 { false } else { true } }
+    }
+
     private var all: [Statement] { place + background + effects }
 
     private var place: [Statement] {
@@ -135,7 +143,7 @@ package struct Screen {
 
     /// Everything that moves nothing, or that cannot be read.
     private var background: [Statement] {
-        let contents = intent.actions.flatMap { action -> [Detail] in
+        let contents = actions.flatMap { action -> [Detail] in
             switch action {
             case .pay, .allow, .change, .stake, .unstake, .trust, .delegate: []
             case .call(let call) where call.method == nil: [Detail("Unknown data", data: call.data)]
@@ -178,13 +186,14 @@ package struct Screen {
     }
 
     private var movements: [Statement] {
-        let all = intent.actions.compactMap(movement)
+        let all = actions.compactMap(movement)
         let chain: [Statement] = intent.chainID.map { [("Chain id", $0.shown(on: intent.network))] } ?? []
         return chain + all + (all.count > Self.fewMovements ? sumsByReceiver : [])
     }
 
     private func movement(_ action: Action) -> Statement? {
         switch action {
+        case .pay(let transfer) where transfer.isFee: nil
         case .pay(let transfer): ("Pay", text(transfer))
         case .allow(let transfer): ("Allow", text(transfer))
         case .change(let transfer): ("Change", text(transfer))
@@ -199,13 +208,17 @@ package struct Screen {
         }
     }
 
-    /// What each receiver gets in all, the largest number last.
+    /// What each receiver gets in all, the largest number last. A payroll has only the largest.
     private var sumsByReceiver: [Statement] {
-        let byReceiver = Dictionary(grouping: intent.transfers, by: { speller.text($0.receiver.address) })
+        let payments = intent.transfers.filter { !$0.isFee }
+        let byReceiver = Dictionary(grouping: payments, by: { speller.text($0.receiver.address) })
         let sums = byReceiver.flatMap { receiver, transfers in
             Self.sums(of: transfers.map(\.money)).map { (amount: $0.amount, line: "\(text($0)) to \(receiver)") }
         }
-        return sums.sorted { $0 < $1 }.map { ("In all", $0.line) } + [("Receivers", "\(byReceiver.count)")]
+        let lines = sums.sorted { $0 < $1 }.map(\.line)
+        let isCut = isPayroll && lines.count > Self.fewMovements
+        let rows = isCut ? lines.suffix(Self.fewMovements).map { ("Largest", $0) } : lines.map { ("In all", $0) }
+        return rows + [("Receivers", "\(byReceiver.count)")]
     }
 
     /// The sum of each asset, unless a single line tells it.
@@ -227,9 +240,10 @@ package struct Screen {
     }
 
     private var fee: [Statement] {
-        if let maxFee { return [("Fee", "at most \(text(Money(maxFee, .coin)))")] }
-        guard let fee = intent.fee else { return [] }
-        return [("Fee", (fee.isExact ? "" : "at most ") + text(Money(fee.amount, .coin)) + text(fee.remark))]
+        let inTokens: [Statement] = intent.transfers.filter(\.isFee).map { ("Fee", text($0.money)) }
+        if let maxFee { return inTokens + [("Fee", "at most \(text(Money(maxFee, .coin)))")] }
+        guard let fee = intent.fee, inTokens.isEmpty || fee.amount != .zero else { return inTokens }
+        return inTokens + [("Fee", (fee.isExact ? "" : "at most ") + text(Money(fee.amount, .coin)) + text(fee.remark))]
     }
 
     // MARK: Values as text

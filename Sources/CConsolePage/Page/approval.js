@@ -45,7 +45,7 @@ const ALARMS = ["WARNING", "DELEGATE", "LOOK-ALIKE"];
 const OF_RECEIVERS = ["Unnamed", "LOOK-ALIKE"];
 // These tell where it happens and what it costs. Any other line of a summary is an effect.
 const CIRCUMSTANCES = ["Operation", "Chain", "Chain id", "From", "Fee"];
-const SUMS = ["Change", "Total", "In all", "Receivers"];
+const SUMS = ["Change", "Total", "In all", "Largest", "Receivers"];
 const NAMED = String.raw`(?<address>\w+)(?: \("(?<name>[^"]*)"\))?`;
 const TRANSFER = new RegExp(String.raw`^(?<amount>[\d.]+ (?:[\w.-]+|of the chain's coin)) to ${NAMED}(?<rest>\W.*)?$`);
 const TOKEN_ACCOUNT = new RegExp(String.raw`^ \(a token account\), from \w+; the receiver is ${NAMED}$`);
@@ -102,9 +102,11 @@ function deedOf(approval) {
   if (has("DELEGATE")) return "Hand over an account";
   if (has("Cancel") && !hasAlarm(approval)) return "Cancel a waiting transaction";
   const totals = summary.filter(({ label }) => label === "Total").map(({ text }) => grouped(withoutRepeats(text)));
-  if (effects.length > 1 && totals.length === 1 && effects.every(({ label }) => label === "Pay")) {
-    return `${totals[0]} in ${counted(effects.length, "payment")}`;
+  if (effects.length > 1 && [1, 2].includes(totals.length) && effects.every(({ label }) => label === "Pay")) {
+    return `${totals.join(" and ")} in ${counted(effects.length, "payment")}`;
   }
+  if (effects.length > 1 && effects.every(({ label }) => label === "Pay")) return counted(effects.length, "payment");
+  if (effects.length > 0 && effects.every(({ label }) => label === "Stake")) return "Stake coins";
   const allowance = effects.length === 1 && has("Allow") && readTransfer(effects[0].text);
   if (allowance) return `Let ${receiver(allowance)} take ${allowance.amount}`;
   const deeds = effects.filter(({ label }) => label !== "WARNING");

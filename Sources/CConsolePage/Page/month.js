@@ -27,7 +27,7 @@ function readMovement(action) {
   const isNamed = asText(action.symbol) !== "" && isCount(action.decimals) && action.decimals <= 255;
   return {
     action: asText(action.action), to: asText(action.to), owner: asText(action.owner), name: asText(action.name),
-    method: asText(action.method ?? action.selector), asset: asText(action.asset),
+    method: asText(action.method ?? action.selector), asset: asText(action.asset), channel: asText(action.channel),
     amount: /^\d{1,100}$/.test(digits) ? BigInt(digits) : null,
     symbol: isNamed ? asText(action.symbol) : "", decimals: isNamed ? action.decimals : 0,
   };

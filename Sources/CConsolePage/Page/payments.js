@@ -22,6 +22,7 @@ function paymentWords({ payment, movement }) {
   const money = movement.amount !== null && el("strong", foreign(moneyWords(movement)));
   if (action === "call") return ["Call ", foreign(method.split("(")[0]), " of ", party, money && [" with ", money]];
   if (action === "deploy") return ["A new contract", movement.amount > 0n && [" with ", money]];
+  if (action === "delegate" && to && to === payment.from) return ["Change the owners or settings of ", party];
   if (action === "delegate") return ["Hand over the account", party && [" to ", party]];
   if (action === "unread") return ["Not decoded", party && [": ", party]];
   const verb = action === "pay" ? "" : lookUp(PAYMENT_VERBS, action) ?? action;
@@ -35,6 +36,7 @@ function paymentFacts({ payment, movement }) {
     el("p", el("code", id), explorerLink(payment.chain, payment.chainID, id)));
   return el("dl.facts.wide",
     receiver && row("To", movement.name && el("p", foreign(movement.name)), el("code", receiver)),
+    movement?.channel && row("IBC channel", foreign(movement.channel)),
     movement?.owner && row("Token account", el("code", movement.to)),
     movement?.asset && !["coin", "token"].includes(movement.asset) && row("Token", el("code", movement.asset)),
     movement?.method && row("Method", el("code", movement.method)),

@@ -40,12 +40,14 @@ function paymentHead({ amount, name, address, rest }, chain) {
     el("p.address", el("code", address), addresses(rest)));
 }
 
-// Typed data can pay from another account than the wallet's, such as a Safe.
+// Typed data can pay from another account than the wallet's, such as a Safe. So can a key on Tron and XRP.
 function payerRow(approval) {
   const [{ name, isImported }, address] = [walletOf(approval), textOf(approval.summary, "From")];
-  const needsAddress = address && (!name || !isTransaction(approval));
-  return (name || address || isImported) && row("From", name && el("p.wallet", foreign(name)),
+  const isOther = isTransaction(approval) && textOf(approval.details, "Signed by") !== "";
+  const needsAddress = address && (!name || !isTransaction(approval) || isOther);
+  return (name || address || isImported) && row("From", name && !isOther && el("p.wallet", foreign(name)),
     needsAddress && el("p", addresses(address)),
+    name && isOther && el("p.muted", "The wallet ", foreign(name), " signs for this account"),
     isImported && el("p.muted", "Imported key: its old copies obey no rule"));
 }
 

@@ -22,7 +22,8 @@ struct MultisigDescriptor: Sendable {
     private let branches: [[PublicNode]]
 
     init(_ node: JSONNode, format: BitcoinFormat) throws(RequestError) {
-        let written = try node.string()
+        // A wallet app's file ends with a line break.
+        let written = String(try node.string().reversed().drop(while: \.isWhitespace).reversed())
         let text = String(written.prefix { $0 != "#" })
         isSorted = text.hasPrefix("wsh(sortedmulti(")
         let form = isSorted ? "wsh(sortedmulti(" : "wsh(multi("

@@ -37,9 +37,9 @@ struct CosmosMessages {
 
     mutating func read(_ bytes: [UInt8], place: String) throws {
         let (type, value) = try ProtobufMessage.any(bytes, name: place)
-        if type.elementsEqual(IBCTransfer.type.utf8), let transfer = IBCTransfer(value, in: family),
-            isOnThisChain(transfer.sender)
-        {
+        let isIBC = type.elementsEqual(IBCTransfer.type.utf8)
+        let transfer = isIBC ? IBCTransfer(value, in: family) : nil
+        if let transfer, transfer.onlyPays, isOnThisChain(transfer.sender) {
             try note(owner: transfer.sender, "sender")
             transfer.add(to: &effects, place: place)
             crossesChains = true
@@ -47,8 +47,15 @@ struct CosmosMessages {
         }
         guard let kind = String(validating: type, as: UTF8.self).flatMap(Kind.init) else {
             effects.details.append(Detail(place, text: type))
+            var what = place
+            if let transfer, !transfer.onlyPays {
+                effects.details += transfer.claims
+                what += ", an IBC transfer whose memo can forward the money or call a contract,"
+            } else if isIBC {
+                what += ", an IBC transfer with an unusual port, sender, receiver or field,"
+            }
             // Some messages carry others, such as MsgExec.
-            effects.unread(place, value, handsOver: Kind.handingOver.contains { value.contains(text: $0.rawValue) })
+            effects.unread(what, value, handsOver: Kind.handingOver.contains { value.contains(text: $0.rawValue) })
             return
         }
         if Kind.handingOver.contains(kind) { effects.details.append(Detail(place, data: value)) }

@@ -41,7 +41,8 @@ struct CosmosTransaction: AccountTransaction {
         guard document.chain.count != 64 else { throw RequestError.alreadySigned() }
         guard let chain = ChainID(text: document.chain) else {
             throw RequestError(
-                .badChainID, "transaction", "must have a chain_id of 1 to 50 letters, digits, points or hyphens")
+                .badChainID, "transaction", "must have a chain_id of 1 to 50 letters, digits, points or hyphens",
+                hint: document.body.isEmpty ? nil : "send the SignDoc, which has the chain id, and not the Tx")
         }
         let body = try Body(document.body)
         let (signers, price) = try ProtobufMessage.whole(document.info, name: "AuthInfo") {

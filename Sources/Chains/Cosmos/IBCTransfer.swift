@@ -3,8 +3,9 @@
 
 import Contract
 import Intent
+import TextFormats
 
-/// A `MsgTransfer` that only pays its receiver on the chain behind a channel (ICS-20).
+/// A `MsgTransfer`, which pays its receiver on the chain behind a channel (ICS-20).
 struct IBCTransfer {
     static let type = "/ibc.applications.transfer.v1.MsgTransfer"
 
@@ -16,7 +17,18 @@ struct IBCTransfer {
     private let memo: [UInt8]
     private let timeout: Wording
 
-    /// nil if it may do more, or has a form that is not known. It is then unread.
+    /// Forwarding, hooks and callbacks all take their orders from an object of JSON in the memo.
+    var onlyPays: Bool { !memo.contains(UInt8(ascii: "{")) }
+
+    /// What it seems to do, for the screen of one that stays unread.
+    var claims: [Detail] {
+        [
+            Detail("IBC transfer", "\(money) to \(receiver) through \(channel), and then WHEREVER its memo says"),
+            Detail("IBC memo", text: memo),
+        ]
+    }
+
+    /// nil if it has a form that is not known.
     init?(_ bytes: [UInt8], in family: CosmosFamily) {
         do {
             var message = try ProtobufMessage(bytes, name: "MsgTransfer")
@@ -35,8 +47,6 @@ struct IBCTransfer {
         } catch {
             return nil
         }
-        // Forwarding, hooks and callbacks all take their orders from an object of JSON in the memo.
-        guard !memo.contains(UInt8(ascii: "{")) else { return nil }
     }
 
     private static func timeout(_ message: inout ProtobufMessage) throws -> Wording {
@@ -46,7 +56,9 @@ struct IBCTransfer {
         let time = try message.number(7, "timeout_timestamp")
         let byHeight: Wording =
             revision == 0 && height == 0 ? "no last block" : "block \(height) of revision \(revision)"
-        return time == 0 ? "\(byHeight), no time" : "\(byHeight), \(time) ns after 1970"
+        guard time != 0 else { return "\(byHeight), no time" }
+        let date = Moment(milliseconds: Int64(time / 1_000_000))
+        return "\(byHeight), \(date.text) (\(time) ns after 1970)"
     }
 
     func add(to effects: inout Effects, place: String) {

@@ -19,6 +19,8 @@ package struct Movement: Sendable {
     package let owner: String?
     /// The name that the rules give the receiver, or its owner.
     package let name: String?
+    /// Set if the receiver is on another chain.
+    private let channel: String?
     package let method: String?
     /// `coin`, a token's contract, or `token` if the transaction does not name it.
     package let asset: String?
@@ -35,6 +37,7 @@ package struct Movement: Sendable {
         receiver = json.text("to")
         owner = json.text("owner")
         name = json.text("name")
+        channel = json.text("channel")
         method = json.text("method") ?? json.text("selector")
         asset = json.text("asset")
         symbol = json.text("symbol")
@@ -72,7 +75,9 @@ package struct Movement: Sendable {
         case "call": return "call \(method ?? "") of \(target ?? "")" + (money.map { ", with \($0)" } ?? "")
         case "unread", "delegate": return action.uppercased() + (target.map { " \($0)" } ?? "")
         case "unstake": return [action, money, target.map { "from \($0)" }].compactMap(\.self).joined(separator: " ")
-        default: return [action, money, target.map { "to \($0)" }].compactMap(\.self).joined(separator: " ")
+        default:
+            let words = [action, money, target.map { "to \($0)" }, channel.map { "through \($0)" }]
+            return words.compactMap(\.self).joined(separator: " ")
         }
     }
 

@@ -59,6 +59,11 @@ extension WrittenRule {
     }
 
     private func hint(forUseless field: String) -> String? {
+        switch ConditionName(rawValue: field) {
+        case .payers: return "it is for transactions on Tron and XRP"
+        case .lifetimeLimit: return "it is for permits and authorizations in typed data; a Safe's signature has no end"
+        default: break
+        }
         if kind.permitsUnread { return "unread permits every call, program, memo and word of \"also\"" }
         guard family?.tokens == .byMethod, kind.allowsTransactions else { return nil }
         guard method != nil else { return "a rule for tokens needs \"contract\" and \"method\"" }

@@ -9,6 +9,7 @@ import types
 import pytest
 from approvers import Office
 from browser import running_console
+from instances import ROOT
 from json_servers import HostileGateway
 from rules_trial import payment
 from solders.hash import Hash
@@ -18,6 +19,7 @@ from solders.pubkey import Pubkey
 from solders.system_program import transfer
 
 USDC, NORTHWIND, STRANGER = "0x" + "22" * 20, "0x" + "33" * 20, "0x" + "44" * 20
+SAFE, COLD = "0x" + "5a" * 20, "TB8JBJdVX7FSU9WsGPyvQ1i6gGWAhut65r"
 CONTOSO = Pubkey(bytes([5] * 32))
 ON_BASE = {"callers": ["payouts"], "wallets": ["Treasury"], "chain": "ethereum", "chain_ids": [8453]}
 TOKENS = ON_BASE | {"contract": "USDC", "method": "transfer(address,uint256)"}
@@ -25,6 +27,10 @@ PANEL = {"approvals": 2, "approvers": ["dora", "fay", "gus"], "passkeys": 2}
 RULES = [
     TOKENS | {"name": "suppliers", "max_amount": "10000 USDC", "to": ["Northwind"], "max_fee": "0.001 ETH"},
     TOKENS | PANEL | {"name": "large"}, ON_BASE | PANEL | {"name": "other", "method": "*"},
+    ON_BASE | PANEL | {"name": "safe", "allows": ["typed_data"], "contract": SAFE, "primary_type": "SafeTx",
+                       "also": ["batches"], "max_amount": "100 USDC"},
+    PANEL | {"name": "cold", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "tron", "from": [COLD],
+             "contract": "TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t", "method": "transfer(address,uint256)"},
     PANEL | {"name": "solana", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "solana", "programs": ["*"]}]
 NAMES = {
     "wallets": [{"name": "Treasury", "seed_type": "hot", "seed_data": "1"}],
@@ -99,6 +105,20 @@ def test_a_payment_of_a_token_is_approved_on_one_screen(browser, desk):
     desk.office.wallet.call("/sign", **request)
     browser.click("#refresh")
     browser.text(".progress", "Signed · 2 of 2")
+
+
+def real_request(name):
+    return json.loads((ROOT / f"Tests/Fixtures/requests/{name}.json").read_text())["request"]
+
+
+def test_a_safes_payroll_is_called_by_its_sum(browser, desk):
+    request = json.dumps(real_request("safe-batch-141")).replace("833589fcd6edb6e08f4c7c32d4f71b54bda02913", USDC[2:])
+    assert shown(browser, desk, json.loads(request)) == "25 USDC in 2 payments, on Base"
+
+
+def test_an_account_that_the_key_controls_is_named_as_the_payer(browser, desk):
+    shown(browser, desk, real_request("tron-usdt-active-permission"))
+    assert COLD in browser.text("#summary") and "Treasury signs for this account" in browser.text("#summary")
 
 
 @pytest.mark.parametrize(("units", "words"), [(7_140_500_000, "7,140.50 USDC"), (7_140_509_000, "7,140.509 USDC")])

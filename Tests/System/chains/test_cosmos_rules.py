@@ -72,6 +72,18 @@ def test_beside_receivers_a_fee_in_a_token_needs_max_fee_and_counts_as_tokens(co
         company.refuses("cosmos", transaction)
 
 
+def test_a_fee_in_a_token_is_shown_as_the_fee(company):
+    company.load_rules(WITH_FEE, **NAMES)
+    words = company.wallet.call("/sign", chain="cosmos", transaction=payment(), dry_run=True)["words"]
+    assert [line for line in words if line.startswith(("Pay", "Fee"))] == [
+        f"Pay: 0.000005 USDC to {ANN}", "Fee: 0.02 USDC"]
+
+
+def test_the_refusal_of_an_ibc_transfer_that_forwards_names_its_memo(company):
+    company.load_rules(WITH_CHANNEL, **NAMES)
+    assert "whose memo can forward" in objection(company, transfer(memo='{"forward":{}}'))
+
+
 def test_an_ibc_transfer_needs_its_channel_and_keeps_to_receivers_and_limits(company):
     company.load_rules(WITH_FEE, **NAMES)
     assert "fails: channels" in objection(company, transfer())

@@ -43,7 +43,8 @@ def test_the_response_is_the_one_that_the_chains_library_computes(company, name)
 
 @expecting("pays")
 def test_a_dry_run_shows_each_payment(company, name):
-    expected, intent = CASES[name]["expect"], company.wallet.call("/sign", dry_run=True, **load(company, name))["intent"]
+    expected = CASES[name]["expect"]
+    intent = company.wallet.call("/sign", dry_run=True, **load(company, name))["intent"]
     payments = [action for action in intent["actions"] if action["action"] == "pay"]
     for payment in expected["pays"]:
         assert any(payment.items() <= action.items() for action in payments), intent

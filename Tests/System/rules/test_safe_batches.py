@@ -7,6 +7,7 @@ import random
 import re
 
 import pytest
+from approvers import Inbox
 from client_trial import load_with_grant
 from eth_abi import encode
 from evm import DOLLAR, ETHER, NOBODY, Safe, Treasury
@@ -181,7 +182,7 @@ def test_only_members_approve_a_batch_under_a_rule_that_does_not_read_it(safe):
     for rule, is_for_members in (HAND_OVER, True), (PAYROLL | {"approvals": 2}, False):
         safe.load(rule)
         wanted = safe.treasury.wallet.refuses("approval_required", "/sign", chain="ethereum", typed_data=payroll)
-        assert json.loads(wanted["approval_text"])["members_only"] is is_for_members
+        assert Inbox(safe.treasury.shared.instance).text(wanted["request"])["members_only"] is is_for_members
 
 
 def test_a_payroll_and_the_same_batch_with_a_new_owner_look_different(safe):
@@ -239,6 +240,36 @@ def test_the_longest_batch_counts_against_a_budget_and_each_payment_is_in_the_au
 def test_members_can_approve_the_longest_batch(safe):
     safe.load(PAYROLL | {"approvals": 2})
     safe.treasury.sign(approved=True, typed_data=safe.batch(*[safe.dollars(ANN, 1)] * MOST_CALLS))
+
+
+def test_the_longest_payroll_fits_in_the_inbox_with_a_line_for_each_payment(safe):
+    safe.load(BATCHES | {"max_amount": "9999 USD", "approvals": 2})
+    staff = [Web3.to_checksum_address(Web3.keccak(number)[:20]) for number in range(MOST_CALLS)]
+    payroll = safe.batch(*(safe.dollars(to, number + 1) for number, to in enumerate(staff)))
+    wanted = safe.treasury.wallet.refuses("approval_required", "/sign", chain="ethereum", typed_data=payroll)
+    summary = Inbox(safe.treasury.shared.instance).text(wanted["request"])["summary"]
+    lines = {label: [line["text"] for line in summary if line["label"] == label] for label in ("Pay", "Largest")}
+    assert lines["Pay"] == [f"{number + 1} USD to {to}" for number, to in enumerate(staff)]
+    assert lines["Largest"] == lines["Pay"][-4:]
+
+
+def test_a_batch_that_does_more_than_pay_shows_its_data(safe):
+    safe.load(HAND_OVER)
+    assert "message.data" not in safe.treasury.screen(typed_data=safe.batch(safe.dollars(ANN, 1), entry(BEN, value=1)))
+    for more in safe.dollars(BEN, 1, memo="07"), safe.dollars(BEN, 1, "approve"), entry(safe.address):
+        assert "message.data" in safe.treasury.screen(typed_data=safe.batch(safe.dollars(ANN, 1), more))
+
+
+def test_the_refusal_says_why_a_list_of_calls_is_no_batch(safe):
+    safe.load(PAYROLL)
+    pay = safe.dollars(ANN, 1)
+    for words, data in {
+            "it has more than 100 calls": safe.batch(*[pay] * (MOST_CALLS + 1)),
+            "that is not Safe's MultiSendCallOnly": safe.batch(pay, code=MultiSend.MULTISEND_ADDRESSES[1]),
+            "one of its calls is no plain call": safe.batch(entry(ANN, operation=MultiSendOperation.DELEGATE_CALL)),
+            "its data is not exactly a list": safe.batch(pay[:-1]),
+            "a batch has the operation 1 and the value 0": safe.batch(pay, value=1)}.items():
+        assert f"no batch, because {words}" in safe.refusal(data)
 
 
 @pytest.mark.parametrize("rule", [BATCHES, PAYROLL | HAND_OVER, BATCHES | {"primary_type": "Permit", "to": [ANN]}])

@@ -14,6 +14,23 @@ struct MultiSend {
         let data: [UInt8]
     }
 
+    /// Why a delegate call is not read as a batch.
+    enum Obstacle: Error {
+        case unknownChain, unknownCode, notPlain, malformed, innerDelegateCall, tooManyCalls
+
+        /// Completes "It is no batch, because …".
+        var words: String {
+            switch self {
+            case .unknownChain: "the enclave knows no MultiSendCallOnly on this chain"
+            case .unknownCode: "that is not Safe's MultiSendCallOnly 1.3.0, 1.4.1 or 1.5.0"
+            case .notPlain: "a batch has the operation 1 and the value 0"
+            case .malformed: "its data is not exactly a list of calls"
+            case .innerDelegateCall: "one of its calls is no plain call"
+            case .tooManyCalls: "it has more than \(SafeBatch.mostCalls) calls"
+            }
+        }
+    }
+
     private static let byAddress = [
         "40a2accbd92bca938b02010e17a5b8929b49130d": MultiSend(version: "1.3.0", takesZeroForSafe: false),
         "a1dabef33b3b82c7814b6d82a79e50f4ac44102b": MultiSend(version: "1.3.0", takesZeroForSafe: false),
@@ -40,41 +57,46 @@ struct MultiSend {
     /// Whether the receiver zero stands for the Safe itself.
     private let takesZeroForSafe: Bool
 
-    /// nil if the code at this address is not known.
-    static func deployed(at address: Address, on chainID: Amount?) -> MultiSend? {
-        guard let chainID, chainID.bitCount <= 64, chains.contains(chainID.low) else { return nil }
-        return byAddress[Hex.encode(address.bytes)]
+    /// Whether the data begins like a list of calls.
+    static func isCalled(by data: [UInt8]) -> Bool { method.map { data.starts(with: $0.selector) } ?? false }
+
+    /// The code at this address.
+    static func deployed(at address: Address, on chainID: Amount?) throws(Obstacle) -> MultiSend {
+        guard let chainID, chainID.bitCount <= 64, chains.contains(chainID.low) else { throw .unknownChain }
+        guard let code = byAddress[Hex.encode(address.bytes)] else { throw .unknownCode }
+        return code
     }
 
-    /// The calls that a Safe makes by running this code with the data.
-    ///
-    /// - Returns: nil unless the data is exactly a list of 1 to ``SafeBatch/mostCalls`` plain calls.
-    func calls(in data: [UInt8], of safe: Address) -> [Call]? {
+    /// The calls that a Safe makes by running this code with the data, which must be exactly a list of 1 to
+    /// ``SafeBatch/mostCalls`` plain calls.
+    func calls(in data: [UInt8], of safe: Address) throws(Obstacle) -> [Call] {
         guard let (arguments, trailing) = Self.method?.decode(data, address: { _ in nil }), trailing.isEmpty,
             let packed = arguments.first?.value.asBytes, !packed.isEmpty
-        else { return nil }
+        else { throw .malformed }
         var calls: [Call] = []
         var rest = packed[...]
         while !rest.isEmpty {
-            guard calls.count < SafeBatch.mostCalls, let call = takeCall(from: &rest, of: safe) else { return nil }
-            calls.append(call)
+            guard calls.count < SafeBatch.mostCalls else { throw .tooManyCalls }
+            calls.append(try takeCall(from: &rest, of: safe))
         }
         return calls
     }
 
     /// The contract checks no length: it would read past the end of the list.
-    private func takeCall(from rest: inout ArraySlice<UInt8>, of safe: Address) -> Call? {
+    private func takeCall(from rest: inout ArraySlice<UInt8>, of safe: Address) throws(Obstacle) -> Call {
         func take(_ count: Int) -> [UInt8] {
             defer { rest = rest.dropFirst(count) }
             return Array(rest.prefix(count))
         }
-        guard rest.count >= Self.headBytes else { return nil }
+        guard rest.count >= Self.headBytes else { throw .malformed }
         let operation = take(1)
         let receiver = take(20)
         let value = Amount(bytes: take(32))
         let length = Amount(bytes: take(32))
-        guard operation == [0], length <= Amount(UInt64(rest.count)), let address = try? EthereumAddress(receiver)
-        else { return nil }
+        guard operation == [0] else { throw .innerDelegateCall }
+        guard length <= Amount(UInt64(rest.count)), let address = try? EthereumAddress(receiver) else {
+            throw .malformed
+        }
         let isSafe = takesZeroForSafe && receiver.allSatisfy { $0 == 0 }
         return Call(target: isSafe ? safe : address.neutral, value: value, data: take(Int(length.low)))
     }

@@ -19,7 +19,8 @@ struct SignableTypedData: Signable {
         var message = data.message
         message.batch = meaning.batch
         message.end = meaning.end
-        let fields = [NamedValue("domain", .tuple(message.domain)), NamedValue("message", .tuple(message.fields))]
+        let shown = meaning.batch?.isPayroll == true ? message.fields.filter { $0.name != "data" } : message.fields
+        let fields = [NamedValue("domain", .tuple(message.domain)), NamedValue("message", .tuple(shown))]
         let verifier: Wording = message.contract.map { "\($0)" } ?? "any contract"
         let title = Detail("Typed data", "\(message.primaryType), for \(verifier)")
         intent = Intent(

@@ -166,10 +166,22 @@ struct TypedMeaning {
             return TypedMeaning(payer: safe, actions: actions + refund)
         }
         let words: Wording = "makes a DELEGATE CALL: the code at \(target) runs as the Safe"
-        let delegation = Delegation(to: target, instruction: nil, words)
-        guard operation == Amount(1), value == .zero, let code = MultiSend.deployed(at: target, on: fields.chainID),
-            let entries = code.calls(in: data, of: safe)
-        else { return TypedMeaning(payer: safe, actions: [.delegate(delegation)] + refund) }
+        do throws(MultiSend.Obstacle) {
+            guard operation == Amount(1), value == .zero else { throw .notPlain }
+            let code = try MultiSend.deployed(at: target, on: fields.chainID)
+            let delegation = Delegation(to: target, instruction: nil, words)
+            return batch(try code.calls(in: data, of: safe), of: safe, by: code, as: delegation, refund: refund)
+        } catch {
+            let explained: Wording =
+                MultiSend.isCalled(by: data) ? "\(words) (no batch, because \(error.words))" : words
+            let delegation = Delegation(to: target, instruction: nil, explained)
+            return TypedMeaning(payer: safe, actions: [.delegate(delegation)] + refund)
+        }
+    }
+
+    private static func batch(
+        _ entries: [MultiSend.Call], of safe: Address, by code: MultiSend, as delegation: Delegation, refund: [Action]
+    ) -> TypedMeaning {
         let calls = entries.map { call(of: $0.target, value: $0.value, data: $0.data, by: safe) }
         let count = calls.count == 1 ? "1 call" : "\(calls.count) calls"
         var meaning = TypedMeaning(
