@@ -105,8 +105,8 @@ test-openapi: setup-to-test dev-build ## Check a running instance against its Op
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/openapi.sh
 
 test-documents: setup-to-test dev-build ## Run the commands in the documentation
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/api-walkthrough.md
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/ceremony-steps.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/reference/api-walkthrough.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/operating/ceremony-steps.md
 
 docker-build: ## Build the container image (ARGS='--prebuilt .build/release' uses existing executables)
 	@docker/scripts/build-image.sh $(ARGS)
@@ -159,7 +159,7 @@ deb: build ## Build the Debian packages renclave-server and renclave in .build/d
 test-deb: deb ## Test the Debian packages in a booted container (needs root, podman, debootstrap)
 	@scripts/test/deb.sh
 
-test-server: build ## Test docs/production.md in QEMU with a software TPM: power cuts, an upgrade (needs root)
+test-server: build ## Test docs/start/production.md in QEMU with a software TPM: power cuts, an upgrade (needs root)
 	@scripts/setup.sh --check --server || scripts/setup.sh --server
 	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) --capture=no Tests/System/production
 

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# One instance in two containers, and more with profiles. For compose 1.29 and 2; see docs/containers.md. In this
-# folder:
+# One instance in two containers, and more with profiles. For compose 1.29 and 2; see docs/operating/containers.md. In
+# this folder:
 #
 #   docker-compose up                           gateway and enclave, on port 3000
 #   docker-compose --profile host-only up       … and a gateway without an enclave, on 3001
-#   docker-compose --profile signer up          … and a signer on 8550; see docs/tools.md
+#   docker-compose --profile signer up          … and a signer on 8550; see docs/guides/tools.md
 #   docker-compose --profile network-test up    … and a network test with its own targets
 #   docker-compose --profile fleet up           … and three instances on 9000 to 9002 that share a key, behind a load
 #                                               balancer
@@ -17,7 +17,7 @@
 #
 # "up" recreates each container whose settings have changed, and an enclave loses its key with its container. So
 # containers with an enclave take only one setting from the environment, EXPECTED_QUORUM_KEY for the fleet: set it in
-# docker/.env, and recreate the instances one by one, as docs/containers.md explains.
+# docker/.env, and recreate the instances one by one, as docs/operating/containers.md explains.
 #
 # memswap_limit is the sum of memory and swap. Equal to mem_limit, it disables swap, so no seed phrase reaches a disk.
 # If you raise MAX_BODY_BYTES, raise both limits. pids_limit counts threads: an enclave has at most 17 and three more

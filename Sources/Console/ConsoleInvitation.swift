@@ -5,7 +5,7 @@ package import Client
 package import GatewayAPI
 import TextFormats
 
-/// The link with which a person sets up the hosted console (`docs/approvers.md`).
+/// The link with which a person sets up the hosted console (`docs/guides/approvers.md`).
 package struct ConsoleInvitation {
     private static let tokenEnding = ".console"
     /// What ``init(for:to:)`` demands, for errors.

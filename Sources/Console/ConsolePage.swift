@@ -6,7 +6,7 @@ package import Client
 import Primitives
 import TextFormats
 
-/// The console as one file (`docs/console.md`).
+/// The console as one file (`docs/guides/console.md`).
 package struct ConsolePage: Sendable {
     /// HTML in UTF-8.
     package let bytes: [UInt8]

@@ -9,7 +9,7 @@ import Protocol
 import Quorum
 import TextFormats
 
-/// The document in which members decide who may sign what. `docs/rules.md` describes it.
+/// The document in which members decide who may sign what. `docs/reference/rules.md` describes it.
 package final class SigningRules: Sendable {
     private static let format = "renclave/rules/v1"
 

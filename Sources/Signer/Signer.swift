@@ -13,7 +13,7 @@ import UnixSignals
 import Wallets
 
 /// Runs beside a program with its caller's key, and speaks the protocols that the program already knows
-/// (`docs/tools.md`). It decides nothing: the enclave's rules do.
+/// (`docs/guides/tools.md`). It decides nothing: the enclave's rules do.
 package struct Signer: Sendable {
     /// nil if none is needed.
     let token: String?

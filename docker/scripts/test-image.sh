@@ -3,8 +3,8 @@
 # Copyright (c) the renclave authors
 #
 # Tests the image from docker/scripts/build-image.sh in containers: its contents, users and privileges, and that an
-# instance works; then compose, and the commands in docs/containers.md. Prints one line per check and a summary. The
-# exit code is 0 if all passed.
+# instance works; then compose, and the commands in docs/operating/containers.md. Prints one line per check and a
+# summary. The exit code is 0 if all passed.
 #
 #   docker/scripts/test-image.sh
 #

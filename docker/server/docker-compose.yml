@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# One instance of the server level; see docs/containers.md. Root on this machine, and anyone who may use its container
-# engine or read the volume enclave-files, can take the key alone.
+# One instance of the server level; see docs/operating/containers.md. Root on this machine, and anyone who may use its
+# container engine or read the volume enclave-files, can take the key alone.
 #
 # Put the variables into the file .env in this folder, and run "docker-compose up -d" here:
 #

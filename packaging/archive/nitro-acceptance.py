@@ -185,13 +185,13 @@ class Checks:
         self.instance.tool("--version")
         run("id", "renclave-host")
         for name in "uids.conf", "lock.conf", "renclave.conf":
-            require(os.path.exists(f"/etc/renclave/{name}"), f"/etc/renclave/{name} is missing; see nitro.md")
+            require(os.path.exists(f"/etc/renclave/{name}"), f"/etc/renclave/{name} is missing; see docs/operating/nitro.md")
 
     def allocator(self) -> None:
         """The allocator has set processors and memory aside"""
         require_nitro("it needs Nitro")
         state = state_of("nitro-enclaves-allocator.service")
-        require(state == "active", f"nitro-enclaves-allocator.service is {state}; see nitro.md")
+        require(state == "active", f"nitro-enclaves-allocator.service is {state}; see docs/operating/nitro.md")
 
     def image(self) -> None:
         """nitro-cli reads the image, and computes the policy's measurements"""

@@ -103,39 +103,39 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The signer does not answer Prometheus, so its other alerts are silent."
-          steps: docs/tools.md#run-it-as-a-service
+          steps: docs/guides/tools.md#run-it-as-a-service
       - alert: RenclavePaymentStuck
         expr: renclave_signer_payments{state="stuck"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "A payment is not mined, and holds up the later ones of its address. Run renclave payments."
-          steps: docs/payments.md#stuck-payments
+          steps: docs/guides/payments.md#stuck-payments
       - alert: RenclaveWalletLacksFees
         expr: renclave_signer_lacks_fees == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "A wallet cannot pay its fees. Send the chain's coin to the address in the label."
-          steps: docs/payments.md#an-empty-wallet
+          steps: docs/guides/payments.md#an-empty-wallet
       - alert: RenclaveJournalUnusable
         expr: renclave_signer_journal_usable == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "The signer's journal is damaged, newer or full, so nothing is sent. Do not delete it. The log has the cause."
-          steps: docs/payments.md#the-journal
+          steps: docs/guides/payments.md#the-journal
       - alert: RenclaveJournalUnconfirmed
         expr: renclave_signer_needs_confirmation == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The journal may lack payments of this address, so new ids are refused. Compare it with the chain."
-          steps: docs/payments.md#the-journal
+          steps: docs/guides/payments.md#the-journal
       - alert: RenclaveOutcomeUnknown
         expr: renclave_signer_payments{state="outcome_unknown"} > min_over_time(renclave_signer_payments{state="outcome_unknown"}[1h])
         for: 0m
         labels: {severity: critical}
         annotations:
           summary: "The signer cannot tell whether a payment was made. Find it on the chain before you pay again."
-          steps: docs/payments.md#unknown-outcomes
+          steps: docs/guides/payments.md#unknown-outcomes

@@ -5,7 +5,7 @@
 # Runs the commands in a document against new instances, and compares their output with the document. Prints one line
 # per block and a summary. The exit code is 0 if all passed.
 #
-#   scripts/test/documents.sh docs/api-walkthrough.md
+#   scripts/test/documents.sh docs/reference/api-walkthrough.md
 #
 # Runs every fenced `sh` block between the lines <!-- run --> and <!-- /run -->, all in one shell, exactly as written
 # except for the ports and the directory /tmp. There is an instance on port 3000, and on 9000, 9001 and 9002 if the

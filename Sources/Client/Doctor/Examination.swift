@@ -141,7 +141,7 @@ package struct Examination {
                 machine.problem ?? "The state cannot be written, so nothing is signed.",
                 cure: "Free or repair the disk of STATE_DIRECTORY.")
         }
-        if let problem = machine.problem { return .failure(problem, cure: "Follow docs/server-recovery.md.") }
+        if let problem = machine.problem { return .failure(problem, cure: "Follow docs/operating/server-recovery.md.") }
         guard machine.stored != nil else {
             return .warning("The enclave has stored nothing yet.", cure: "Members run renclave unlock FILE.quorum.")
         }

@@ -9,8 +9,8 @@ import LocalServer
 import Logging
 import TextFormats
 
-/// Sends payments so that each is mined at most once, whatever fails. `docs/payments.md` has the promise. It rests on
-/// three rules:
+/// Sends payments so that each is mined at most once, whatever fails. `docs/guides/payments.md` has the promise. It
+/// rests on three rules:
 ///
 /// - A transaction is in the journal before its signature is asked for, and with its signature before it is sent.
 /// - All transactions of a payment that can still be mined have one nonce (``Payments/nonce(for:after:of:count:)``).

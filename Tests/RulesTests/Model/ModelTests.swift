@@ -11,7 +11,7 @@ import Testing
 import TextFormats
 import VectorKit
 
-/// The second model of rules: it follows `docs/rules.md` on what the generators know, and decodes nothing.
+/// The second model of rules: it follows `docs/reference/rules.md` on what the generators know, and decodes nothing.
 extension Sketch {
     fileprivate func permits(_ deed: Deed) -> Bool {
         guard chain == deed.chain, chain != "ethereum" || chainIDs?.contains(deed.chainID) ?? true else { return false }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A change of rules travels through the inbox (docs/proposals.md)."""
+"""A change of rules travels through the inbox (docs/guides/proposals.md)."""
 
 import hashlib
 import json

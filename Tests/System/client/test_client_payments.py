@@ -21,7 +21,7 @@ def signer(payer):
 
 
 def test_the_page_pays_once_however_often_it_runs(payer, firm):
-    firm.trial.write("page.py", marked_code("docs/python.md"))
+    firm.trial.write("page.py", marked_code("docs/guides/python.md"))
     with payer.node.mining(0.1):
         first, second = (run_with_client(firm.trial, payer.signer, "page.py") for _ in range(2))
     assert first == second and first.startswith(payer.payment("invoice-4711")["transaction_id"])

@@ -145,7 +145,7 @@ def test_the_client_buys_on_an_evm_chain_until_the_budget_refuses(agent, trial, 
     chain = Base(signer.address())
     seller = stack.enter_context(Seller(chain.settle, network=f"eip155:{BASE}", asset=USDC, pay_to=SHOP,
                                         extra={"name": "USD Coin", "version": "2"}).running())
-    trial.write("page.py", marked_code("docs/x402.md").replace("https://seller.example", seller.url))
+    trial.write("page.py", marked_code("docs/guides/x402.md").replace("https://seller.example", seller.url))
     assert run_with_client(trial, running, "page.py") == "sunny\n"
 
     session = x402_requests(register_exact_evm_client(x402ClientSync(), EvmSigner(signer)))
@@ -186,7 +186,7 @@ def test_the_client_buys_on_solana_until_the_budget_refuses(agent, stack, monkey
     monkeypatch.setattr(solders.rpc.requests, "GetStakeActivation", object, raising=False)
     from x402.mechanisms.svm.exact import register_exact_svm_client
 
-    rule = json.loads((ROOT / "docs/x402.md").read_text().split("```json")[-1].split("```")[0])
+    rule = json.loads((ROOT / "docs/guides/x402.md").read_text().split("```json")[-1].split("```")[0])
     assets = [{"symbol": "USDC", "chain": "solana", "contract": str(MINT), "decimals": 6}]
     signer = SolanaSigner(Signer(agent(rule, assets).url))
     cluster = stack.enter_context(Cluster(signer.address).running())

@@ -22,7 +22,7 @@ def installed(shared_folder):
     """A parent after the page's commands that follow the unpacking."""
     if not GLIBC.exists():
         lacks_tool("micromamba is missing, which fetches Python 3.9")
-    commands = re.search(r"sudo tar .*\n([^`]+)", (ROOT / "docs/nitro.md").read_text())[1]
+    commands = re.search(r"sudo tar .*\n([^`]+)", (ROOT / "docs/operating/nitro.md").read_text())[1]
     with Parent(shared_folder, *signing_image(shared_folder)).running() as parent:
         status, said = parent.run("set -e; " + commands.replace("sudo ", ""))
         assert status == 0, said

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""The life of a server, with the commands of docs/production.md as they stand there. "make test-server" runs it.
+"""The life of a server, with the commands of docs/start/production.md as they stand there. "make test-server" runs it.
 
 The TPM stays locked for 1000 seconds. RENCLAVE_SKIP_TPM_WAIT=1 leaves that wait out.
 """
@@ -46,7 +46,7 @@ class Readers:
 
     def __init__(self, folder, guest):
         self.folder, self.guest, self._began = folder, guest, time.monotonic()
-        page = (ROOT / "docs/production.md").read_text()
+        page = (ROOT / "docs/start/production.md").read_text()
         self.blocks = re.findall(r"<!-- ([^\n]*) -->\n```\w+\n(.*?)```", page, re.DOTALL)
         self.typed_by_administrator = []
         for name in *MEMBERS, "payouts":

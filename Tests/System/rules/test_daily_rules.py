@@ -114,13 +114,13 @@ def test_usdt_on_tron_is_signed_up_to_the_limit(trial, instance, members):
 
 def test_the_page_runs(trial, instance, members):
     new_wallet(trial, instance, members)
-    assert "30000 USDC" in trial.follow(instance.url, "docs/everyday-rules.md")
+    assert "30000 USDC" in trial.follow(instance.url, "docs/guides/everyday-rules.md")
     trial.run(instance.url, LOAD)
     members.caller(instance, "refunds", wallet_name="hot").call("/derive-address", chain="ethereum")
 
 
 ROWS = re.findall(r"(?m)^\| `([a-z-]+)` \|([\d ]+)\| (\w+) \|([\w, ]+)\| (\S+) \| (\S+) \|$",
-                  (ROOT / "docs/everyday-rules.md").read_text())
+                  (ROOT / "docs/guides/everyday-rules.md").read_text())
 
 
 def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A newcomer follows the README and then docs/rules.md, with only what make prints. The build is this suite's."""
+"""A newcomer follows the README and then docs/reference/rules.md, with only what make prints. The build is this suite's."""
 
 import re
 import shutil
@@ -33,7 +33,7 @@ def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_ano
     with server.running():
         export, = re.findall(r"export .*\n", type_in(clone, "make trial-key"))
         type_in(clone, marked_commands("README.md", server.url))
-        shown = type_in(empty, export + marked_commands("docs/rules.md", server.url))
+        shown = type_in(empty, export + marked_commands("docs/reference/rules.md", server.url))
         assert shown.count("payouts: signed the transaction") == 2 and "permitted with 2 approvals" in shown, shown
         Wallet(server).refuses("sealed_seed_required", "/generate-seed", seed_type="hot", seed_data="1")
     with server.running():

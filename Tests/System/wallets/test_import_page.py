@@ -38,7 +38,7 @@ def base(monkeypatch):
 def test_the_page_leads_from_a_keystore_to_a_mined_payment_under_a_daily_limit(trial, instance, base):
     trial.write("keystore.json", Account.encrypt(SECRET, "open up", iterations=2**12))
     trial.write("password.txt", "open up\n")
-    commands = marked_commands("docs/import.md", instance.url)
+    commands = marked_commands("docs/guides/import.md", instance.url)
     assert "jq" not in commands and "{" not in commands
     shown = trial.run(instance.url, f"NODE={base.url}\n{commands}").stdout
     _, paid = base.mined()

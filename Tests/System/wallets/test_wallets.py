@@ -181,7 +181,7 @@ def test_the_commands_of_the_readme_work(trial, instance):
 
 
 def test_the_commands_of_the_page_on_wallets_and_the_examples_work(trial, instance, subtests):
-    trial.follow(instance.url, "docs/wallets.md")
+    trial.follow(instance.url, "docs/guides/wallets.md")
     for example in "send_sol.py", "send_bitcoin.py":
         with subtests.test(example):
             assert run_example(trial, instance.url, example)
