@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Measure the speed of renclave on this machine. docs/operating/performance.md describes how, and what the figures mean.
+"""Measure the speed of renclave on this machine. docs/operating/performance.md has the method and the figures.
 
 Figures are medians over the rounds. The exit code is 1 if renclave had an error, or if a ratio is more than 10 % worse
 than the one in Benchmarks/recorded.json twice in a row. The figures are then those of the second time.

@@ -120,8 +120,8 @@ package enum WalletCalls {
             "In hexadecimal digits; for a Bitcoin message and a Sui transaction in base64. Absent for a PSBT.")
         package let transaction = Field(
             "signed_transaction", Text().optional,
-            "For the network, in [the form of its chain](guides/wallets.md#transactions). Absent on Sui, with a fee payer "
-                + "on Aptos, and while another wallet must sign an input.")
+            "For the network, in [the form of its chain](guides/wallets.md#transactions). Absent on Sui, "
+                + "with a fee payer on Aptos, and while another wallet must sign an input.")
         package let transactionID = Field(
             "transaction_id", Text().optional, "The id on the network. On Solana, only if this key pays the fee.")
         package let proof = Field(

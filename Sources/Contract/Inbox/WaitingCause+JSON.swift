@@ -11,7 +11,8 @@ extension WaitingCause {
     /// `because`, wherever it appears.
     package static let field = Field(
         "because", Object(Keys.keys).optional,
-        "[Why it needs approvals](guides/approvals.md#why-a-request-waits), if an earlier rule could have permitted it.")
+        "[Why it needs approvals](guides/approvals.md#why-a-request-waits), if an earlier rule could have "
+            + "permitted it.")
 
     private struct Keys: FieldSet {
         static let keys = Keys()

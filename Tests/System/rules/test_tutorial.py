@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A newcomer follows the README and then docs/reference/rules.md, with only what make prints. The build is this suite's."""
+"""A newcomer follows the README and then the tutorial of rules, with only what make prints. The build is this suite's."""
 
 import re
 import shutil
