@@ -33,7 +33,7 @@ def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_ano
     with server.running():
         export, = re.findall(r"export .*\n", type_in(clone, "make trial-key"))
         type_in(clone, marked_commands("README.md", server.url))
-        shown = type_in(empty, export + marked_commands("docs/reference/rules.md", server.url))
+        shown = type_in(empty, export + marked_commands("docs/start/first-rules.md", server.url))
         assert shown.count("payouts: signed the transaction") == 2 and "permitted with 2 approvals" in shown, shown
         Wallet(server).refuses("sealed_seed_required", "/generate-seed", seed_type="hot", seed_data="1")
     with server.running():
