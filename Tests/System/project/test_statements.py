@@ -56,7 +56,7 @@ def test_a_client_has_advice_for_each_refusal_of_a_well_formed_request():
 
 def test_the_calls_that_the_balancer_passes_on_are_listed():
     passed = " ".join(re.findall("acl repeatable path (.*)", (ROOT / "packaging/haproxy/haproxy.cfg").read_text()))
-    assert set(re.findall("`(/[^`]+)`", part("docs/operating/fleet.md", "It passes on"))) == set(passed.split())
+    assert set(re.findall("`(/[^`]+)`", part("docs/operating/haproxy.md", "It passes on"))) == set(passed.split())
 
 
 @pytest.mark.parametrize(("earlier", "later"), [(9, 11), (9, 19), (10, 13), (10, 17)])

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# The values of a fleet. docs/operating/containers.md explains how to set it up.
+# The values of a fleet. docs/operating/kubernetes.md explains how to set it up.
 
 # Instances, each a pod with an enclave and a gateway. With a single instance, each restart of its pod loses the key.
 # New instances join without a restart of the others.
@@ -12,7 +12,7 @@ mode: dev
 
 # For the mode server, which also needs tokens and audit.enabled. Root on a node, and anyone who may create pods here,
 # run commands in them or read their volumes, can take the key alone. See "The server level" in
-# docs/operating/containers.md.
+# docs/operating/kubernetes.md.
 server:
   # Whether the volume holds the quorum key too. Choose it before the ceremony.
   autoUnlock: false
@@ -25,7 +25,7 @@ server:
 expectedQuorumKey: ""
 
 # Whether the gateways demand tokens. auto: if the release had them from its installation. create: yes. existing: yes,
-# from a secret of your own. none: no. See docs/operating/containers.md.
+# from a secret of your own. none: no. See docs/operating/kubernetes.md.
 tokens: auto
 
 image:
@@ -42,7 +42,7 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
-# Before you change memory or add a CPU limit, read "Sizes" in docs/operating/containers.md.
+# Before you change memory or add a CPU limit, read "Sizes" in docs/operating/kubernetes.md.
 gateway:
   # 1024 or higher.
   port: 3000
@@ -66,12 +66,12 @@ enclave:
 logLevel: info
 logFormat: json
 
-# Other settings of either process, with the names from docs/deployment.md, such as MAX_IN_FLIGHT: "256".
-# Write numbers as strings. Settings that the chart sets itself are refused.
+# Other settings of either process, with the names from docs/reference/settings.md, such as
+# MAX_IN_FLIGHT: "256". Write numbers as strings. Settings that the chart sets itself are refused.
 settings: {}
 
 # A volume for each gateway, with its audit log, its inbox and the last freeze. Without it, production's rules sign
-# nothing. To change this in a release that exists, see "The audit log" in docs/operating/containers.md.
+# nothing. To change this in a release that exists, see "The audit log" in docs/operating/kubernetes.md.
 audit:
   enabled: false
   size: 10Gi
@@ -89,7 +89,7 @@ webhook:
   # Where people open the console. It can then set up a first passkey, and a chat's notice links to its request.
   consoleUrl: ""
 
-# A private root for development attestation (docs/operating/containers.md): the name of a secret, and the key in it
+# A private root for development attestation (docs/operating/kubernetes.md): the name of a secret, and the key in it
 # that holds the file.
 developmentRoot:
   existingSecret: ""

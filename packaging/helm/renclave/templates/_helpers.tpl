@@ -102,9 +102,9 @@ seccompProfile:
 {{- end -}}
 
 {{- /*
-Settings of both processes, with the names from docs/deployment.md. Each process ignores those of the other. PEERS names
-the headless service, which has the addresses of all instances, ready or not. A single server has no peers, because
-after a restart it would wait for one.
+Settings of both processes, with the names from docs/reference/settings.md. Each process ignores those of the other.
+PEERS names the headless service, which has the addresses of all instances, ready or not. A single server has no peers,
+because after a restart it would wait for one.
 */ -}}
 {{- define "renclave.settings" -}}
 ENCLAVE_SOCKET: /run/renclave/enclave.sock
