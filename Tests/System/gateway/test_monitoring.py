@@ -7,6 +7,7 @@ import re
 import subprocess
 
 import promql_parser
+import yaml
 from instances import ROOT, Instance, ask, find_executables, free_port, wait_until
 from needs import find_tool, lacks_tool
 from rules_trial import SMALL, payment
@@ -56,6 +57,16 @@ def test_a_new_gateway_serves_every_series_of_an_alert_or_a_rate_and_its_counter
 def test_each_alert_has_a_test():
     assert set(re.findall(r"alert: (\w+)", (MONITORING / "alerts.yml").read_text())) == set(
         re.findall(r'alertname="(\w+)"', (MONITORING / "alerts.test.yml").read_text()))
+
+
+def test_each_alert_links_to_its_own_steps_which_tell_the_risk_and_whom_to_wake():
+    page = "docs/operating/alerts.md"
+    sections = dict(re.findall(r"(?ms)^### (\w+)\n(.*?)(?=^##|\Z)", (ROOT / page).read_text()))
+    groups = yaml.safe_load((MONITORING / "alerts.yml").read_text())["groups"]
+    links = {rule["alert"]: rule["annotations"]["steps"] for group in groups for rule in group["rules"]}
+    assert links == {name: f"{page}#{name.lower()}" for name in sections}
+    for name, text in sections.items():
+        assert re.search(r"(?is)money.*at\srisk.*\n1\. .*\n\*\*Wake ", text), name
 
 
 def test_each_alert_fires_when_it_should_and_not_before():

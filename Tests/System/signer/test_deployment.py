@@ -94,12 +94,6 @@ def test_a_new_signer_serves_every_series_of_its_alerts(sender):
         assert any(re.match(rf"{name}\b", line) and labels in line for line in lines), f"{name} {labels} has no series"
 
 
-def test_the_steps_of_each_alert_are_a_section_of_the_manual():
-    for page, anchor in re.findall(r"steps: (.*)#(.*)", ALERTS):
-        headings = re.findall(r"(?m)^#+ (.*)", (ROOT / page).read_text())
-        assert anchor in [heading.lower().replace(" ", "-") for heading in headings]
-
-
 def test_the_program_of_the_readme_signs_after_one_command(share, development_ceremony):
     shared, port = share(development_ceremony, has_audit_log=False), str(free_port())
     section = (ROOT / "README.md").read_text().split("## Connect a program")[1]
