@@ -59,9 +59,9 @@ struct FixtureTests {
         #expect(Set(published + own) == Set(Network.all.map(\.name)))
     }
 
-    @Test("the table of chains in docs/guides/wallets.md has each network once, with its path, coin and what it signs")
+    @Test("the table in docs/reference/chains.md has each network once, with its path, coin and what it signs")
     func table() throws {
-        let page = Vectors.ownFolder.appending(path: "../../docs/guides/wallets.md")
+        let page = Vectors.ownFolder.appending(path: "../../docs/reference/chains.md")
         let lines = try String(contentsOf: page, encoding: .utf8).split(
             separator: "\n", omittingEmptySubsequences: false)
         let rows = lines.drop { !$0.hasPrefix("| `chain` | first path |") }.dropFirst(2).prefix { $0.hasPrefix("|") }

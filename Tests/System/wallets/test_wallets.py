@@ -181,7 +181,8 @@ def test_the_commands_of_the_readme_work(trial, instance):
 
 
 def test_the_commands_of_the_page_on_wallets_and_the_examples_work(trial, instance, subtests):
-    trial.follow(instance.url, "docs/guides/wallets.md")
+    for page in "wallets", "signing", "export":
+        trial.follow(instance.url, f"docs/guides/{page}.md")
     for example in "send_sol.py", "send_bitcoin.py":
         with subtests.test(example):
             assert run_example(trial, instance.url, example)
