@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A newcomer follows the README and then the tutorial of rules, with only what make prints. The build is this suite's."""
+"""A newcomer follows the pages on the trial and on first rules, with only what make prints. The build is this suite's."""
 
 import re
 import shutil
@@ -32,7 +32,7 @@ def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_ano
         Quorum("earlier", folder, find_executables()).create_key(server.url)
     with server.running():
         export, = re.findall(r"export .*\n", type_in(clone, "make trial-key"))
-        type_in(clone, marked_commands("README.md", server.url))
+        type_in(clone, marked_commands("docs/start/trial.md", server.url))
         shown = type_in(empty, export + marked_commands("docs/start/first-rules.md", server.url))
         assert shown.count("payouts: signed the transaction") == 2 and "permitted with 2 approvals" in shown, shown
         Wallet(server).refuses("sealed_seed_required", "/generate-seed", seed_type="hot", seed_data="1")

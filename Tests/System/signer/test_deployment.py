@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""The commands of the README, the systemd unit, the compose file and the sidecar start a signer that signs. The last
+"""The trial's commands, the systemd unit, the compose file and the sidecar start a signer that signs. The last
 three give its journal a place."""
 
 import contextlib
@@ -94,9 +94,9 @@ def test_a_new_signer_serves_every_series_of_its_alerts(sender):
         assert any(re.match(rf"{name}\b", line) and labels in line for line in lines), f"{name} {labels} has no series"
 
 
-def test_the_program_of_the_readme_signs_after_one_command(share, development_ceremony):
+def test_the_program_of_the_trial_signs_after_one_command(share, development_ceremony):
     shared, port = share(development_ceremony, has_audit_log=False), str(free_port())
-    section = (ROOT / "README.md").read_text().split("## Connect a program")[1]
+    section = (ROOT / "docs/start/trial.md").read_text().split("## Connect a program")[1]
     command, program = re.findall(r"```(?:sh|python)\n(.*?)```", section, re.DOTALL)[:2]
     command = command.replace(".build/release", str(find_executables())).replace(".build/trial", str(shared.folder))
     server = Server("readme", shared.folder, {"signer": [*shlex.split(command), "--listen", f"127.0.0.1:{port}"]},

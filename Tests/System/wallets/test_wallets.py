@@ -175,8 +175,8 @@ def test_the_tool_exports_the_phrase_that_it_imported(run):
                          "--manifest trial.quorum --json").stdout
 
 
-def test_the_commands_of_the_readme_work(trial, instance):
-    address, signed = trial.follow(instance.url, "README.md").split()
+def test_the_commands_of_the_trial_work(trial, instance):
+    address, signed = trial.follow(instance.url, "docs/start/trial.md").split()
     assert Account.recover_transaction(signed) == address
 
 
