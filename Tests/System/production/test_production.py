@@ -46,7 +46,8 @@ class Readers:
 
     def __init__(self, folder, guest):
         self.folder, self.guest, self._began = folder, guest, time.monotonic()
-        page = (ROOT / "docs/start/production.md").read_text()
+        pages = "start/production", "operating/audit-log", "operating/server-recovery", "operating/upgrade"
+        page = "".join((ROOT / f"docs/{name}.md").read_text() for name in pages)
         self.blocks = re.findall(r"<!-- ([^\n]*) -->\n```\w+\n(.*?)```", page, re.DOTALL)
         self.typed_by_administrator = []
         for name in *MEMBERS, "payouts":
