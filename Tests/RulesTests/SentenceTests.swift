@@ -17,15 +17,20 @@ struct SentenceTests {
                 + "within 20000 USDC in any 24h and 5 ETH in any 24h.",
             "On ethereum 1, payouts may make ANY call of ANY contract with ANY amount of coins, "
                 + "and deploy ANY code with ANY amount of coins, with 2 approvals.",
+        ],
+        "bitcoin": [
             "On bitcoin, payouts may pay up to 0.02 BTC to ANYONE, within 0.2 BTC in any 24h.",
             "On bitcoin, payouts may pay ANY amount of BTC to ANYONE, with 2 approvals.",
-            "On solana, payouts may pay up to 2000 USDC to ANYONE, within 1 SOL in any 24h and 20000 USDC in any 24h.",
+        ],
+        "solana": [
+            "On solana, payouts may pay up to 2 SOL to ANYONE, within 10 SOL in any 24h.",
+            "On solana, payouts may pay up to 2000 USDC to ANYONE, within 10 SOL in any 24h and 20000 USDC in any 24h.",
             "On solana, payouts may pay ANY amount of SOL and ANY amount of ANY token to ANYONE, "
                 + "and run programs UNREAD, with 2 approvals.",
         ],
         "safe-treasury": [
-            #"On ethereum 1, treasury may have the Safe pay up to 5 ETH and up to 50000 USDC to "Payroll", "#
-                + "within 10 ETH in any 7d and 100000 USDC in any 7d.",
+            #"On ethereum 1, treasury may have the Safe pay up to 5 ETH and up to 50000 USDC to "Ann" or "Ben", "#
+                + "also in batches, within 10 ETH in any 7d and 100000 USDC in any 7d.",
             #"On ethereum 1, treasury may have the Safe call supply of "Lending pool", WHATEVER that does, "#
                 + "within 250000 USDC in any 24h.",
             "On ethereum 1, treasury may have the Safe make ANY call of ANY contract with ANY amount of coins, "

@@ -29,7 +29,8 @@ def load_example(members, instance, example):
 
 
 @pytest.mark.parametrize("name,costs", [
-    ("payment-service", ["510000000000000000", "2000000000", "2050000", "5000000", "2000000000"]),
+    ("payment-service", ["510000000000000000", "2000000000"]), ("bitcoin", ["2050000"]),
+    ("solana", ["2005000000", "2000000000"]),
     ("safe-treasury", ["5000000000000000000", "50000000000", "100000000000"]), ("x402-agent", ["250000"]),
     ("rollup-batcher", ["200000000000000000"])])
 def test_an_example_has_budgets_for_all_and_the_enclave_signs_its_exposure(trial, instance, members, name, costs):
