@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import GatewayAPI
+import Glibc
+
+/// The person at the terminal, who can approve in the console.
+struct DemoVisitor {
+    let shell: DemoShell
+    let screen: DemoScreen
+
+    /// Starts the console, and waits until the visitor has created a passkey there.
+    ///
+    /// - Returns: nil if they go on without one.
+    func createPasskey(at gateway: DemoGateway) async throws -> NamedPasskey? {
+        let console = try shell.serve(shell.programs.tool, ["console", "--port", String(try DemoShell.freePort())])
+        try await shell.wait(for: "the console") { console.lines.contains { $0.hasPrefix("http") } }
+        discardTypedLines()
+        try screen.request(
+            "Open \(console.lines.first { $0.hasPrefix("http") } ?? "")",
+            "Choose \"Set one up\", enter your name, and choose \"Create passkey\".",
+            "No passkey, or no browser on this machine? Press Enter to go on without.")
+        return try await waitUnlessSkipped { try await gateway.offeredPasskey() }
+    }
+
+    /// Waits until the visitor has approved or rejected a request in the console.
+    ///
+    /// - Returns: nil if they leave it to the terminal.
+    func decide(_ request: String, hasPasskey: Bool, at gateway: DemoGateway) async throws -> InboxEntry? {
+        discardTypedLines()
+        if hasPasskey {
+            try screen.request(
+                "Open the console's inbox, read the payment, and choose \"Approve\".",
+                "Or press Enter to approve from the terminal, as a member.")
+        } else {
+            try screen.request("The payment is in the console's inbox. Press Enter to approve it here, as a member.")
+        }
+        return try await waitUnlessSkipped {
+            let entry = try await gateway.request(request)
+            return entry.state == .waiting ? nil : entry
+        }
+    }
+
+    /// - Returns: nil after Enter, or at the end of the input.
+    private func waitUnlessSkipped<Value>(for value: () async throws -> Value?) async throws -> Value? {
+        while true {
+            try await shell.pause(.milliseconds(200))
+            if let value = try await value() { return value }
+            var terminal = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
+            // The pointer to the structure is valid during the call.
+            guard unsafe poll(&terminal, 1, 0) > 0 else { continue }
+            discardTypedLines()
+            return nil
+        }
+    }
+
+    /// So that they answer no later question, and do not reach the visitor's shell.
+    private func discardTypedLines() {
+        tcflush(STDIN_FILENO, TCIFLUSH)
+    }
+}
