@@ -37,6 +37,7 @@ struct ReferenceTests {
             #expect(page.contains("\n### `\(name)`\n"), "\(name) has no section")
             if !call.request.all.isEmpty { #expect(tables.contains("request \(name)"), "\(name) has no table") }
         }
-        #expect(tables.isSuperset(of: ["errors", "reasons"]))
+        #expect(tables.isSuperset(of: ["errors", "reasons", "words"]))
+        #expect(tables.isSuperset(of: SharedObject.all.map { "object \($0.title)" }))
     }
 }

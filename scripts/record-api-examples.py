@@ -1,0 +1,214 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Record an exchange of every call of the REST API, and write the examples of docs/api.md.
+
+    .build/python/bin/python scripts/record-api-examples.py [--page-only]
+
+Members, a caller and gateways work with real processes on loopback, behind proxies that take notes. Servers need root.
+`POST /network/test` would contact other machines, so its exchange is kept as it is. With --page-only, all are.
+"""
+
+import contextlib
+import hashlib
+import json
+import pathlib
+import sys
+import tempfile
+import time
+
+sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / each) for each in ("scripts/lib", "Tests/System/kit")]
+import api_examples
+from approvers import Inbox, KeyHolder, PasskeyHolder
+from http_double import Hangup, JSONServer
+from instances import Failure, Instance, ask, wait_until
+from people import FILE, Company, restart
+from proposals import NORTHWIND, USDC, Board
+from server_company import ServerCompany
+
+EXCHANGES: dict[str, dict] = {}
+KEPT = "POST /network/test"
+# Of these, the latest exchange is the example, and of the others the first.
+LATEST = {"GET /budgets/offers", "GET /rules/offers"}
+NONCE = "5e1f0c7a9b3d48e2a6c4f8107d2b9e35"
+
+
+def exchange(method: str, target: str, authorization: str | None, body: bytes, status: int, response: bytes) -> dict:
+    content = response.decode()
+    return {"target": target, "authorization": authorization, "request": json.loads(body) if body else None,
+            "status": status, "name": f"{method} {target.split('?')[0]}",
+            "response": "".join(content.splitlines(True)[:4]) if target == "/metrics" else json.loads(content)}
+
+
+def watch(instance: Instance, stack: contextlib.ExitStack) -> Instance:
+    """Put a proxy at the instance's URL, for tools and peers."""
+    def pass_on(method: str, target: str, headers: dict, body: bytes) -> tuple[int, bytes]:
+        status, _, response = ask(instance.port, method, target, body or None, dict(headers))
+        if not status:
+            raise Hangup
+        if status == 200:
+            seen = exchange(method, target, headers.get("Authorization"), body, status, response)
+            if seen["name"] in LATEST or seen["name"] not in EXCHANGES:
+                EXCHANGES[seen["name"]] = seen
+        return status, response
+
+    proxy = stack.enter_context(JSONServer().running())
+    proxy.answer, instance.url = pass_on, proxy.url
+    return instance
+
+
+class Watched(Company):
+    def _instance(self, name: str) -> Instance:
+        return watch(super()._instance(name), self._stack)
+
+    def call(self, target: str, fields: dict | None = None, variant: str = "", is_caller: bool = False) -> dict:
+        """Make a call whose exchange is the example. A variant is a refusal, or another use of the call."""
+        method, body = ("GET", "") if fields is None else ("POST", json.dumps(fields) if fields else "")
+        headers = self.wallet(self.first).headers(target, body) if is_caller else {}
+        status, _, response = ask(self.first.port, method, target, body or None, headers)
+        if status != 200 and not variant:
+            raise Failure(f"{target}: {response}")
+        seen = exchange(method, target, headers.get("Authorization"), body.encode(), status, response)
+        seen["name"] += variant and f", {variant}"
+        EXCHANGES[seen["name"]] = seen
+        return seen["response"]
+
+
+class WatchedServers(Watched, ServerCompany):
+    pass
+
+
+def payment(dollars: int, nonce: int) -> dict:
+    return {"seed_type": "hot", "seed_data": "1", "chain": "ethereum", "transaction": {
+        "chainId": 8453, "nonce": nonce, "to": USDC, "value": 0, "gas": 65_000, "maxFeePerGas": 20_000_000,
+        "maxPriorityFeePerGas": 1_000_000, "data": f"0xa9059cbb{int(NORTHWIND, 16):064x}{dollars * 10**6:064x}"}}
+
+
+def public_key(company: Watched) -> str:
+    return (company.alice.home / "alice.pub").read_text().strip()
+
+
+def load_rules(company: Watched, wallet: dict, approvers: list) -> Board:
+    """1,000 USDC a day go to Northwind at once, and more with two approvals."""
+    board, common = Board(company), {"callers": ["payouts"], "seed_types": ["hot"]}
+    dollars = common | {"chain": "ethereum", "chain_ids": [8453], "contract": "USDC", "to": ["Northwind"],
+                        "method": "transfer(address,uint256)", "max_fee": "0.001 ETH"}
+    (company.alice.home / "rules.json").write_text(json.dumps({
+        "format": "renclave/rules/v1", "quorum_key": company.quorum_key, "namespace": "treasury", "version": 1,
+        "valid_until": time.strftime("%Y-%m-%d", time.gmtime(time.time() + 60 * 86400)), "callers": [company.caller],
+        "approvers": [each.entry for each in approvers],
+        "wallets": [{"name": "reserve", "wallet": wallet["wallet"], "wallet_id": wallet["wallet_id"]}],
+        "addresses": [{"name": "Northwind", "chain": "ethereum", "address": NORTHWIND}],
+        "assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": 8453},
+                   {"symbol": "USDC", "chain": "ethereum", "chain_id": 8453, "contract": USDC, "decimals": 6}],
+        "budgets": [{"name": "daily USDC", "limit": "1000 USDC", "window": "24h"},
+                    {"name": "daily fees", "limit": "0.01 ETH", "window": "24h"}],
+        "rules": [{"name": "invoices", "budgets": ["daily USDC", "daily fees"]} | dollars,
+                  {"name": "large invoices", "approvals": 2, "approvers": ["alice", "bob", "dora"]} | dollars,
+                  {"name": "backup", "allows": ["export"], "recipients": [public_key(company)]} | common]}))
+    board.approve(company.bob, board.propose(company.alice, "--approve", "--note", "our first rules"))
+    wait_until("the peer has the rules", lambda: board.version(company.instances[1]))
+    return board
+
+
+def use_wallets(company: Watched) -> None:
+    hot, recipient = {"seed_type": "hot", "seed_data": "1"}, public_key(company)
+    company.call("/derive-address", hot | {"chain": "ethereum"}, is_caller=True)
+    company.call("/derive-account", hot | {"chain": "bitcoin"}, is_caller=True)
+    company.call("/wallets/address", {"wallet_name": "reserve", "chain": "solana"})
+    company.call("/wallets/export", hot | {"recipient": recipient}, is_caller=True)
+    company.call("/generate-seed", hot | {"recipient": recipient}, "encrypted", is_caller=True)
+    company.call("/sign", payment(250, 0) | {"dry_run": True}, "dry run", is_caller=True)
+    company.call("/sign", payment(250, 0), "first", is_caller=True)
+    company.call("/sign", payment(120, 1) | {"payment_id": "invoice-1042", "note": "hosting, May"}, is_caller=True)
+
+
+def use_inbox(company: Watched, dora: KeyHolder) -> None:
+    request = company.call("/sign", payment(5000, 2), "waiting", is_caller=True)["request"]
+    company.call("/inbox")
+    inbox = Inbox(company.first)
+    inbox.call = lambda target, body=None: (200, company.call(target, body))
+    inbox.approve(request, dora)
+    inbox.reject(request, dora, "Northwind has sent a corrected invoice")
+    wait_until("the peer has a copy", lambda: "POST /inbox/copy" in EXCHANGES)
+    company.call("/passkeys", PasskeyHolder("fay").entry)
+    company.call("/passkeys")
+
+
+def read_the_state(company: Watched) -> None:
+    for target in ("/health", "/livez", "/readyz?verbose", "/info", "/enclave/info", "/metrics", "/openapi.json",
+                   "/rules", "/budgets", "/overview", "/activity", "/enclave/manifest", "/enclave/members",
+                   "/network/status", "/network/test", f"/audit/head?nonce={NONCE}"):
+        company.call(target)
+    EXCHANGES["GET /openapi.json"]["response"] |= {"paths": {}, "components": {}}
+    now = int(time.time() * 1000)
+    logs = company.call("/audit/period", {"since_ms": now - 86_400_000, "until_ms": now})["logs"]
+    company.call("/audit/signatures", {"cursor": logs[0]["cursors"][0]})
+    part = company.call(f"/audit/files?since_ms={now}")["logs"][0]["files"][0]
+    company.call("/audit/lines", {name: part[name] for name in ("file", "from", "to")})
+
+
+def record_fleet(folder: pathlib.Path, stack: contextlib.ExitStack) -> None:
+    company, dora = Watched(folder, stack, size=2), KeyHolder("dora")
+    alice, bob, carol = company.people
+    dora.entry["may_freeze"] = True
+    wallet = company.call("/wallets", {"label": "reserve"})
+    company.form_fleet()
+    board = load_rules(company, wallet, [dora])
+    use_wallets(company)
+    read_the_state(company)
+    use_inbox(company, dora)
+    company.call("/sign/batch", {"seed_type": "hot", "seed_data": "1", "requests": [
+        {name: payment(40, 2)[name] for name in ("chain", "transaction")},
+        {"chain": "ethereum", "message": "hello"}]}, is_caller=True)
+    proposal = board.propose_receiver(alice, "Contoso", "0x" + "33" * 20)
+    company.call("/proposals")
+    company.call("/proposals/drop", {"proposal": proposal, "name": "bob", "reason": "wrong address"})
+    company.first.restart("gateway")  # it hands the grant over
+    digest = hashlib.sha256(EXCHANGES["GET /rules"]["response"]["document"].encode()).hexdigest()
+    signed = dora.sign(f"renclave/approver-freeze/v1\0{digest}".encode())
+    company.call("/freeze/approver", {"rules_hash": digest} | signed)
+    EXCHANGES.pop("POST /freeze", None)
+    bob.run(company.first, "freeze", "--yes")
+    company.replace(carol, "dave", alice, bob)
+    company.instances[1].stop()
+    restart(company.first)
+    for person in alice, bob:
+        person.run(company.first, "unlock", FILE, code=None)
+
+
+def record_server(folder: pathlib.Path, stack: contextlib.ExitStack) -> None:
+    company = WatchedServers(folder, stack)
+    company.load_rules(company.alice, company.bob)
+    company.call(f"/machines?nonce={NONCE}")
+    company.call("/machines/manifest")
+    company.call("/machines/resume", {})
+    company.alice.run(company.first, "freeze", "--quorum", FILE, "--yes", code=None)
+
+
+def record_development(folder: pathlib.Path, stack: contextlib.ExitStack) -> None:
+    company = Watched(folder, stack)
+    for name in "POST /enclave/export-challenge", "POST /enclave/generate-attestation", "POST /enclave/export-key":
+        EXCHANGES.pop(name, None)  # all steps are of one forwarding
+    company.alice.run(None, "forward", "--from", company.first.url, "--to", company.start("empty").url)
+    company.first.restart("enclave", ENCLAVE_REHEARSE_PRODUCTION="false")
+    phrase = company.call("/generate-seed", {"strength": 128})["seed_phrase"]
+    company.call("/validate-seed", {"seed_phrase": phrase})
+    company.call("/generate-seed", {"strenght": 128}, "mistyped")
+    company.call("/enclave/genesis-boot", EXCHANGES["POST /enclave/genesis-boot"]["request"])
+    company.call("/enclave/genesis")
+
+
+def main() -> None:
+    if sys.argv[1:] != ["--page-only"]:
+        EXCHANGES[KEPT] = api_examples.recorded()[KEPT]
+        for record in record_fleet, record_server, record_development:
+            with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
+                record(pathlib.Path(folder), stack)
+        lines = [json.dumps(EXCHANGES[name], separators=(",", ":")) + "\n" for name in sorted(EXCHANGES)]
+        api_examples.FILE.write_text("".join(lines))
+    api_examples.PAGE.write_text(api_examples.renewed(api_examples.PAGE.read_text()))
+
+
+if __name__ == "__main__":
+    main()
