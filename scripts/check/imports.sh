@@ -3,7 +3,7 @@
 # Copyright (c) the renclave authors
 #
 # Checks the separation of the two processes: that modules import only what Package.swift lists, what each executable
-# contains, and that docs/security.md lists exactly the dependencies of the enclave.
+# contains, and that docs/internals/review.md lists exactly the dependencies of the enclave.
 #
 #   scripts/check/imports.sh               checks everything; needs the debug build
 #   scripts/check/imports.sh --sources     checks only the sources; needs no build
@@ -205,9 +205,9 @@ check_dependencies() {
         needed "$name" | grep -E "$secrets" | sed 's/\.so.*//'
     done | sort -u)
     table=$(sed -n '/<!-- enclave-dependencies -->/,/<!-- \/enclave-dependencies -->/s/^|[^`]*`\([^`]*\)`.*/\1/p' \
-        docs/security.md | sort -u)
+        docs/internals/review.md | sort -u)
     [[ $linked == *libsodium* ]] || refuse "cannot read the dependencies of the enclave; found" "$linked."
-    refuse "the enclave contains (<), but the table of docs/security.md lists (>)" \
+    refuse "the enclave contains (<), but the table of docs/internals/review.md lists (>)" \
         "$(diff <(echo "$linked") <(echo "$table") | grep '^[<>]')"
 }
 

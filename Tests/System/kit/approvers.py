@@ -2,7 +2,7 @@
 # Copyright (c) the renclave authors
 """People who approve without the tool or a browser, and an office in which they work.
 
-They follow docs/security.md and WebAuthn, with the library `cryptography`.
+They follow docs/internals/formats.md and WebAuthn, with the library `cryptography`.
 """
 
 import base64

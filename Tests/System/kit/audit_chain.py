@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Verifies an audit log as docs/security.md describes it, with the libraries `cryptography` and `cbor2`."""
+"""Verifies an audit log as docs/internals/formats.md describes it, with the libraries `cryptography` and `cbor2`."""
 
 import base64
 import hashlib

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Single keys of other libraries, their import, and their formats as docs/security.md describes them."""
+"""Single keys of other libraries, their import, and their formats as docs/internals/formats.md describes them."""
 
 import base64
 import hashlib

@@ -27,7 +27,7 @@ def missing(words, text):
 def test_each_text_that_the_quorum_key_signs_is_listed():
     purposes = dict(in_sources(r'case (\w+) = "(renclave/.*)"', "Rules"))
     signed = [purposes[name] for name in in_sources(r"TextPurpose\.(\w+)\.sign\(", "EnclaveCore")]
-    assert not missing(signed, part("docs/security.md", "The quorum key signs", "\n## "))
+    assert not missing(signed, part("docs/internals/formats.md", "The quorum key signs", "\n## "))
 
 
 def test_each_file_that_the_gateway_keeps_beside_its_audit_log_is_listed():
@@ -40,11 +40,11 @@ def test_each_algorithm_from_libsodium_is_listed():
              "core_ed25519": "Ed25519", "generichash_blake2b": "BLAKE2b", "pwhash_alg": "Argon2id",
              "pwhash_scryptsalsa208sha256": "scrypt"}
     used = [names[each] for each in in_sources(r"\bcrypto_([a-z]+_[a-z0-9]+)\w*\(")]
-    assert not missing(used, part("docs/security.md", "| `libsodium` |", "\n"))
+    assert not missing(used, part("docs/internals/review.md", "| `libsodium` |", "\n"))
 
 
 def test_the_map_for_reviewers_has_the_code_that_decides_about_money_and_only_places_that_exist():
-    places = set(re.findall(r"`Sources/(\S+)`", part("docs/security.md", "| question | place |")))
+    places = set(re.findall(r"`Sources/(\S+)`", part("docs/internals/review.md", "| question | place |")))
     assert places >= {"Chains", "Rules", "EnclaveCore/Budgets", "EnclaveCore/Approvals"}
     assert all((ROOT / "Sources" / place).exists() for place in places)
 

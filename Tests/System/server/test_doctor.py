@@ -138,7 +138,7 @@ def test_a_whole_installation_passes_and_nothing_is_changed(servers, folder):
 
 
 def drill_answer(person, share, days_ago):
-    """As docs/security.md describes it."""
+    """As docs/internals/formats.md describes it."""
     moment = int(time.time() - days_ago * 86_400) * 1000
     scalar = HKDF(hashes.SHA512(), 32, b"qos_p256_sign", b"").derive(bytes.fromhex(person.key.read_text()))
     signed = b"renclave/drill/v1\0" + bytes(share["share_hash"]) + struct.pack("<Q", moment)
