@@ -9,7 +9,7 @@ extension StructLayout {
     /// Optional fields that version 1 does not have.
     private static let later = dispensable.union(["expectedManifest", "isForQuorumOS", "succession"])
     /// Those that may be left out without a word. Production signs nothing without the rules; the others only inform.
-    static let dispensable: Set<String> = ["rules", "memberChanges", "entered"]
+    static let dispensable: Set<String> = ["rules", "memberChanges", "entered", "machine"]
 
     /// Whether version 1 lacks this optional field.
     func lacks(_ key: some CodingKey) -> Bool {

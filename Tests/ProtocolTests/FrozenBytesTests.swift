@@ -79,6 +79,16 @@ struct FrozenBytesTests {
                 == bytes)
     }
 
+    @Test("the information of version 1 ends with the sandbox", arguments: [nil, [UInt8](repeating: 9, count: 32)])
+    func information(machine: [UInt8]?) throws {
+        let info = EnclaveInfo(
+            version: "", enclaveIdentifier: [], capabilities: [], phase: Phase.allCases[0], history: [],
+            mode: .development, attestation: .emulated, attestationRoot: [], applicationHash: [], quorum: nil,
+            sandbox: .init(seccomp: true, landlockABI: 7), machine: machine)
+        let bytes = try Message.reply(identifier: 7, Payload(.info, result: info)).encoded(secretCount: 0, version: 1)
+        #expect(bytes.suffix(6) == [1, 1, 7, 0, 0, 0])
+    }
+
     @Test("a refusal of version 1 keeps its bytes")
     func refusal() throws {
         let error = EnclaveError(wrongState: .genesisBooted, allowed: [.applicationReady])
