@@ -6,7 +6,7 @@
 #
 #   docker-compose up                           gateway and enclave, on port 3000
 #   docker-compose --profile host-only up       … and a gateway without an enclave, on 3001
-#   docker-compose --profile signer up          … and a signer on 8550; see docs/guides/tools.md
+#   docker-compose --profile signer up          … and a signer on 8550; see docs/operating/signer.md
 #   docker-compose --profile network-test up    … and a network test with its own targets
 #   docker-compose --profile fleet up           … and three instances on 9000 to 9002 that share a key, behind a load
 #                                               balancer

@@ -14,8 +14,8 @@ import SecretMemory
 import Settings
 import StructuredLog
 
-/// The start and run of an enclave process, in the order of `docs/security.md`. Everything before the first thread
-/// happens in `launch` itself.
+/// The start and run of an enclave process, in the order of `docs/internals/guarantees.md`. Everything before the first
+/// thread happens in `launch` itself.
 package enum EnclaveProcess {
     /// Opens the security module for an executable, its policy, and the file of a private root if an operator named
     /// one.

@@ -19,7 +19,7 @@ package enum OpenAPI {
                 "title": "renclave", "version": .string(Version.product),
                 "license": ["name": "MIT", "identifier": "MIT"],
                 "description": .string(
-                    "Creates, derives and checks BIP39 phrases in an enclave, and holds its quorum key. In a request, "
+                    "Signs payments in an enclave, under rules that the members of its key approve. In a request, "
                         + "`null` in an optional field means that the field is absent."),
             ],
             "servers": [["url": "/"]],

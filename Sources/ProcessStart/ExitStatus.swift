@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// The exit codes of the processes, for scripts and service managers; `docs/deployment.md` lists them.
+/// The exit codes of the processes, for scripts and service managers; `docs/reference/settings.md` lists them.
 package enum ExitStatus: Int32, Sendable {
     case success = 0
     /// A flag or setting is invalid.

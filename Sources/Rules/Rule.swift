@@ -218,7 +218,7 @@ package final class Rule: Sendable {
 // MARK: Side effects
 
 // A caller can add a side effect at will. That must not take a request past the rule for it, to one that demands less.
-// `docs/reference/rules.md` lists the side effects.
+// `docs/reference/rules-unread.md` lists the side effects.
 extension Rule {
     /// Whether this rule may decide in the place of an earlier one.
     func demandsAsMuch(as earlier: Rule) -> Bool {

@@ -9,7 +9,7 @@ package import SecretMemory
 import TextFormats
 
 /// Encrypts wallets for their owners to keep. Every enclave with the same quorum key and namespace opens them.
-/// `docs/security.md` has the bytes, which must never change.
+/// `docs/internals/formats.md` has the bytes, which must never change.
 package struct WalletSeal: Sendable {
     /// What a sealed wallet holds besides its entropy.
     package struct Facts: Equatable, Sendable {

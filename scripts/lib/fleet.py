@@ -61,7 +61,7 @@ class Fleet:
 
     @contextlib.contextmanager
     def running(self):
-        """Set up the fleet as docs/operating/fleet.md describes it, and stop it at the end of the context."""
+        """Set up the fleet as docs/operating/haproxy.md describes it, and stop it at the end of the context."""
         first, *others = self.instances
         try:
             first.start()

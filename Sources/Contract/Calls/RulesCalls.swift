@@ -38,10 +38,18 @@ package enum RulesCalls {
         ],
         roles: [.member], needsEntry: true)
 
+    /// The enclave writes their signatures as digits, where a gateway's other responses have lists.
+    private static let heldApprovals = Field(
+        approvals.name, List(Object(heldApprovalFields), 1...Limits.members), "The approvals that loaded them.")
+    private static let heldApprovalFields = Fields([
+        SealedSeed.Approval.keys.memberAlias, Field("signature", Digits(64), "By that member's key."),
+        RulesApproval.liftsFreeze,
+    ])
+
     /// `GET /rules`.
     package static let held = Call(
         .get, "/rules", "Gives the rules that the enclave holds, in the form in which they are loaded.",
-        answer: .object(Fields([document.optional, approvals.optional])),
+        answer: .object(Fields([document.optional, heldApprovals.optional])),
         roles: [.monitor, .seed, .approver, .member, .peer], needsEntry: false)
 
     /// Rules with the approvals that are known so far.

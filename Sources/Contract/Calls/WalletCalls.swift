@@ -61,7 +61,7 @@ package enum WalletCalls {
         package let validUntil = GenerateSeed.request.validUntil
         let transaction = Field(
             "transaction", Unread().optional,
-            "The unsigned transaction, in [the form of its chain](guides/wallets.md#transactions).")
+            "The unsigned transaction, in [the form of its chain](reference/chains.md#transactions).")
         let message = Field("message", Unread().optional, "A text, or bytes as `{\"hex\":…}`.")
         let typedData = Field(
             "typed_data", Unread().optional, "Ethereum: the object of EIP-712, or its JSON as a text.")
@@ -77,7 +77,7 @@ package enum WalletCalls {
             "The caller's name for the payment, for approvers and the audit log. It does not stop a second signature.")
         package let flexible = Field(
             "flexible", Object(Flexible.keys).optional,
-            "Lets [approvals outlive the nonce](guides/approvals.md#approvals-that-outlive-the-nonce).")
+            "Lets [approvals outlive the nonce](guides/flexible.md).")
         package let dryRun = Field(
             "dry_run", Truth().optional, "If true, nothing is signed, and the answer tells the decision.")
 
@@ -120,7 +120,7 @@ package enum WalletCalls {
             "In hexadecimal digits; for a Bitcoin message and a Sui transaction in base64. Absent for a PSBT.")
         package let transaction = Field(
             "signed_transaction", Text().optional,
-            "For the network, in [the form of its chain](guides/wallets.md#transactions). Absent on Sui, "
+            "For the network, in [the form of its chain](reference/chains.md#transactions). Absent on Sui, "
                 + "with a fee payer on Aptos, and while another wallet must sign an input.")
         package let transactionID = Field(
             "transaction_id", Text().optional, "The id on the network. On Solana, only if this key pays the fee.")

@@ -6,7 +6,7 @@ import GatewayAPI
 import Protocol
 import TextFormats
 
-/// Something that people should hear of. `docs/guides/approvals.md` lists the types.
+/// Something that people should hear of. `docs/reference/webhooks.md` lists the types.
 struct WebhookEvent: Sendable {
     /// What an event links to in the console.
     enum Subject: Sendable {

@@ -32,7 +32,7 @@ enum JournalFault: Error, Equatable {
 
     var hint: String {
         switch self {
-        case .damaged: "stop the signer and restore a backup; see \"The journal\" in docs/guides/payments.md"
+        case .damaged: "stop the signer and restore a backup; see \"Restore a backup\" in docs/guides/journal.md"
         case .newer: "run the release that wrote it"
         case .full: "make room on that disk, and ask again"
         case .unreachable: "check its disk and its permissions, and ask again"
@@ -45,7 +45,7 @@ enum JournalFault: Error, Equatable {
     }
 }
 
-/// The journal's folder. `docs/guides/payments.md` describes it.
+/// The journal's folder. `docs/guides/journal.md` describes it.
 struct JournalFolder: Sendable {
     let path: String
 

@@ -5,7 +5,7 @@ import Chains
 import Intent
 import TextFormats
 
-/// How far a payment has come. `docs/guides/payments.md` explains each state.
+/// How far a payment has come. `docs/reference/signer.md` explains each state.
 package enum PaymentState: String, CaseIterable, Sendable, ColumnValue {
     case waiting
     case rejected

@@ -158,7 +158,7 @@ def test_no_request_fails_if_a_process_is_killed_and_restarted(fleet, place, nam
 
 
 def update(fleet, enclave):
-    """Install another build of the enclave on one instance after the other, as in docs/operating/fleet.md. Return the
+    """Install another build of the enclave on one instance after the other, as in docs/operating/upgrade.md. Return the
     exit codes of the old processes."""
     manifest, codes = approved_manifest(fleet.quorum, enclave), []
     first, second, _ = fleet.instances

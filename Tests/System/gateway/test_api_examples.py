@@ -43,9 +43,6 @@ def test_each_request_and_response_is_valid_for_its_schema(openapi, subtests):
                     validate(openapi, exchange["request"], operation["requestBody"])
             else:
                 validate(openapi, exchange["request"], operation["requestBody"])
-            if name == "GET /rules":  # as docs/api.md says, its signatures are digits where the schema has lists
-                for approval in exchange["response"]["approvals"]:
-                    approval["signature"] = list(bytes.fromhex(approval["signature"]))
             validate(openapi, exchange["response"], operation["responses"][str(exchange["status"])])
 
 

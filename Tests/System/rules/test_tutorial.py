@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A newcomer follows the pages on the trial and on first rules, with only what make prints. The build is this suite's."""
+"""A newcomer follows the pages on the trial and on first rules, with only what make prints, and this suite's build."""
 
 import re
 import shutil
