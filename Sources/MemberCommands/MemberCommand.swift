@@ -20,6 +20,7 @@ extension ParsableCommand {
     package static func run(_ arguments: [String], in session: CommandSession) async -> CommandStatus {
         do {
             try refusePhrase(in: arguments)
+            try CommandPath(root: Self.self).requireKnownCommand(in: arguments)
             var command = try parseAsRoot(arguments)
             guard let member = command as? any MemberCommand else {
                 // A noun without a verb, and `help`, throw a help page.

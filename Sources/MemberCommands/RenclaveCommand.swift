@@ -5,35 +5,71 @@ package import ArgumentParser
 import Client
 import Protocol
 
-/// The operator's tool: `renclave <noun> <verb>`.
+/// The tool of payers, approvers, members and operators: `renclave <noun> <verb>`.
 package struct RenclaveCommand: ParsableCommand {
     /// The name, the help page and the nouns.
     package static let configuration = CommandConfiguration(
         commandName: "renclave",
-        abstract: "Create and restore a quorum key, use wallets and seed phrases, and show the status of gateways.",
+        abstract: "Make payments within limits that your team approves.",
         discussion: """
-            A quorum key takes five commands: join, ceremony start, approve, unlock, status.
+            Wallet keys stay in an enclave, which signs only what the rules permit: who may pay whom, and how much a \
+            day. Larger payments can wait in the inbox until people approve them. Members are the people who guard \
+            the keys and set the rules together. Any one of them can freeze all signing.
 
-            The gateway's address comes from --url, else from RENCLAVE_URL, else it is \(GatewayAddress.standard.text).
-            A token comes from RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN. For https, RENCLAVE_CA_FILE names the \
-            authority, and RENCLAVE_CERT_FILE and RENCLAVE_KEY_FILE your own certificate. A profile replaces \
-            the default address, and needs no variables: see renclave profile.
+            Commands reach the enclave through a gateway. Its address comes from --url, RENCLAVE_URL or your \
+            profile, else it is \(GatewayAddress.standard.text). For tokens and certificates, see renclave help profile.
 
             Exit status: 0 success, 1 refused or failed, 2 wrong usage.
             """,
+        examples: [
+            "renclave send 2500 USDC --to Northwind --id invoice-4711", "renclave budget show", "renclave inbox",
+            "renclave inbox approve 4b441203", "renclave rules get", "renclave rules budget 30000 USDC",
+            "renclave rules propose", "renclave freeze",
+        ],
         version: Version.product,
-        subcommands: [
-            JoinCommand.self, CeremonyCommand.self, ApproveCommand.self, UnlockCommand.self, StatusCommand.self,
-            DoctorCommand.self, DrillCommand.self, RecoverCommand.self, WalletCommand.self, SendCommand.self,
-            PaymentsCommand.self, SignerCommand.self,
-            BitcoinSignerCommand.self, RulesCommand.self, BudgetCommand.self,
-            FreezeCommand.self, InboxCommand.self, ConsoleCommand.self, CallerCommand.self,
-            AuditCommand.self, TokenCommand.self, ProfileCommand.self, KeyCommand.self, BootCommand.self,
-            ManifestCommand.self, ServerCommand.self,
-            ShareCommand.self, ForwardCommand.self,
-            AttestationCommand.self, SeedCommand.self, ApproveOperationCommand.self, NetworkCommand.self,
-        ]
+        groupedSubcommands: [payers, approvers, members, operators, experts]
     )
+
+    private static var payers: CommandGroup {
+        CommandGroup(
+            name: "Payment",
+            subcommands: [
+                SendCommand.self, PaymentsCommand.self, WalletCommand.self, SignerCommand.self,
+                BitcoinSignerCommand.self, CallerCommand.self, ProfileCommand.self,
+            ])
+    }
+
+    private static var approvers: CommandGroup {
+        CommandGroup(
+            name: "Approver",
+            subcommands: [InboxCommand.self, ConsoleCommand.self, FreezeCommand.self, ApproveOperationCommand.self])
+    }
+
+    private static var members: CommandGroup {
+        CommandGroup(
+            name: "Member",
+            subcommands: [
+                RulesCommand.self, BudgetCommand.self, JoinCommand.self, CeremonyCommand.self, ApproveCommand.self,
+                UnlockCommand.self, DrillCommand.self, RecoverCommand.self, KeyCommand.self,
+            ])
+    }
+
+    private static var operators: CommandGroup {
+        CommandGroup(
+            name: "Operator",
+            subcommands: [
+                StatusCommand.self, DoctorCommand.self, AuditCommand.self, ServerCommand.self, TokenCommand.self,
+            ])
+    }
+
+    private static var experts: CommandGroup {
+        CommandGroup(
+            name: "Expert",
+            subcommands: [
+                AttestationCommand.self, SeedCommand.self, BootCommand.self, ManifestCommand.self, ShareCommand.self,
+                ForwardCommand.self, NetworkCommand.self,
+            ])
+    }
 
     /// Creates the command without values, as the parser needs it.
     package init() {}
@@ -44,6 +80,11 @@ struct WalletCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "wallet",
         abstract: "Get addresses and signatures from keys that stay in the enclave.",
+        examples: [
+            "renclave wallet new hot.wallet",
+            "renclave wallet list",
+            "renclave wallet address hot.wallet --chain ethereum",
+        ],
         subcommands: [
             WalletNewCommand.self, WalletImportCommand.self, WalletListCommand.self, WalletAddressCommand.self,
             WalletAccountCommand.self, WalletSignCommand.self, WalletSignBatchCommand.self, WalletExportCommand.self,
@@ -56,6 +97,9 @@ struct WalletCommand: ParsableCommand {
 struct PaymentsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "payments", abstract: "List, show and cancel the payments of a signer.",
+        examples: [
+            "renclave payments", "renclave payments show invoice-4711", "renclave payments cancel invoice-4711",
+        ],
         subcommands: [
             PaymentsListCommand.self, PaymentsShowCommand.self, PaymentsCancelCommand.self, PaymentsConfirmCommand.self,
         ],
@@ -65,7 +109,13 @@ struct PaymentsCommand: ParsableCommand {
 /// `renclave rules …`
 struct RulesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rules", abstract: "Decide who may sign what.",
+        commandName: "rules", abstract: "Decide who may pay whom, and how much.",
+        examples: [
+            "renclave rules get",
+            "renclave rules add receiver Acme 0x52908400098527886E0F7030069857D2E4169EE7",
+            "renclave rules budget 30000 USDC",
+            #"renclave rules propose --note "for the invoices of May""#,
+        ],
         subcommands: [
             RulesNewCommand.self, RulesCheckCommand.self, RulesExposureCommand.self, RulesProposeCommand.self,
             RulesApproveCommand.self, RulesLoadCommand.self, RulesShowCommand.self, RulesGetCommand.self,
@@ -77,10 +127,17 @@ struct RulesCommand: ParsableCommand {
 /// `renclave inbox …`
 struct InboxCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "inbox", abstract: "List, approve and reject the operations and rules that wait for approvals.",
+        commandName: "inbox", abstract: "Read, approve and reject the payments, exports and rules that wait.",
         discussion: "renclave inbox lists what waits, and with --all also what is decided.",
+        examples: [
+            "renclave inbox",
+            "renclave inbox show 4b441203",
+            "renclave inbox approve 4b441203",
+            #"renclave inbox reject 4b441203 --reason "wrong address""#,
+        ],
         subcommands: [
-            InboxListCommand.self, InboxApproveCommand.self, InboxRejectCommand.self, InboxInviteCommand.self,
+            InboxListCommand.self, InboxShowCommand.self, InboxApproveCommand.self, InboxRejectCommand.self,
+            InboxInviteCommand.self,
         ],
         defaultSubcommand: InboxListCommand.self)
 }
@@ -109,8 +166,8 @@ struct AuditCommand: ParsableCommand {
 /// `renclave token …`
 struct TokenCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Create tokens for a gateway.",
-        subcommands: [TokenCreateCommand.self])
+        commandName: "token", abstract: "Create and list the tokens of a gateway.",
+        subcommands: [TokenCreateCommand.self, TokenListCommand.self])
 }
 
 /// `renclave key …`
@@ -127,6 +184,10 @@ struct CeremonyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ceremony",
         abstract: "Create a quorum key, and change its release, members or machines.",
+        discussion: """
+            The quorum key protects all wallets, and each member holds a share of it. A new one takes five commands: \
+            join, ceremony start, approve, unlock, status.
+            """,
         subcommands: [
             CeremonyStartCommand.self, CeremonyUpdateCommand.self, CeremonyMembersCommand.self,
             CeremonyMachinesCommand.self, CeremonyForgetCommand.self,

@@ -13,7 +13,8 @@ struct BudgetShowCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show what each budget has left, when it returns, and who holds the grant.",
         discussion: "The gateway asks its peers too. With your quorum file, each run's signature is verified. "
-            + "The exit status is 1 if more than one run holds a grant.")
+            + "The exit status is 1 if more than one run holds a grant.",
+        examples: ["renclave budget show"])
 
     @OptionGroup var own: QuorumOptions
     @OptionGroup var gateway: GatewayOptions

@@ -18,7 +18,8 @@ struct FreezeCommand: MemberCommand {
             receive it: compare the list with your instances. Against a hostile host, stop the machines.
             Servers store it even while they are locked. The exit status is 1 until each listed machine has signed.
             An approver with may_freeze names their key with --key FILE, and voids only the rules in force.
-            """)
+            """,
+        examples: ["renclave freeze", "renclave freeze --key dora.secret --quorum treasury.quorum"])
 
     @OptionGroup var member: OwnKeyOptions
     @OptionGroup var own: QuorumOptions

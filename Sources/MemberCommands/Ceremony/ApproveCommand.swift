@@ -22,7 +22,8 @@ struct ApproveCommand: MemberCommand {
 
             The last approval of a change of members makes the enclave split the key again. The new shares are then in \
             the file.
-            """
+            """,
+        examples: ["renclave approve treasury.quorum"]
     )
 
     @Argument(help: "The quorum file.", completion: .file())

@@ -19,7 +19,8 @@ struct CeremonyStartCommand: MemberCommand {
             An enclave creates the key, splits it, and erases it. The result is one file, NAME.quorum, without any \
             secret. Send it to all members: each runs renclave approve, then any of them as many as are needed run \
             renclave unlock.
-            """
+            """,
+        examples: ["renclave ceremony start acme a.pub b.pub c.pub --need 2 --machine v1.machine"]
     )
 
     @Argument(help: "The name of the quorum, such as treasury. All wallets that are derived from the key depend on it.")

@@ -15,7 +15,8 @@ struct DrillCommand: MemberCommand {
             No enclave is needed, and no share leaves the memory of this process. Your signed answer goes into the \
             file; send it to the others, or send them the printed line. The exit status is 0 if enough members have \
             answered within --days.
-            """
+            """,
+        examples: ["renclave drill treasury.quorum"]
     )
 
     @Argument(help: "The quorum file.", completion: .file())

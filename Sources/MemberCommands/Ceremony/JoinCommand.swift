@@ -20,7 +20,8 @@ struct JoinCommand: MemberCommand {
 
             With --pkcs11, the key stays on a hardware token. Commands ask for its PIN, or read it from the file that \
             RENCLAVE_PIN_FILE names. No key on the token is overwritten.
-            """
+            """,
+        examples: ["renclave join treasury --invitation alice.invitation"]
     )
 
     @Argument(help: "The name of the quorum, such as treasury.")

@@ -24,7 +24,8 @@ struct UnlockCommand: MemberCommand {
             Once the enclave has the key, the command loads the rules that you approved or saw last. If they have \
             budgets whose grant is lost, it asks two questions, and approves a new one. It never lifts a freeze.
             With --from, the key comes from another enclave that has it, and no member's share is needed.
-            """
+            """,
+        examples: ["renclave unlock treasury.quorum"]
     )
 
     @Argument(help: "The quorum file.", completion: .file())

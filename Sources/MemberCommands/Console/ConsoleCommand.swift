@@ -14,7 +14,8 @@ struct ConsoleCommand: MemberCommand {
         discussion: """
             Open the URL that it prints in a browser on this machine. With --write, host the file where only people \
             you trust can change it: the server of the page can have anything approved.
-            """)
+            """,
+        examples: ["renclave console", "renclave console --write index.html --url https://vault1.example.com:3000"])
 
     @Option(
         help: ArgumentHelp(

@@ -20,7 +20,11 @@ struct InboxApproveCommand: MemberCommand {
             NAME.secret is in this directory.
             For a proposal, a member reads what it changes against the rules in force, and also approves or renews \
             the grant for its budgets. The last approval loads it. If that fails, run the command again.
-            """)
+            """,
+        examples: [
+            "renclave inbox approve 4b441203",
+            "renclave inbox approve 4b441203 --key dora.secret --quorum treasury.quorum",
+        ])
 
     @OptionGroup var decision: InboxDecisionOptions
     @OptionGroup var recipient: RecipientOptions
@@ -96,7 +100,8 @@ struct InboxRejectCommand: MemberCommand {
             Any member can reject, and any approver of the rule. The gateway then refuses the caller. A rejection \
             takes no approval back: against a hostile gateway, use renclave freeze.
             A proposal is dropped with a member's token. Its approvals stay valid too.
-            """)
+            """,
+        examples: [#"renclave inbox reject 4b441203 --reason "wrong address""#])
 
     @OptionGroup var decision: InboxDecisionOptions
 
@@ -148,12 +153,6 @@ struct InboxRejectCommand: MemberCommand {
 
 /// Which entry is decided, and by whom.
 struct InboxDecisionOptions: ParsableArguments {
-    /// What an id names.
-    enum Subject {
-        case request(InboxEntry)
-        case proposal(RulesProposal)
-    }
-
     private static let digits = 32
 
     @Argument(help: "The id of the request or the proposal, or its first digits.")
@@ -191,19 +190,9 @@ struct InboxDecisionOptions: ParsableArguments {
     }
 
     /// Fetches what the id names, unchecked.
-    func subject(in session: CommandSession) async throws -> Subject {
+    func subject(in session: CommandSession) async throws -> InboxSubject {
         try Confirmation.demandPossible(isGiven: yes, in: session)
-        let (entries, proposals) = try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
-            (try await $0.inbox(), try await $0.proposals())
-        }
-        let digits = id.lowercased()
-        guard let proposal = try proposals.proposal(beginningWith: digits) else {
-            return .request(try entries.entry(beginningWith: digits))
-        }
-        guard !entries.contains(where: { $0.name.hasPrefix(digits) }) else {
-            throw CommandFailure.severalIdentifiers(beginningWith: digits)
-        }
-        return .proposal(proposal)
+        return try await InboxSubject.fetch(id, from: gateway.address(in: session), in: session)
     }
 
     /// Checks an entry, and shows it.

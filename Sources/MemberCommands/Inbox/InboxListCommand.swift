@@ -10,7 +10,8 @@ import GatewayAPI
 struct InboxListCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List what waits for approvals, the oldest first.",
-        discussion: "The list is the gateway's word. renclave inbox approve shows the whole text that you would sign.")
+        discussion: "The list is reported by the gateway. renclave inbox show has the whole text that you would sign.",
+        examples: ["renclave inbox list --all"])
 
     @Flag(help: "Also list what is decided or stale.")
     var all = false
@@ -40,9 +41,14 @@ struct InboxListCommand: MemberCommand {
             entries.count + proposals.count > shown.count + proposed.count ? " --all also lists what is decided." : ""
         try session.output.lines(page.lines.isEmpty ? ["Nothing waits.\(more)"] : page.lines)
         if shown.contains(where: { $0.state == .waiting }) || proposed.contains(where: { $0.state == .waiting }) {
-            session.output.remark("")
-            session.output.remark("To decide: renclave inbox approve ID, or renclave inbox reject ID --reason TEXT")
+            Self.remarkOnDeciding("ID", to: session.output)
         }
         return .done
+    }
+
+    /// Names the commands that decide about an id.
+    static func remarkOnDeciding(_ id: String, to output: CommandOutput) {
+        output.remark("")
+        output.remark("To decide: renclave inbox approve \(id), or renclave inbox reject \(id) --reason TEXT")
     }
 }

@@ -14,6 +14,7 @@ import TextFormats
 /// headings begin at the left edge, and all else is escaped, indented, and broken before the terminal would break it.
 struct InboxPage {
     private static let indent = "  "
+    private static let stateHeading = "State, reported by the gateway"
     private static let walletLabels = ["Wallet", Screen.importedKey.label]
 
     private(set) var lines: [String] = []
@@ -30,7 +31,7 @@ struct InboxPage {
         // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
         rows += text.details.prefix { Self.walletLabels.contains($0.label) }.map { ($0.label, $0.text) }
         rows += text.summary.map { ($0.label, $0.text) }
-        if !text.details.isEmpty { rows.append(("Details", "left out here; renclave inbox approve ID shows them")) }
+        if !text.details.isEmpty { rows.append(("Details", "left out here; renclave inbox show ID shows them")) }
         if let identifier = text.paymentID { rows.append(("Payment id", ForeignText.quoted(identifier))) }
         if let note = text.note { rows.append(("Caller's note", ForeignText.quoted(note))) }
         if let cause = entry.because { rows.append(("Why it waits", cause.text)) }
@@ -52,13 +53,23 @@ struct InboxPage {
         if let warning = entry.warning { add("WARNING from the gateway", [("", warning)]) }
     }
 
+    /// Adds how far a request has come.
+    mutating func addState(of entry: InboxEntry) {
+        add(Self.stateHeading, [("", entry.state.rawValue)])
+    }
+
+    /// Adds how far a proposal has come.
+    mutating func addState(of proposal: RulesProposal) {
+        add(Self.stateHeading, [("", proposal.state.rawValue)] + Self.drop(of: proposal))
+    }
+
     /// Adds a proposal as the list shows it.
     mutating func addOverview(of proposal: RulesProposal) {
         var rows: [Statement] = [("Proposal", "version \(proposal.version) of the rules")] + Self.origin(of: proposal)
         let changes = proposal.changes.map { ($0.permitsMore ? "PERMITS MORE: " : "") + $0.text }
         rows += changes.enumerated().map { ($0 == 0 ? "Their summary" : "", $1) }
         rows.append(Self.progress(proposal.approvals.map(\.given), needed: proposal.needed))
-        if let drop = proposal.drop { rows.append(("Dropped", "by \(drop.name): \(ForeignText.quoted(drop.reason))")) }
+        rows += Self.drop(of: proposal)
         if !proposal.isNamedByItsDocument {
             rows.append(("WARNING", "The id is not that of this document. The gateway lies."))
         }
@@ -80,6 +91,11 @@ struct InboxPage {
         let by = "\(ForeignText.quoted(proposal.proposer)), \(Moment(milliseconds: proposal.proposedAt).text)"
         let note: [Statement] = proposal.note.map { [("Their note", ForeignText.quoted($0))] } ?? []
         return [("By, unchecked", by)] + note
+    }
+
+    private static func drop(of proposal: RulesProposal) -> [Statement] {
+        guard let drop = proposal.drop else { return [] }
+        return [("Dropped", "by \(drop.name): \(ForeignText.quoted(drop.reason))")]
     }
 
     private static func progress(_ approvals: [RulesApproval], needed: Int) -> Statement {

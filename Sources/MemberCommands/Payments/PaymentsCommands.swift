@@ -9,7 +9,8 @@ import TextFormats
 /// `renclave payments`
 struct PaymentsListCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the payments in a signer's journal, the newest first.")
+        commandName: "list", abstract: "List the payments in a signer's journal, the newest first.",
+        examples: ["renclave payments list --limit 10", "renclave payments list --only mined --json"])
 
     @Option(help: ArgumentHelp("List only the payments in this state.", valueName: "state"))
     var only: PaymentState?
@@ -54,7 +55,9 @@ extension PaymentState: ExpressibleByArgument {}
 
 /// `renclave payments show`
 struct PaymentsShowCommand: MemberCommand {
-    static let configuration = CommandConfiguration(commandName: "show", abstract: "Show one payment.")
+    static let configuration = CommandConfiguration(
+        commandName: "show", abstract: "Show one payment.",
+        examples: ["renclave payments show invoice-4711"])
 
     @Argument(help: ArgumentHelp("The payment's id, or the hash of its transaction.", valueName: "id"))
     var id: String
@@ -86,7 +89,8 @@ struct PaymentsCancelCommand: MemberCommand {
         discussion: """
             A payment that is signed can only be outbid, by a transaction that pays nothing. That costs a fee, needs \
             "also":["cancel"] in the rules, and can come too late.
-            """)
+            """,
+        examples: ["renclave payments cancel invoice-4711"])
 
     @Argument(help: ArgumentHelp("The payment's id, or the hash of its transaction.", valueName: "id"))
     var id: String

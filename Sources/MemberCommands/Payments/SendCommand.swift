@@ -13,13 +13,21 @@ struct SendCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "send", abstract: "Pay a coin or a token once, or pay a list.",
         usage: """
-            renclave send 2500 USDC --to Northwind --id invoice-4711 [<options>]
-            renclave send --file payouts.csv [<options>]
+            renclave send <amount> <symbol> --to <name> --id <text> [<options>]
+            renclave send --file <file> [<options>]
             """,
         discussion: """
             It shows the payments, asks, waits for approvals, and ends when they are mined. An id is paid at most \
             once, so after any failure, run the same command again. The exit status is 0 only if all are mined.
-            """)
+
+            It pays through a running renclave signer, whose URL is in RENCLAVE_SIGNER, or itself with --node and \
+            --wallet.
+            """,
+        examples: [
+            "renclave send 2500 USDC --to Northwind --id invoice-4711",
+            #"renclave send 0.5 ETH --to Northwind --id invoice-4712 --note "May rent""#,
+            "renclave send --file payouts.csv --dry-run",
+        ])
 
     @Argument(help: ArgumentHelp("The amount and its symbol from the rules, such as 2500 USDC.", valueName: "amount"))
     var amount: [String] = []

@@ -13,6 +13,10 @@ struct ProfileCommand: ParsableCommand {
         discussion: """
             Commands use your only profile, or the one that has the gateway of --url. With several, choose one in \
             \(Profiles.variable). Options and the other variables override a profile.
+
+            Without a profile, the address comes from --url or RENCLAVE_URL, and a token from RENCLAVE_TOKEN_FILE or \
+            RENCLAVE_TOKEN. For https, RENCLAVE_CA_FILE names the authority, and RENCLAVE_CERT_FILE and \
+            RENCLAVE_KEY_FILE your own certificate.
             """,
         subcommands: [ProfileAddCommand.self, ProfileListCommand.self, ProfileRemoveCommand.self])
 }
@@ -24,7 +28,8 @@ struct ProfileAddCommand: MemberCommand {
         discussion: """
             The first gateway stays the default. An invitation replaces an earlier one for the same address. It gives \
             no trust in an enclave: that comes from the quorum file alone.
-            """)
+            """,
+        examples: ["renclave profile add treasury payouts.invitation --quorum treasury.quorum"])
 
     @Argument(help: "The name of the quorum, such as treasury.")
     var name: String

@@ -31,6 +31,7 @@ struct ProposalReview {
     private var session: CommandSession { exchange.session }
     private var manifest: CheckedManifest { exchange.manifest }
     private var memory: RulesMemory { RulesMemory(quorumKey: rules.quorumKey, in: session) }
+    private var page: ProposalPage { ProposalPage(rules: rules, proven: proven, manifest: manifest, session: session) }
 
     /// Refuses rules that could not be loaded, or that this member must not approve.
     func requireApprovable() throws(CommandFailure) {
@@ -42,35 +43,9 @@ struct ProposalReview {
         try options.approving.requireNew(rules, in: session)
     }
 
-    /// A terminal shows the end of a long screen, so the change against the rules in force comes last.
+    /// Shows the proposal before the question.
     func show(_ reported: RulesProposal) async {
-        let output = session.output
-        var head = InboxPage(for: output)
-        head.addHead(of: reported, as: rules, approvals: approved(in: reported), under: manifest)
-        head.lines.forEach(output.remark)
-        let predecessors = await memory.predecessors(of: rules, under: manifest, at: nil, in: session)
-        let comparison = RulesComparison(of: rules, with: predecessors.reversed())
-        let isInForce = proven.areInForce(rules)
-        // Of rules in force, only the member's own approval shows that they have read them.
-        let knowsRest = isInForce ? memory.hasApproved(proposal: rules, in: session) : proven.current != nil
-        let showsWhole = options.whole || !knowsRest
-        if showsWhole { ([""] + comparison.lines + [""] + LabelledLines(rules.page).lines).forEach(output.remark) }
-        let known = showsWhole ? [] : proven.current?.remarks.all ?? []
-        for remark in rules.remarks.all where !known.contains(remark) { output.remark(remark) }
-        rules.remarkOnGrant(under: manifest, by: "renclave inbox approve", to: output)
-        if !showsWhole || !predecessors.isEmpty { ([""] + comparison.lines).forEach(output.remark) }
-        output.remark("")
-        if proven.current == nil, !predecessors.isEmpty {
-            output.remark("Warning: It is not proven which rules these replace. Read all of them above.")
-        }
-        if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(output.remark) }
-        if comparison.permitsMore { output.remark("Warning: These rules permit MORE than before.") }
-        if isInForce { output.remark("These rules are in force, but their budgets still need the grant.") }
-        if let frozen = proven.frozenVersion {
-            output.remark(
-                "WARNING: Version \(frozen) of the rules is FROZEN, and your approval ENDS THE FREEZE. "
-                    + "First ask why. renclave audit show tells who froze it.")
-        }
+        await page.show(reported, whole: options.whole, say: session.output.remark)
     }
 
     /// - Parameter isGiven: whether an option stands for the answer.
@@ -99,7 +74,7 @@ struct ProposalReview {
         let after = try await GatewayClient.withClient(of: exchange.address, in: session) {
             try await $0.approve(proposal: rules, with: approval, grant: grant)
         }
-        let approvals = rules.valid(approved(in: after) + [approval], under: manifest)
+        let approvals = rules.valid(page.approved(in: after) + [approval], under: manifest)
         let needed = manifest.manifestSet.threshold
         try session.output.lines([
             "Approved as \(member.alias.quoted). It has \(approvals.count) of \(needed) approvals."
@@ -117,12 +92,6 @@ struct ProposalReview {
     }
 
     private var command: String { "renclave inbox approve \(Hex.encode(rules.proposalIdentifier))" }
-
-    /// The approvals that are valid, and that count in spite of a freeze.
-    private func approved(in reported: RulesProposal) -> [RulesApproval] {
-        let given = reported.approvals.map(\.given).filter { $0.lifts(freezeOf: proven.frozenVersion ?? 0) }
-        return rules.valid(given, under: manifest)
-    }
 
     private func finish(_ approved: ApprovedRules, grants: [SignedText]) async throws {
         let isComplete = approved.isComplete(under: manifest)

@@ -11,7 +11,8 @@ import Rules
 struct RulesGetCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "get", abstract: "Write the rules in force, or those of a proposal, to a file.",
-        discussion: "The enclave proves their version, and the members' approvals their text.")
+        discussion: "The enclave proves their version, and the members' approvals their text.",
+        examples: ["renclave rules get --force", "renclave rules get again.json --proposal 4b441203"])
 
     @Argument(help: ArgumentHelp("Where to write the rules.", valueName: "file"), completion: .file())
     var file = RulesEditOptions.usualFile

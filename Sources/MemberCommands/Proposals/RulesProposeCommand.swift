@@ -20,7 +20,8 @@ struct RulesProposeCommand: MemberCommand {
             It needs a member's token. It checks the rules, and shows what they change. If their version is taken, it \
             writes a higher one into the file. Members then run renclave inbox approve ID, and the last approval \
             loads the rules. At a terminal, you are asked for your own approval at once.
-            """)
+            """,
+        examples: [#"renclave rules propose --note "for the invoices of May""#])
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file = RulesEditOptions.usualFile

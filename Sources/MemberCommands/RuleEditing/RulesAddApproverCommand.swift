@@ -14,7 +14,8 @@ struct RulesAddApproverCommand: MemberCommand {
         discussion: """
             Without a file, it fetches the passkey that the person has created in the console, and you compare its \
             eight words with them. A member needs neither. Only members approve exports and hand-overs.
-            """)
+            """,
+        examples: ["renclave rules add approver dora dora.pub"])
 
     @Argument(help: "The person's name.")
     var name: String

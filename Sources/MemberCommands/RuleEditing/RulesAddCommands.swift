@@ -25,7 +25,8 @@ struct RulesAddCommand: ParsableCommand {
 /// `renclave rules add receiver`
 struct RulesAddReceiverCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "receiver", abstract: "Name an address, and add it to the rules that list their receivers.")
+        commandName: "receiver", abstract: "Name an address, and add it to the rules that list their receivers.",
+        examples: ["renclave rules add receiver Acme 0x52908400098527886E0F7030069857D2E4169EE7"])
 
     @Argument(help: "The name that screens show, and that renclave send takes.")
     var name: String
@@ -57,7 +58,8 @@ struct RulesAddReceiverCommand: MemberCommand {
 struct RulesAddCallerCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "caller", abstract: "Add a caller, and let it use the rules.",
-        discussion: "Its key is NAME.pem, which is created if it is missing. A rule for exports needs --rule.")
+        discussion: "Its key is NAME.pem, which is created if it is missing. A rule for exports needs --rule.",
+        examples: ["renclave rules add caller refunds"])
 
     @Argument(help: "The caller's name.")
     var name: String
@@ -94,7 +96,8 @@ struct RulesAddCallerCommand: MemberCommand {
 struct RulesAddWalletCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "wallet", abstract: "Name a wallet, and let the rules use it.",
-        discussion: "A wallet that a rule already covers only gets the name. A rule for exports needs --rule.")
+        discussion: "A wallet that a rule already covers only gets the name. A rule for exports needs --rule.",
+        examples: ["renclave rules add wallet cold.wallet --name cold"])
 
     @Argument(
         help: ArgumentHelp("The sealed wallet, from wallet new or import.", valueName: "wallet"), completion: .file())
@@ -139,9 +142,9 @@ struct RulesAddLimitCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "limit", abstract: "Let a caller pay an asset, within a daily budget of its own.",
         discussion: """
-            It takes the options of rules new, and --wallet also takes a name. For example: \
-            renclave rules add limit --caller agent --chain base --token USDC --daily 100 --wallet hot
-            """)
+            It takes the options of rules new, and --wallet also takes a name.
+            """,
+        examples: ["renclave rules add limit --caller agent --chain base --token USDC --daily 100"])
 
     @Option(help: "The name of the rule and of its budget. (default: such as \"agent pays USDC on Base\")")
     var name: String?

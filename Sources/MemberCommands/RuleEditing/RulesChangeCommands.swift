@@ -15,7 +15,8 @@ struct RulesRemoveCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove a receiver, a caller, a wallet, an approver or a budget from the rules.",
-        discussion: "It raises the version, and shows the change. Members then approve and load the file.")
+        discussion: "It raises the version, and shows the change. Members then approve and load the file.",
+        examples: ["renclave rules remove receiver Acme"])
 
     @Argument(help: "What to remove.")
     var kind: Kind
@@ -59,7 +60,8 @@ struct RulesBudgetCommand: MemberCommand {
         discussion: """
             If the asset has no budget, or none with this window, a new one counts the rules that pay it without \
             approvals. It raises the version, and shows the change. Members then approve and load the file.
-            """)
+            """,
+        examples: ["renclave rules budget 30000 USDC"])
 
     @Argument(help: "The limit, in whole units.")
     var amount: String
@@ -91,7 +93,8 @@ struct RulesRenewCommand: MemberCommand {
 
     static let configuration = CommandConfiguration(
         commandName: "renew", abstract: "Move the end of the rules.",
-        discussion: "It raises the version. Members then approve and load the file, which also renews the grant.")
+        discussion: "It raises the version. Members then approve and load the file, which also renews the grant.",
+        examples: ["renclave rules renew --days 180"])
 
     @Option(help: ArgumentHelp("End this many days from today. (default: \(FirstRules.days))", valueName: "number"))
     var days: Int?

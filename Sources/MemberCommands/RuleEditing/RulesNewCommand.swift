@@ -16,13 +16,13 @@ struct RulesNewCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "new", abstract: "Write a first document of rules for your quorum.",
         discussion: """
-            With --daily, one caller may pay one asset within a budget, and members approve all else. For example: \
-            renclave rules new --chain base --token USDC --daily 20000 --wallet hot.wallet
+            With --daily, one caller may pay one asset within a budget, and members approve all else.
 
             Without --daily, the document has one caller, and two rules for the derived wallets of the type "hot": \
             small payments are signed at once, and members approve all else. Edit it, then run renclave rules check. \
             Either is valid for \(FirstRules.days) days.
-            """)
+            """,
+        examples: ["renclave rules new --chain base --token USDC --daily 5000 --wallet hot.wallet"])
 
     @Argument(help: ArgumentHelp("Where to write the rules.", valueName: "file"), completion: .file())
     var file = "rules.json"

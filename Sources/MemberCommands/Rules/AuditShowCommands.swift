@@ -17,7 +17,11 @@ struct AuditShowCommand: MemberCommand {
             It marks each line that fails its check, and goes on. The exit status is then 1. The totals are of \
             what was signed: a transaction that was replaced, or never sent, counts too. One that was signed again \
             counts once. With --payments, replacements count once too.
-            """)
+            """,
+        examples: [
+            "renclave audit show audit.jsonl --caller payouts",
+            "renclave audit show audit.jsonl --payments --since 2027-01-01 --csv",
+        ])
 
     @OptionGroup var log: AuditOptions
     @OptionGroup var filter: AuditFilter

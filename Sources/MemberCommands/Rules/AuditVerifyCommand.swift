@@ -19,7 +19,8 @@ struct AuditVerifyCommand: MemberCommand {
         discussion: """
             It finds entries that were changed, removed, moved, doubled or cut, and those of other enclaves. A missing \
             end, or a whole run that was removed at a restart, shows only against --receipt or --head.
-            """)
+            """,
+        examples: ["renclave audit verify audit.jsonl --head"])
 
     @OptionGroup var log: AuditOptions
 

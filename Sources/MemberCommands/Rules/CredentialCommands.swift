@@ -13,7 +13,8 @@ import TextFormats
 struct CallerCreateCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create the key of a caller, in NAME.pem.",
-        discussion: "Run it where the calling program runs. It prints the entry for \"callers\" in the rules.")
+        discussion: "Run it where the calling program runs. It prints the entry for \"callers\" in the rules.",
+        examples: ["renclave caller create payouts"])
 
     @Argument(help: "The caller's name in the rules.")
     var name: String
@@ -38,7 +39,8 @@ struct CallerCreateCommand: MemberCommand {
 struct TokenCreateCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create a token, and add its hash to a gateway's file of tokens.",
-        discussion: "It prints the token, which is stored nowhere. To revoke it, delete its line in the file.")
+        discussion: "It prints the token, which is stored nowhere. To revoke it, delete its line in the file.",
+        examples: ["renclave token create prometheus --role monitor --file tokens"])
 
     @Argument(help: "Who gets the token. The gateway's log shows this name.")
     var name: String

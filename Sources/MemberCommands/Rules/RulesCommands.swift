@@ -19,7 +19,8 @@ struct RulesCheckCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Find all mistakes in rules, or see which rule would decide a request.",
         discussion:
-            "It works offline. The exit status is 1 if a rule is unreachable, or if no rule permits the request.")
+            "It works offline. The exit status is 1 if a rule is unreachable, or if no rule permits the request.",
+        examples: ["renclave rules check rules.json", "renclave rules check rules.json request.json --caller payouts"])
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file: String

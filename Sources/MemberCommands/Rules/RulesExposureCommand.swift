@@ -18,7 +18,8 @@ struct RulesExposureCommand: MemberCommand {
             It works offline, and counts what the rules permit without approvals. An allowance counts in full, and the \
             fee counts with the coins. Each request that it shows can be given to renclave rules check.
             Where passkeys alone can approve, it adds what a thief gets who has also taken the console's server.
-            """)
+            """,
+        examples: ["renclave rules exposure rules.json"])
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
     var file: String

@@ -33,7 +33,8 @@ struct ServerInviteCommand: MemberCommand {
         discussion: """
             It writes NAME.invitation, with the gateway's address, its certificate and a new token. With --console, \
             it prints a link and its QR code instead, with which a person sets up a passkey.
-            """)
+            """,
+        examples: ["sudo renclave server invite dora", "sudo renclave server invite payouts --role seed"])
 
     @Argument(help: "Who is invited. The gateway's log shows this name.")
     var name: String

@@ -18,7 +18,11 @@ struct SignerCommand: MemberCommand {
         discussion: """
             Run it beside the program, and give the program the URL that it prints. Anyone with that URL can sign what \
             the rules permit the caller. LOG_LEVEL and LOG_FORMAT set its log.
-            """)
+            """,
+        examples: [
+            "renclave signer hot.wallet --caller payouts.pem --node http://127.0.0.1:8545",
+            #"renclave signer hot.wallet --wait 600 --max-fee "0.02 ETH""#,
+        ])
 
     @OptionGroup var wallets: SignerWalletOptions
 

@@ -15,7 +15,8 @@ struct DoctorCommand: MemberCommand {
             quorum file proves the level, and has the drills. The command calls one gateway, and changes nothing.
 
             The exit status is 1 if a point fails. Warnings and unchecked points leave it at 0.
-            """
+            """,
+        examples: ["sudo renclave doctor --quorum treasury.quorum"]
     )
 
     @OptionGroup var own: QuorumOptions

@@ -17,7 +17,8 @@ struct StatusCommand: MemberCommand {
 
             With your quorum file, it also marks enclaves that have other members, another level or an unlisted machine.
             The exit status is 0 if every gateway is ready and no enclave is marked, and 1 if not.
-            """
+            """,
+        examples: ["renclave status", "renclave status http://10.0.0.1:3000 http://10.0.0.2:3000 --watch 5"]
     )
 
     @Argument(help: ArgumentHelp("The gateways' addresses.", valueName: "url"))

@@ -16,7 +16,11 @@ import Wallets
 /// `renclave wallet address`
 struct WalletAddressCommand: MemberCommand {
     static let configuration = CommandConfiguration(
-        commandName: "address", abstract: "Show addresses of a wallet, proven to be from the enclave.")
+        commandName: "address", abstract: "Show addresses of a wallet, proven to be from the enclave.",
+        examples: [
+            "renclave wallet address hot.wallet --chain ethereum",
+            "renclave wallet address --type customer --data 42 --chain bitcoin --count 3",
+        ])
 
     @OptionGroup var wallet: WalletSourceOptions
     @OptionGroup var place: ChainOptions

@@ -19,7 +19,8 @@ import Wallets
 struct WalletNewCommand: MemberCommand {
     static let configuration = CommandConfiguration(
         commandName: "new", abstract: "Create a wallet whose phrase no one sees.",
-        discussion: "The file holds the wallet, sealed with the quorum key. The enclave keeps no copy, so back it up.")
+        discussion: "The file holds the wallet, sealed with the quorum key. The enclave keeps no copy, so back it up.",
+        examples: ["renclave wallet new hot.wallet --label payouts"])
 
     @OptionGroup var target: NewWalletOptions
 
@@ -49,7 +50,11 @@ struct WalletImportCommand: MemberCommand {
         discussion: """
             It is encrypted to the attested enclave, so the gateway cannot read it. A phrase gives keys for all \
             chains. A single key, from --key-file, keeps its address and signs only for --chain.
-            """)
+            """,
+        examples: [
+            "renclave wallet import old.wallet",
+            "renclave wallet import old.wallet --key-file keystore.json --chain ethereum",
+        ])
 
     @OptionGroup var target: NewWalletOptions
 

@@ -15,7 +15,8 @@ struct WalletListCommand: MemberCommand {
         discussion: """
             It shows the first address of each wallet on every chain on which a rule uses it. The rules are verified \
             against your quorum file. The command needs no caller.
-            """)
+            """,
+        examples: ["renclave wallet list --chain ethereum"])
 
     @Option(help: "Show the addresses on this chain instead. Every EVM chain is ethereum.")
     var chain: Network?

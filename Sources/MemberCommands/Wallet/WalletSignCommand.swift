@@ -21,7 +21,12 @@ struct WalletSignCommand: MemberCommand {
             A transaction for Ethereum is JSON as for eth_signTransaction, or the unsigned bytes in hexadecimal \
             digits. For Bitcoin it is a PSBT, and for Solana a transaction or its message, binary or as text. The \
             command prints the signed transaction or the signature, and sends nothing to any chain.
-            """)
+            """,
+        examples: [
+            "renclave wallet sign hot.wallet --chain ethereum --transaction payment.json",
+            "renclave wallet sign hot.wallet --chain bitcoin --transaction pay.psbt --wait",
+            "renclave wallet sign hot.wallet --chain solana --message hello --dry-run",
+        ])
 
     @OptionGroup var wallet: WalletSourceOptions
     @OptionGroup var place: ChainOptions

@@ -78,6 +78,14 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
         chat.told("carol has approved version 3")
         assert f"{proposal}  waiting" in bob.run(board.gateway, "inbox").stdout
 
+    with subtests.test("the change can be read without a decision"):
+        shown = bob.run(board.gateway, "inbox", "show", proposal[:8]).stdout
+        assert "Changes against version 1" in shown and NORTHWIND in shown and "Quorum key" not in shown
+        assert "1 of 2: carol" in shown and shown.split()[-1] == "waiting"
+        assert "Quorum key" in bob.run(board.gateway, "inbox", "show", proposal, "--whole").stdout
+        shown = bob.run(board.gateway, "inbox", "show", proposal, "--json").stdout
+        assert json.loads(shown) == board.listed()[proposal]
+
     with subtests.test("after a crash of the gateway, a member reads the change, and the rules are loaded"):
         restart_gateway(board.gateway)
         shown = board.at_terminal(bob, "inbox", "approve", proposal[:8], answers=[(CONFIRM, "yes")])

@@ -173,7 +173,7 @@ def check_the_inbox(desk, case):
     listed, = (block for block in desk.run("inbox").stdout.split("\n\n") if block.startswith(case.id))
     shown = desk.run(f"inbox approve {case.id} --as alice --yes").stderr
     assert is_whole(shown, [*case.contents, case.request["note"]])
-    assert "left out here; renclave inbox approve" in listed
+    assert "left out here; renclave inbox show" in listed
 
 
 def check_the_log(desk, browser, case):

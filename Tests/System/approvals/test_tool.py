@@ -115,6 +115,22 @@ def test_a_rejection_ends_the_wait_with_who_and_why(desk):
     desk.run(f"inbox reject {request} --as bob --reason $'a\\nb' --yes", 2)
 
 
+def test_a_request_is_shown_whole_without_a_decision_also_after_it_is_decided(desk):
+    with desk.waiting(desk.signing()) as (_, request, _):
+        shown = desk.run(f"inbox show {request[:12].upper()}")
+    assert shown.stdout.startswith(f"Request {request}\n") and shown.stdout.split()[-1] == "waiting"
+    assert named_in(shown.stderr) == request and not desk.has_sent_a_decision()
+    assert json.loads(desk.run(f"inbox show {request} --json").stdout) == desk.inbox[request]
+    decided = desk.run(f"inbox reject {request} --as alice --reason unknown --yes").stderr
+    assert shown.stdout.partition("State, ")[0] in decided
+    shown = desk.run(f"inbox show {request}")
+    assert 'by alice: "unknown"' in shown.stdout and shown.stdout.split()[-1] == "rejected" and not shown.stderr
+    assert "has no request" in desk.run(f"inbox show {'0' * 32}", code=1).stderr
+    for lie, words in ({"keeps_id": True, "rule": "small"}, "another text"), ({"quorum_key": "00" * 32}, "another quo"):
+        ran = desk.run(f"inbox show {desk.lie(request, **lie)} --json", code=1)
+        assert words in ran.stderr and not ran.stdout
+
+
 def test_a_flexible_payment_is_signed_with_another_nonce_and_only_once(desk):
     command = desk.signing("--flexible invoice --max-fee '0.02 ETH'")
     transaction = json.loads((desk.trial.folder / "payment.json").read_text())

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Client
+import Contract
+import GatewayAPI
+import Quorum
+import Rules
+
+/// `renclave inbox show`
+struct InboxShowCommand: MemberCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show", abstract: "Show all of a request or a proposal, and decide nothing.",
+        discussion: """
+            It needs no key, and also shows what is decided. It checks that the id is the hash of the text and, with \
+            your quorum file, that the text names your quorum key. A proposal needs that file. The state of a \
+            request, and who has approved it, are reported by the gateway.
+            """,
+        examples: ["renclave inbox show 4b441203"])
+
+    @Argument(help: "The id of the request or the proposal, or its first digits.")
+    var id: String
+
+    @Flag(help: "For a proposal: show all its rules, not only what changes.")
+    var whole = false
+
+    @Flag(help: "Print one JSON object: the entry of GET /inbox or GET /proposals.")
+    var json = false
+
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var gateway: GatewayOptions
+
+    func validate() throws {
+        try InboxDecisionOptions.requireDigits(id)
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let address = try gateway.address(in: session)
+        let manifest = try own.manifest(in: session)
+        switch try await InboxSubject.fetch(id, from: address, in: session) {
+        case .request(let entry): try show(entry, under: manifest, in: session)
+        case .proposal(let proposal):
+            guard let manifest else { throw QuorumOptions.missing }
+            try await show(proposal, at: address, under: manifest, in: session)
+        }
+        return .done
+    }
+
+    private func show(_ entry: InboxEntry, under manifest: CheckedManifest?, in session: CommandSession) throws {
+        guard entry.isNamedByItsText else {
+            throw CommandFailure.failed(
+                "The gateway shows another text than the one with the id \(entry.name).",
+                hint: "Do not trust this gateway. Tell the members.")
+        }
+        if let manifest, entry.text.quorumKey != manifest.quorumKey.fingerprint {
+            throw CommandFailure.failed(
+                "The request is for another quorum key than the one in your quorum file.",
+                hint: "Check --url and --quorum.")
+        }
+        guard !json else { return try printObject(in: session) { entry.write(to: &$0) } }
+        var page = InboxPage(for: session.output)
+        page.addWhole(entry)
+        page.addState(of: entry)
+        try session.output.lines(page.lines)
+        if entry.state == .waiting { InboxListCommand.remarkOnDeciding(entry.name, to: session.output) }
+    }
+
+    private func show(
+        _ proposal: RulesProposal, at address: GatewayAddress, under manifest: CheckedManifest,
+        in session: CommandSession
+    ) async throws {
+        let rules = try proposal.rules(under: manifest)
+        guard !json else { return try printObject(in: session) { proposal.write(to: &$0) } }
+        let proven = try await ProvenRules(at: address, under: manifest, in: session)
+        var lines: [String] = []
+        await ProposalPage(rules: rules, proven: proven, manifest: manifest, session: session)
+            .show(proposal, whole: whole) { lines.append($0) }
+        var end = InboxPage(for: session.output)
+        end.addState(of: proposal)
+        try session.output.lines(lines + end.lines)
+        if proposal.state == .waiting { InboxListCommand.remarkOnDeciding(proposal.name, to: session.output) }
+    }
+
+    private func printObject(in session: CommandSession, _ fill: (inout JSONObject) -> Void) throws {
+        var object = JSONObject()
+        fill(&object)
+        try session.output.json(String(decoding: object.finished(), as: UTF8.self))
+    }
+}
+
+/// What an id of the inbox names.
+enum InboxSubject {
+    case request(InboxEntry)
+    case proposal(RulesProposal)
+
+    /// Fetches what an id or its first digits name, unchecked.
+    static func fetch(_ id: String, from address: GatewayAddress, in session: CommandSession) async throws -> Self {
+        let (entries, proposals) = try await GatewayClient.withClient(of: address, in: session) {
+            (try await $0.inbox(), try await $0.proposals())
+        }
+        let digits = id.lowercased()
+        guard let proposal = try proposals.proposal(beginningWith: digits) else {
+            return .request(try entries.entry(beginningWith: digits))
+        }
+        guard !entries.contains(where: { $0.name.hasPrefix(digits) }) else {
+            throw CommandFailure.severalIdentifiers(beginningWith: digits)
+        }
+        return .proposal(proposal)
+    }
+}

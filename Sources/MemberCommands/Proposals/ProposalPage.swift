@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Client
+import Contract
+import GatewayAPI
+import Quorum
+import Rules
+
+/// What a person reads of a proposal, the same for `rules propose`, `inbox approve` and `inbox show`.
+struct ProposalPage {
+    let rules: SigningRules
+    let proven: ProvenRules
+    let manifest: CheckedManifest
+    let session: CommandSession
+
+    /// A terminal shows the end of a long screen, so the change against the rules in force comes last.
+    func show(_ reported: RulesProposal, whole: Bool, say: (String) -> Void) async {
+        let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
+        var head = InboxPage(for: session.output)
+        head.addHead(of: reported, as: rules, approvals: approved(in: reported), under: manifest)
+        head.lines.forEach(say)
+        let predecessors = await memory.predecessors(of: rules, under: manifest, at: nil, in: session)
+        let comparison = RulesComparison(of: rules, with: predecessors.reversed())
+        let isInForce = proven.areInForce(rules)
+        // Of rules in force, only the member's own approval shows that they have read them.
+        let knowsRest = isInForce ? memory.hasApproved(proposal: rules, in: session) : proven.current != nil
+        let showsWhole = whole || !knowsRest
+        if showsWhole { ([""] + comparison.lines + [""] + LabelledLines(rules.page).lines).forEach(say) }
+        let known = showsWhole ? [] : proven.current?.remarks.all ?? []
+        for remark in rules.remarks.all where !known.contains(remark) { say(remark) }
+        rules.remarkOnGrant(under: manifest, by: "renclave inbox approve", to: session.output)
+        if !showsWhole || !predecessors.isEmpty { ([""] + comparison.lines).forEach(say) }
+        say("")
+        if proven.current == nil, !predecessors.isEmpty {
+            say("Warning: It is not proven which rules these replace. Read all of them above.")
+        }
+        if let current = proven.current { rules.warnings(ofKeysImportedSince: current).forEach(say) }
+        if comparison.permitsMore { say("Warning: These rules permit MORE than before.") }
+        if isInForce, proven.lackGrant(rules) {
+            say("These rules are in force, but their budgets still need the grant.")
+        }
+        if let frozen = proven.frozenVersion {
+            say(
+                "WARNING: Version \(frozen) of the rules is FROZEN, and your approval ENDS THE FREEZE. "
+                    + "First ask why. renclave audit show tells who froze it.")
+        }
+    }
+
+    /// The approvals that are valid, and that count in spite of a freeze.
+    func approved(in reported: RulesProposal) -> [RulesApproval] {
+        let given = reported.approvals.map(\.given).filter { $0.lifts(freezeOf: proven.frozenVersion ?? 0) }
+        return rules.valid(given, under: manifest)
+    }
+}

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The tool's help, its suggestions, and the pages that are made from the help or must agree with it."""
+
+import json
+import re
+import shlex
+import subprocess
+import sys
+
+import pytest
+from instances import ENVIRONMENT, ROOT, find_executables
+
+LAST = "--end-of-example"
+
+
+def run(*arguments, code=0):
+    ran = subprocess.run([find_executables() / "renclave", *arguments], env=ENVIRONMENT, stdin=subprocess.DEVNULL,
+                         capture_output=True, text=True, check=False)
+    assert ran.returncode == code, f"{arguments}: {ran.stdout}{ran.stderr}"
+    return ran
+
+
+def walk(command, path):
+    yield " ".join(path), command
+    for each in command.get("subcommands", []):
+        if each["commandName"] != "help":
+            yield from walk(each, [*path, each["commandName"]])
+
+
+@pytest.fixture(scope="module")
+def commands():
+    """By the words that call them, after "renclave"."""
+    return dict(walk(json.loads(run("--experimental-dump-help").stdout)["command"], []))
+
+
+def examples(command):
+    return re.findall(r"(?m)^  (?:sudo )?renclave .*", command.get("discussion", ""))
+
+
+def has_room(commands, words):
+    """Whether the command takes as many arguments as stand before the first option."""
+    path = max((name.split() for name in commands if words[:len(name.split())] == name.split()), key=len)
+    given = next((place for place, word in enumerate(words) if word.startswith("--")), len(words)) - len(path)
+    places = [each for each in commands[" ".join(path)]["arguments"] if each["kind"] == "positional"]
+    return given <= len(places) or any(each["isRepeating"] for each in places)
+
+
+def test_the_help_begins_with_payments_and_every_command_is_in_a_group():
+    page = run("--help").stdout
+    assert page.startswith("OVERVIEW: Make payments within limits") and "Examples:\n  renclave send " in page
+    assert re.findall(r"(?m)^(\w*) ?SUBCOMMANDS:", page) == ["PAYMENT", "APPROVER", "MEMBER", "OPERATOR", "EXPERT"]
+
+
+def test_the_parser_accepts_every_example(commands, subtests):
+    """The parser reports an unknown option last, after it has read and validated the rest. So nothing runs."""
+    for line in sorted({line for command in commands.values() for line in examples(command)}):
+        with subtests.test(line):
+            words = shlex.split(line.partition("renclave ")[2])
+            assert run(*words, LAST, code=2).stderr.startswith(f"Error: Unknown option '{LAST}'")
+            assert has_room(commands, words) and len(line) < 80
+
+
+@pytest.mark.parametrize("wrong", ["send 5", "inbox reject 4b", "inbox show xyz", "status --jsn", "payments --only x"])
+def test_a_wrong_example_would_be_noticed(wrong):
+    assert LAST not in run(*wrong.split(), LAST, code=2).stderr
+
+
+def test_daily_commands_have_examples_of_their_own(commands):
+    for name in ("send", "payments", "wallet sign", "signer", "inbox", "inbox approve", "freeze", "rules", "unlock",
+                 "rules propose", "budget show", "status", "audit show"):
+        assert examples(commands[name]), name
+    for name, command in commands.items():
+        assert all(f"renclave {name}" in line for line in examples(command)), name
+
+
+@pytest.mark.parametrize("typed, meant", [
+    ("wallets", "wallet"), ("rule", "rules"), ("inbox lst", "inbox list"), ("wallets new a.wallet", "wallet new"),
+    ("rules add reciever", "rules add receiver"), ("rules ad receiver", "rules add receiver"), ("sned", "send"),
+    ("help walet", "wallet"), ("walet --help", "wallet"), ("Status", "status"), ("init", "server init"),
+    ("wallet create", "wallet new"), ("budget list", "budget show"), ("wallet sign-bach", "wallet sign-batch"),
+    ("sign", "wallet sign, or renclave signer")])
+def test_a_mistyped_command_gets_a_suggestion(typed, meant):
+    ran = run(*typed.split(), code=2)
+    assert not ran.stdout and ran.stderr.endswith(f"Did you mean: renclave {meant}\n")
+
+
+@pytest.mark.parametrize("noun", ["", "inbox ", "rules add "])
+def test_a_word_that_resembles_no_command_is_not_repeated(noun):
+    said = run(*noun.split(), "hunter2", code=2).stderr
+    assert said.endswith(f"run: renclave {noun}--help\n") and "hunter2" not in said
+
+
+def test_the_manual_page_has_every_command_and_keeps_the_lines_of_examples(commands, tmp_path):
+    subprocess.run([sys.executable, "-B", ROOT / "scripts/package/manual-pages.py", tmp_path,
+                    find_executables() / "renclave"], check=True)
+    page = (tmp_path / "renclave.1").read_text().replace("\\-", "-")
+    assert re.findall(r"(?m)^\.SS (.*)", page) == [name for name, each in commands.items() if "subcommands" not in each]
+    assert ".nf\nExamples:\n  renclave send " in page
+
+
+def test_the_reference_names_every_command_and_option(commands):
+    pages = "".join(page.read_text() for page in (ROOT / "docs/reference").glob("cli*.md"))
+    options = {name["name"] for command in commands.values() for each in command["arguments"]
+               for name in each.get("names", []) if name["kind"] == "long"}
+    assert not [name for name in commands if f"`{name}" not in pages]
+    assert not options - set(re.findall(r"--([a-z0-9-]+)", pages))
