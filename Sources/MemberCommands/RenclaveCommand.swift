@@ -22,7 +22,8 @@ package struct RenclaveCommand: ParsableCommand {
             Exit status: 0 success, 1 refused or failed, 2 wrong usage.
             """,
         examples: [
-            "renclave send 2500 USDC --to Northwind --id invoice-4711", "renclave budget show", "renclave inbox",
+            "renclave demo", "renclave send 2500 USDC --to Northwind --id invoice-4711", "renclave budget show",
+            "renclave inbox",
             "renclave inbox approve 4b441203", "renclave rules get", "renclave rules budget 30000 USDC",
             "renclave rules propose", "renclave freeze",
         ],
@@ -35,7 +36,7 @@ package struct RenclaveCommand: ParsableCommand {
             name: "Payment",
             subcommands: [
                 SendCommand.self, PaymentsCommand.self, WalletCommand.self, SignerCommand.self,
-                BitcoinSignerCommand.self, CallerCommand.self, ProfileCommand.self,
+                BitcoinSignerCommand.self, CallerCommand.self, ProfileCommand.self, DemoCommand.self,
             ])
     }
 
