@@ -15,13 +15,14 @@ PREFIX ?= /usr/local
 .PHONY: help setup setup-to-build setup-to-test build build-pair build-trial dev-build run trial-key run-vm
 .PHONY: run-enclave run-host docker-build docker-test setup-machine image archive test-nitro
 .PHONY: install uninstall deb test-deb test-server
+.PHONY: demo docs setup-to-release release test-release test-reproducible
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
 .PHONY: test-long test-swift test-system test-documents test-openapi
 .PHONY: fuzz fmt lint clippy bench clean
 
 help: ## List the targets (default)
 	@sed -n 's/^\([a-z-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
-	while IFS='|' read -r name text; do printf '  make %-15s %s\n' "$$name" "$$text"; done
+	while IFS='|' read -r name text; do printf '  make %-17s %s\n' "$$name" "$$text"; done
 
 setup: ## Install missing tools and libraries, also those of the tests (Debian 12)
 	@scripts/setup.sh
@@ -34,6 +35,9 @@ setup-machine:
 
 setup-to-test:
 	@scripts/setup.sh --check || $(MAKE) --no-print-directory setup
+
+setup-to-release:
+	@scripts/setup.sh --check --release || scripts/setup.sh --release
 
 build: setup-to-build ## Build the release executables
 	@scripts/build.sh $(PRODUCTS)
@@ -48,6 +52,9 @@ build-pair: setup-to-build
 # The tool is built with the pair, because that keeps all cores busy.
 build-trial: setup-to-build
 	@scripts/build.sh renclave-enclave-dev renclave-host renclave
+
+demo: build-trial ## Show a payment, a limit, an approval and a freeze, with real processes
+	@exec "$(RELEASE_DIR)/renclave" demo
 
 run: build-trial ## Run the enclave and the gateway together; Ctrl-C stops both
 	@exec scripts/run.sh "$(RELEASE_DIR)"
@@ -132,10 +139,13 @@ test-nitro: image archive ## Test image and archive, and production's rules, in 
 fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
 	@scripts/fuzz.sh $(ARGS)
 
+docs: setup-to-test ## Build the manual as a site, and check its links
+	@scripts/docs/build.sh
+
 fmt: ## Format the Swift sources in place
 	@swift format -i -p -r $(SWIFT_SOURCES)
 
-lint: setup-to-test ## Check format, lengths, texts, scripts, Python's types and imports, without a build
+lint: setup-to-test ## Check format, lengths, texts, scripts, workflows, Python's types and imports, without a build
 	@swift format lint -s -p -r $(SWIFT_SOURCES)
 	@scripts/check/format.sh
 	@scripts/check/scripts.sh
@@ -158,6 +168,15 @@ deb: build ## Build the Debian packages renclave-server and renclave in .build/d
 
 test-deb: deb ## Test the Debian packages in a booted container (needs root, podman, debootstrap)
 	@scripts/test/deb.sh
+
+release: setup-to-release build image ## Write all files of a release into .build/release-files
+	@scripts/package/release.sh
+
+test-release: ## Install the packages of "make release" in a fresh Debian 12, and run the demo (needs root, debootstrap)
+	@scripts/test/fresh-debian.sh
+
+test-reproducible: setup-to-build ## Build the enclaves in two folders, and compare their bytes
+	@scripts/package/reproduce.sh
 
 test-server: build ## Test docs/start/production.md in QEMU with a software TPM: power cuts, an upgrade (needs root)
 	@scripts/setup.sh --check --server || scripts/setup.sh --server

@@ -55,6 +55,7 @@ RUN install -d -o renclave-enclave -g renclave -m 0750 /run/renclave && touch /r
     && mkdir /etc/renclave && ln -s /var/lib/renclave/token /etc/renclave/token
 
 COPY LICENSE THIRD-PARTY-NOTICES.md /app/
+COPY docs /app/docs
 COPY docker/scripts/ask.sh docker/scripts/check-network.sh docker/scripts/healthcheck.sh \
     docker/scripts/start-gateway.sh docker/scripts/start-server.sh docker/scripts/start-services.sh /app/scripts/
 
@@ -121,20 +122,21 @@ COPY docker/prebuilt/ /app/
 
 FROM ${SWIFT_IMAGE} AS toolchain
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        binutils git libp11-kit-dev libqrcodegen-dev libsecp256k1-dev libsodium-dev libsqlite3-dev libssl-dev \
+        binutils git jq libp11-kit-dev libqrcodegen-dev libsecp256k1-dev libsodium-dev libsqlite3-dev libssl-dev \
         libutf8proc-dev python3 \
     && rm -rf /var/lib/apt/lists/*
-# The executables contain paths, so this path must not change.
 WORKDIR /source
 
-# The newest versions that Package.swift allows, or those in RESOLVED (the text of a Package.resolved, on one line).
+# The versions of swift-packages.txt. RESOLVED (the text of a Package.resolved, on one line) adds their commits.
 FROM toolchain AS resolve
 ARG RESOLVED=""
 COPY Package.swift ./
+COPY scripts/package/swift-packages.txt scripts/package/versions.sh scripts/package/
 RUN if [ -n "$RESOLVED" ]; then \
-        printf '%s\n' "$RESOLVED" >Package.resolved && swift package resolve --force-resolved-versions; \
+        printf '%s\n' "$RESOLVED" >Package.resolved && swift package resolve --force-resolved-versions \
+            && scripts/package/versions.sh --check; \
     else \
-        swift package resolve; \
+        scripts/package/versions.sh --pin; \
     fi
 
 FROM resolve AS build

@@ -11,6 +11,8 @@
 #   RENCLAVE_SYMBOLS=1    keeps the names of functions, for profilers
 #   RENCLAVE_PORTABLE=1   links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
 #
+# A release build uses the Swift packages of scripts/package/swift-packages.txt, and fails with any others.
+#
 # It hides the linker's warnings about functions of the C library that would load more libraries at run time, even in a
 # static executable. They are linked in but never called: the enclave resolves no host names, and reads the files of
 # users and groups itself.
@@ -36,6 +38,8 @@ release_flags() {
     flags+=(-debug-info-format none)
     # Without this, each module puts a hash into the executable that differs in every build of the same code.
     flags+=(-Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen)
+    # The C code of the Swift packages names its files in errors and assertions. The folder of the build stays out.
+    flags+=(-Xcc "-ffile-prefix-map=$(pwd -P)=.")
     # With a section for each function, the linker drops the unused ones, public ones too.
     flags+=(-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -Xfrontend -Xswiftc -internalize-at-link)
     flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
@@ -97,10 +101,14 @@ case ${1:-} in
     *)
         optimisation=-O2
         release_flags
+        scripts/package/versions.sh --pin || exit 1
         # "swift build --product" takes only one product, and a core would idle at the end of each. So Package.swift
         # leaves out all targets that the products do not need.
         products=$(IFS=, && echo "$*")
-        build() { RENCLAVE_PRODUCTS=$products swift build "${flags[@]}" "$@" 2>&1 | tee "$log" | show; }
+        build() {
+            RENCLAVE_PRODUCTS=$products swift build "${flags[@]}" "$@" 2>&1 | tee "$log" | show &&
+                scripts/package/versions.sh --check
+        }
         ;;
 esac
 

@@ -5,14 +5,15 @@
 # Installs the missing tools and libraries to build, run and test renclave on Debian 12, and says why each is needed.
 # The PyPI tools in scripts/python-tools.txt go into .build/python, because Debian's Python does not accept them. The
 # kernel for virtual machines and vhost-device-vsock, which Debian 12 lacks, are only unpacked, into .build/machine. So
-# are promtool, whose package would start a server, and a Bitcoin node, into .build/tools. Debian has no helm: with
-# micromamba, it goes there too.
+# are promtool, whose package would start a server, and a Bitcoin node, into .build/tools. Debian has neither helm
+# nor actionlint: with micromamba, they go there too.
 #
 #   scripts/setup.sh              installs everything to build, run and test
 #   scripts/setup.sh --bench      installs the additional tools for the benchmark; with micromamba, also Vault
 #   scripts/setup.sh --image      installs the additional tools for enclave images
 #   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc and Python
 #   scripts/setup.sh --machine    installs the additional tools to run an enclave in a virtual machine
+#   scripts/setup.sh --release    installs the tools for a release; those from PyPI go into .build/release-tools
 #   scripts/setup.sh --server     installs the additional tools to test a server in a virtual machine
 #   --check                       installs nothing; prints what is missing and exits with 1, or exits with 0
 #   --build-only                  only the tools and libraries to build, run and call renclave
@@ -32,7 +33,7 @@ libsqlite3-dev|-|the journal of payments in the signer
 libp11-kit-dev|-|the header of PKCS#11, for keys on hardware tokens
 libqrcodegen-dev|-|the QR code of an invitation, in the tool
 curl|curl|sends the first requests of the README
-jq|jq|reads their answers
+jq|jq|reads their answers, and the versions of the Swift packages
 '
 for_machine='
 python3|python3|starts virtual machines, and runs the scripts of tests
@@ -78,6 +79,10 @@ bc|bc|builds the kernel
 libelf-dev|-|builds the kernel
 python3|python3|writes the image
 '
+for_release='
+dpkg-dev|dpkg-shlibdeps|builds the Debian packages
+python3-venv|-|creates the environment for tools from PyPI
+'
 for_nitro='
 ninja-build|ninja|builds QEMU
 pkg-config|pkg-config|builds QEMU
@@ -102,6 +107,8 @@ python3-venv|-|creates the environment for tools from PyPI
 
 python_tools=.build/python
 python_list=scripts/python-tools.txt
+release_tools=.build/release-tools
+release_list=scripts/package/release-tools.txt
 machine=.build/machine
 tools=.build/tools
 
@@ -154,11 +161,14 @@ install() {
 # Whether exactly the tools and versions in the list are installed.
 has_python_tools() { cmp -s "$python_list" "$python_tools/installed.txt"; }
 
+has_release_tools() { cmp -s "$release_list" "$release_tools/installed.txt"; }
+
+# install_python_tools <list> <folder>
 install_python_tools() {
-    say "Installing the tools of $python_list into $python_tools."
-    python3 -m venv --clear "$python_tools"
-    "$python_tools/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps -r "$python_list"
-    cp "$python_list" "$python_tools/installed.txt"
+    say "Installing the tools of $1 into $2."
+    python3 -m venv --clear "$2"
+    "$2/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps -r "$1"
+    cp "$1" "$2/installed.txt"
 }
 
 has_machine() { [[ -f $machine/vmlinuz && -x $machine/vhost-device-vsock ]]; }
@@ -217,6 +227,15 @@ install_helm() {
     micromamba create --quiet --yes --prefix "$PWD/$tools/helm" --channel conda-forge kubernetes-helm=4.2.0
 }
 
+has_actionlint() {
+    command -v actionlint >/dev/null || [[ -x $tools/actionlint/bin/actionlint ]] || ! command -v micromamba >/dev/null
+}
+
+install_actionlint() {
+    say "Installing actionlint into $tools."
+    micromamba create --quiet --yes --prefix "$PWD/$tools/actionlint" --channel conda-forge actionlint=1.7.12
+}
+
 has_glibc() { [[ -x $tools/glibc/bin/python3.9 ]] || ! command -v micromamba >/dev/null; }
 
 install_glibc() {
@@ -237,7 +256,7 @@ cd "$(dirname "$0")/.."
 check=false
 wanted=$for_building$for_machine$for_testing
 # What is not installed as a package.
-parts=(python_tools machine promtool bitcoind helm)
+parts=(python_tools machine promtool bitcoind helm actionlint)
 for option in "$@"; do
     case $option in
         --check) check=true ;;
@@ -245,10 +264,12 @@ for option in "$@"; do
         --image) wanted=$for_image parts=() ;;
         --nitro) wanted=$for_machine$for_nitro parts=(python_tools machine glibc) ;;
         --machine) wanted=$for_machine parts=(machine) ;;
+        --release) wanted=$for_building$for_image$for_release parts=(release_tools) ;;
         --server) wanted=$for_machine$for_server parts=(python_tools) ;;
         --build-only) wanted=$for_building parts=() ;;
         *)
-            say "usage: scripts/setup.sh [--check] [--bench | --image | --nitro | --machine | --server | --build-only]"
+            say "usage: scripts/setup.sh [--check]"
+            say "           [--bench | --image | --nitro | --machine | --release | --server | --build-only]"
             exit 2
             ;;
     esac
@@ -288,12 +309,14 @@ fi
 [[ -z $problem ]] || exit 1
 for part in "${missing_parts[@]}"; do
     case $part in
-        python_tools) install_python_tools ;;
+        python_tools) install_python_tools "$python_list" "$python_tools" ;;
+        release_tools) install_python_tools "$release_list" "$release_tools" ;;
         machine) install_machine || say "Virtual machines cannot run here: their parts could not be fetched." ;;
         promtool) install_promtool || say "The alerts cannot be tested here: promtool could not be fetched." ;;
         bitcoind) install_bitcoind || say "The signer for Bitcoin cannot be tested here: no node could be fetched." ;;
         glibc) install_glibc || say "The archive cannot be tested here: glibc 2.34 could not be fetched." ;;
         vault) install_vault || say "The benchmark cannot compare with Vault here: it could not be fetched." ;;
+        actionlint) install_actionlint || say "The workflows cannot be checked here: actionlint is not fetched." ;;
         helm) install_helm || say "The Helm chart cannot be tested here: helm could not be fetched." ;;
     esac
 done

@@ -185,8 +185,7 @@ class Checks:
         self.instance.tool("--version")
         run("id", "renclave-host")
         for name in "uids.conf", "lock.conf", "renclave.conf":
-            require(os.path.exists(f"/etc/renclave/{name}"),
-                    f"/etc/renclave/{name} is missing; see docs/operating/nitro.md")
+            require(os.path.exists(path := f"/etc/renclave/{name}"), f"{path} is missing; see docs/operating/nitro.md")
 
     def allocator(self) -> None:
         """The allocator has set processors and memory aside"""

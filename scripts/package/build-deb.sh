@@ -38,17 +38,17 @@ renclave ($version) unstable; urgency=medium
  -- $(sed -n 's/^Maintainer: //p' debian/control)  $(LC_ALL=C date -R -u -d "@$SOURCE_DATE_EPOCH")
 END
 
-# The members' tools and their documents are a package of their own.
+# The members' tools and the manual are a package of their own.
 server=debian/renclave-server/usr tools=debian/renclave/usr
-mkdir -p "$tools"/{bin,share/{man/man1,doc/renclave}}
+mkdir -p "$tools"/{bin,share/{man/man1,doc}} "$server/share/doc/renclave-server"
 mv "$server"/bin/{renclave,genesis_key_generator} "$tools/bin"
 mv "$server"/share/man/man1/{renclave,genesis_key_generator}.1 "$tools/share/man/man1"
 install -m 644 -D -t "$tools/lib/systemd/system" "$server/lib/systemd/system/renclave-signer@.service"
 rm "$server/lib/systemd/system/renclave-signer@.service"
-mv "$server"/share/doc/renclave/{cli,key-management,tools}.md "$tools/share/doc/renclave"
-mv "$server"/share/doc/renclave{,-server}
+mv "$server"/share/doc/renclave/{CHANGELOG.md,examples} "$server/share/doc/renclave-server"
+mv "$server/share/doc/renclave" "$tools/share/doc"
 mv "$server/share/renclave" "$tools/share"
-rm "$server"/share/doc/renclave-server/{LICENSE,THIRD-PARTY-NOTICES.md} # the file copyright replaces them
+rm "$tools"/share/doc/renclave/{LICENSE,THIRD-PARTY-NOTICES.md} # the file copyright replaces them
 gzip -9n debian/renclave*/usr/share/man/man1/* "$server/share/doc/renclave-server/CHANGELOG.md"
 install -m 644 -D debian/needrestart.conf debian/renclave-server/etc/needrestart/conf.d/renclave.conf
 

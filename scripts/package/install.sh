@@ -39,6 +39,7 @@ fail() {
 
 # Lists every file except the settings: folder, source.
 files() {
+    local page
     printf "$prefix/bin %s\n" "${programs[@]/#/$executables/}"
     printf "$prefix/share/man/man1 %s.1\n" "${programs[@]/#/$made/}"
     printf "$prefix/share/renclave %s\n" "$policy" "$made/renclave-server.policy.json"
@@ -47,7 +48,8 @@ files() {
     printf "$prefix/lib/sysusers.d %s\n" packaging/systemd/sysusers.d/renclave.conf
     printf "$units %s\n" packaging/systemd/*.{service,timer}
     printf "$units/nftables.service.d %s\n" packaging/systemd/nftables.service.d/renclave.conf
-    printf "$documents %s\n" docs/*.{md,json} CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md
+    find docs -type f | while read -r page; do printf '%s %s\n' "$(dirname "$documents${page#docs}")" "$page"; done
+    printf "$documents %s\n" CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md
     printf "$documents/examples %s\n" packaging/systemd/examples/*.conf packaging/renclave.conf
     printf "$documents/examples %s\n" examples/rules/*.json
 }
@@ -130,7 +132,8 @@ uninstall_all() {
             printf 'Kept, because you changed it: %s\n' "$destination$settings"
         fi
     fi
-    for folder in "$documents"{/examples,} "$prefix"/{lib,share}/renclave /etc/renclave "$units/nftables.service.d"; do
+    find "$destination$documents" -type d -empty -delete 2>/dev/null
+    for folder in "$prefix"/{lib,share}/renclave /etc/renclave "$units/nftables.service.d"; do
         rmdir "$destination$folder" 2>/dev/null
     done
     ! runs_systemd || systemctl daemon-reload

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Tests the systemd units, "make install", "make uninstall", "make deb", and both processes under the system call
-# filters of their units.
+# Tests the systemd units, "make install", "make uninstall", "make deb", the fixed versions of Swift packages, and both
+# processes under the system call filters of their units.
 #
 # It replaces the release build with small programs that call the executables that instances.sh finds, so it takes only
 # seconds. scripts/test/deb.sh installs real packages on a booted system.
@@ -33,14 +33,15 @@ make_stand_ins() {
 
 # expected_files <prefix> <folder of the units>
 expected_files() {
-    local documents=(docs/*.{md,json} CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md) rules=(examples/rules/*.json)
+    local documents=(CHANGELOG.md LICENSE THIRD-PARTY-NOTICES.md) rules=(examples/rules/*.json)
+    find docs -type f -printf "644 $1/share/doc/renclave/%P\n"
     printf '755 %s\n' "${programs[@]/#/$1/bin/}" "$1"/lib/renclave/{make-{users,token},rotate-log}
     printf '755 %s\n' "$1"/lib/renclave/wait-for-{clock,identity}
     printf '644 %s\n' "$1"/{lib/renclave/enclave-server.conf,share/renclave/renclave-server.policy.json}
     printf "644 $2/%s\n" renclave-{clock,identity,rotate}.service renclave-rotate.timer
     printf "644 $1/share/man/man1/%s.1\n" "${programs[@]}"
     printf "644 $2/%s\n" renclave-{enclave,host,network,signer@}.service nftables.service.d/renclave.conf
-    printf "644 $1/share/doc/renclave/%s\n" "${documents[@]##*/}" examples/{nitro,private-root,production,renclave}.conf
+    printf "644 $1/share/doc/renclave/%s\n" "${documents[@]}" examples/{nitro,private-root,production,renclave}.conf
     printf "644 $1/share/doc/renclave/examples/%s\n" "${rules[@]##*/}"
     printf '644 %s\n' "$1/lib/sysusers.d/renclave.conf" "$1/share/renclave/renclave.policy.json" \
         /etc/renclave/renclave.conf
@@ -195,6 +196,8 @@ test_packages() {
                 "$(MANROFFSEQ='' MANWIDTH=80 man --warnings -E UTF-8 -l -Tutf8 -Z "$file" 2>&1 >/dev/null)"
         done
     done
+    clean "members get the whole manual" \
+        "$(diff -r -x copyright -x changelog.gz docs "$folder/renclave/usr/share/doc/renclave" 2>&1)"
     equal "members get the measurements of the enclave's image" "$(<"$RENCLAVE_POLICY")" \
         "$(<"$folder/renclave/usr/share/renclave/renclave.policy.json")"
     equal "… and those of the server's enclave" \
@@ -205,6 +208,41 @@ test_packages() {
         diff <(find etc -type f -printf '/%p\n' | sort) DEBIAN/conffiles)"
     ! command -v lintian >/dev/null || clean "lintian finds no problems" "$(lintian --allow-root --fail-on none \
         --suppress-tags mismatched-override,unused-override "$folder"/first/*.deb 2>&1)"
+}
+
+# versions <option> <jq filter>: runs a copy of versions.sh in a project whose one package is a local repository. The
+# filter changes what SwiftPM says that it has fetched.
+versions() {
+    local project=$folder/versions
+    jq -n --arg address "$project/.build/checkouts/one" --arg commit "$(git -C "$project/.build/checkouts/one" \
+        rev-parse HEAD)" '{object: {dependencies: [{packageRef: {location: $address}, subpath: "one",
+        state: {checkoutState: {version: "1.0.0", revision: $commit}}}]}} | .object.dependencies |= '"($2)" \
+        >"$project/.build/workspace-state.json"
+    PATH=$project:$PATH "$project/scripts/package/versions.sh" "$1" 2>&1 | sed "s,$project/.build/checkouts/,," |
+        tail -n 1
+}
+
+test_versions() {
+    local project=$folder/versions one=$folder/versions/.build/checkouts/one
+    local git=(git -C "$one" -c user.name=test -c user.email=test@renclave.invalid)
+    install -D -t "$project/scripts/package" scripts/package/versions.sh
+    ln -s /bin/true "$project/swift"
+    git init --quiet "$one" && "${git[@]}" commit --quiet --allow-empty -m one && "${git[@]}" tag -a -m one v1.0.0
+    echo "$one 2.0.0" >"$project/scripts/package/swift-packages.txt"
+    equal "a listed version must exist" \
+        'versions: one has no version 2.0.0; correct scripts/package/swift-packages.txt' "$(versions --pin .)"
+    echo "$one 1.0.0" >"$project/scripts/package/swift-packages.txt"
+    equal "a listed version is fixed to the commit of its tag" "$("${git[@]}" rev-parse HEAD)" \
+        "$(versions --pin .; jq -r '.pins[].state.revision' "$project/Package.resolved")"
+    equal "a build with another version fails" '  in use: one 1.0.1' \
+        "$(versions --check '.[0].state.checkoutState.version = "1.0.1"')"
+    equal "… and one with a package that is not listed" '  in use: two 1.0.0' \
+        "$(versions --check '. + map(.packageRef.location = "two")')"
+    touch "$one/Added.swift"
+    equal "… and one with a changed package" 'versions: .build/checkouts/one was changed; remove it, and build again' \
+        "$(versions --check .)"
+    clean "the list has each package of Package.swift" "$(comm -23 <(grep -oP 'package\(url: "\K[^"]+' Package.swift |
+        sort) <(cut -d ' ' -f 1 scripts/package/swift-packages.txt | sort))"
 }
 
 # Tests the API, ceremonies and forwarding, while any system call that the units refuse ends the process.
@@ -238,6 +276,7 @@ test_server_units
 test_users
 test_template
 test_packages
+test_versions
 test_filters
 printf '%d passed, %d failed\n' "$passed" "$failed"
 ((failed == 0))
