@@ -151,6 +151,7 @@ lint: setup-to-test ## Check format, lengths, texts, scripts, workflows, Python'
 	@scripts/check/scripts.sh
 	@scripts/check/docs.sh
 	@scripts/check/promises.py
+	@scripts/docs/build.sh >/dev/null
 	@scripts/check/imports.sh --sources
 	@scripts/check/lengths.py
 	@scripts/check/enclave_lines.py

@@ -5,11 +5,11 @@
 # Builds the image, tags it docker-renclave-v2 and renclave-v2:latest, prints its size, and fails if it is too large.
 #
 #   docker/scripts/build-image.sh                    from the sources, in a container with Swift
-#   docker/scripts/build-image.sh --resolved FILE    the same, with the versions of another Package.resolved
+#   docker/scripts/build-image.sh --resolved FILE    the same, with the commits of another Package.resolved
 #   docker/scripts/build-image.sh --prebuilt FOLDER  from executables of a release build on Debian 12, in a minute
 #
-# Dependencies have the versions in Package.resolved if it exists, otherwise the newest that Package.swift allows. The
-# label io.renclave.resolved records them in the format of --resolved.
+# Dependencies have the versions of scripts/package/swift-packages.txt, and the commits of Package.resolved if it
+# exists. The label io.renclave.resolved records them in the format of --resolved.
 #
 # RENCLAVE_ENGINE, RUNTIME_IMAGE and SWIFT_IMAGE set the engine and the base images. BUILD_OPTIONS adds options to every
 # build, for example BUILD_OPTIONS='--isolation chroot --network host' if podman cannot run containers.
@@ -65,7 +65,7 @@ lay_out_prebuilt() {
     install -m 0755 "$prebuilt"/renclave{,-enclave,-enclave-dev,-enclave-server,-host} "$to/bin/" ||
         stop "$prebuilt lacks an executable"
     install -m 0644 "$resolved" "$to/Package.resolved"
-    cp LICENSE THIRD-PARTY-NOTICES.md "$context/"
+    cp -r LICENSE THIRD-PARTY-NOTICES.md docs "$context/"
     cp -r docker/scripts "$context/docker/"
     cp -r packaging/haproxy "$context/packaging/"
     build "$context" --target image

@@ -30,6 +30,8 @@ test_contents() {
     equal "… and every Debian package" "$(once dpkg-query -W -f '${Package} ${Version}\n' | sort)" \
         "$(jq -r '.packages[] | select(.SPDXID | startswith("SPDXRef-Image-")) | .name + " " + .versionInfo' \
             "$folder/sbom.json" | sort)"
+    equal "it has the whole manual" "$(cd docs && find . -type f | sort)" \
+        "$(once bash -c 'cd /app/docs && find . -type f' | sort)"
     equal "no file is setuid or setgid, or writable by everyone" '' \
         "$(once find / -xdev \( -type f -perm /6000 -o ! -type l -perm -0002 ! -perm -1000 \))"
     equal "there is no package manager, compiler, interpreter or HTTP client" '' \
