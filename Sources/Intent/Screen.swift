@@ -208,17 +208,19 @@ package struct Screen {
         }
     }
 
-    /// What each receiver gets in all, the largest number last. A payroll has only the largest.
+    /// What each receiver gets in all, the largest number last. A long payroll has only the largest of each asset.
     private var sumsByReceiver: [Statement] {
         let payments = intent.transfers.filter { !$0.isFee }
         let byReceiver = Dictionary(grouping: payments, by: { speller.text($0.receiver.address) })
-        let sums = byReceiver.flatMap { receiver, transfers in
-            Self.sums(of: transfers.map(\.money)).map { (amount: $0.amount, line: "\(text($0)) to \(receiver)") }
+        let unsorted = byReceiver.flatMap { receiver, transfers in
+            Self.sums(of: transfers.map(\.money)).map { (money: $0, line: "\(text($0)) to \(receiver)") }
         }
-        let lines = sums.sorted { $0 < $1 }.map(\.line)
-        let isCut = isPayroll && lines.count > Self.fewMovements
-        let rows = isCut ? lines.suffix(Self.fewMovements).map { ("Largest", $0) } : lines.map { ("In all", $0) }
-        return rows + [("Receivers", "\(byReceiver.count)")]
+        let sums = unsorted.sorted { ($0.money.amount, $0.line) < ($1.money.amount, $1.line) }
+        let count: Statement = ("Receivers", "\(byReceiver.count)")
+        guard isPayroll, sums.count > Self.fewMovements else { return sums.map { ("In all", $0.line) } + [count] }
+        let assets = Self.sums(of: payments.map(\.money)).map(\.asset)
+        let largest = assets.flatMap { asset in sums.filter { $0.money.asset == asset }.suffix(Self.fewMovements) }
+        return largest.map { ("Largest", $0.line) } + [count]
     }
 
     /// The sum of each asset, unless a single line tells it.
@@ -240,7 +242,8 @@ package struct Screen {
     }
 
     private var fee: [Statement] {
-        let inTokens: [Statement] = intent.transfers.filter(\.isFee).map { ("Fee", text($0.money)) }
+        let tokens = Self.sums(of: intent.transfers.filter(\.isFee).map(\.money))
+        let inTokens: [Statement] = tokens.map { ("Fee", text($0)) }
         if let maxFee { return inTokens + [("Fee", "at most \(text(Money(maxFee, .coin)))")] }
         guard let fee = intent.fee, inTokens.isEmpty || fee.amount != .zero else { return inTokens }
         return inTokens + [("Fee", (fee.isExact ? "" : "at most ") + text(Money(fee.amount, .coin)) + text(fee.remark))]

@@ -82,9 +82,11 @@ function effectsOf(summary) {
   return isOfToken ? effects.slice(1) : effects;
 }
 
-// null unless one payment is all that it does. A small one must not be the face of something else.
+// null unless one payment is all that it does. A small one must not be the face of something else, such as a fee in a
+// token, which the total has too.
 function paymentOf({ summary }) {
   const effects = effectsOf(summary);
+  if (textOf(summary, "Total")) return null;
   return effects.length === 1 && effects[0].label === "Pay" ? readTransfer(effects[0].text) : null;
 }
 
@@ -102,7 +104,7 @@ function deedOf(approval) {
   if (has("DELEGATE")) return "Hand over an account";
   if (has("Cancel") && !hasAlarm(approval)) return "Cancel a waiting transaction";
   const totals = summary.filter(({ label }) => label === "Total").map(({ text }) => grouped(withoutRepeats(text)));
-  if (effects.length > 1 && [1, 2].includes(totals.length) && effects.every(({ label }) => label === "Pay")) {
+  if (effects.length > 0 && [1, 2].includes(totals.length) && effects.every(({ label }) => label === "Pay")) {
     return `${totals.join(" and ")} in ${counted(effects.length, "payment")}`;
   }
   if (effects.length > 1 && effects.every(({ label }) => label === "Pay")) return counted(effects.length, "payment");

@@ -9,6 +9,8 @@ import types
 import pytest
 from approvers import Office
 from browser import running_console
+from cosmos_account import CosmosAccount
+from cosmpy.crypto.address import Address
 from instances import ROOT
 from json_servers import HostileGateway
 from rules_trial import payment
@@ -31,10 +33,13 @@ RULES = [
                        "also": ["batches"], "max_amount": "100 USDC"},
     PANEL | {"name": "cold", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "tron", "from": [COLD],
              "contract": "TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t", "method": "transfer(address,uint256)"},
+    PANEL | {"name": "noble", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "cosmos",
+             "chain_ids": ["noble-1"], "max_amount": "2000 USDC"},
     PANEL | {"name": "solana", "callers": ["payouts"], "wallets": ["Treasury"], "chain": "solana", "programs": ["*"]}]
 NAMES = {
     "wallets": [{"name": "Treasury", "seed_type": "hot", "seed_data": "1"}],
     "assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": 8453},
+               {"symbol": "USDC", "chain": "cosmos", "chain_id": "noble-1", "contract": "uusdc", "decimals": 6},
                {"symbol": "USDC", "chain": "ethereum", "chain_id": 8453, "contract": USDC, "decimals": 6}],
     "addresses": [{"name": "Northwind", "chain": "ethereum", "address": NORTHWIND},
                   {"name": "Contoso", "chain": "solana", "address": str(CONTOSO)}]}
@@ -114,6 +119,16 @@ def real_request(name):
 def test_a_safes_payroll_is_called_by_its_sum(browser, desk):
     request = json.dumps(real_request("safe-batch-141")).replace("833589fcd6edb6e08f4c7c32d4f71b54bda02913", USDC[2:])
     assert shown(browser, desk, json.loads(request)) == "25 USDC in 2 payments, on Base"
+
+
+def test_a_large_fee_in_a_token_is_in_the_headline(browser, desk):
+    noble = CosmosAccount(other=("noble", "noble-1"))
+    stranger, own = noble.address, desk.office.wallet.call("/derive-address", chain="cosmos")["address"]
+    noble.address = str(Address(Address(own), "noble"))
+    parts = noble.parts(noble.send(stranger, 10**6, "uusdc"), fee=f"{1000 * 10**6}uusdc")
+    parts.auth_info.signer_infos[0].ClearField("public_key")
+    headline = shown(browser, desk, {"chain": "cosmos", "transaction": noble.document(parts)})
+    assert headline.startswith("1,001 USDC in 1 payment")
 
 
 def test_an_account_that_the_key_controls_is_named_as_the_payer(browser, desk):

@@ -253,6 +253,13 @@ def test_the_longest_payroll_fits_in_the_inbox_with_a_line_for_each_payment(safe
     assert lines["Largest"] == lines["Pay"][-4:]
 
 
+def test_dust_in_the_coin_does_not_hide_the_largest_receiver_of_a_token(safe):
+    safe.load(HAND_OVER)
+    dust = [entry(Web3.to_checksum_address(f"0x{number:040}"), value=10**13) for number in range(1, 6)]
+    assert f"Largest 40 USD to {THIEF}" in safe.treasury.screen(
+        typed_data=safe.batch(*[safe.dollars(THIEF, 10)] * 4, *dust))
+
+
 def test_a_batch_that_does_more_than_pay_shows_its_data(safe):
     safe.load(HAND_OVER)
     assert "message.data" not in safe.treasury.screen(typed_data=safe.batch(safe.dollars(ANN, 1), entry(BEN, value=1)))
