@@ -39,6 +39,7 @@ struct RulesNewCommand: MemberCommand {
                     ? "Edit it, or name another file."
                     : "To add to these rules, run renclave rules add limit with the same options.")
         }
+        warnOfEarlierRules(under: manifest, in: session)
         let (caller, network) = (limit.caller, limit.network)
         let key = try CallerKeyFile(caller, in: session)
         guard let terms = try limit.terms(among: .none, in: session) else {
@@ -59,6 +60,13 @@ struct RulesNewCommand: MemberCommand {
         written.rules.remarkOnGrant(under: manifest, to: session.output)
         for line in [""] + nextSteps(paysAnyone: terms.receivers.isEmpty) { session.output.remark(line) }
         return .done
+    }
+
+    private func warnOfEarlierRules(under manifest: CheckedManifest, in session: CommandSession) {
+        guard RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest > 0 else { return }
+        session.output.remark(
+            "Warning: This quorum has rules already. These would replace them whole, with their callers. "
+                + "To change them instead, run: renclave rules get")
     }
 
     private func write(_ text: String, with key: CallerKeyFile, in session: CommandSession) throws {

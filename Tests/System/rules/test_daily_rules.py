@@ -110,6 +110,7 @@ def test_usdt_on_tron_is_signed_up_to_the_limit(trial, instance, members):
     account.address = wallet.call("/derive-address", chain="tron")["address"]
     wallet.call("/sign", chain="tron", transaction=account.payment(account.address, 500 * DOLLAR, USDT))
     wallet.refuses("approval_required", "/sign", chain="tron", transaction=account.payment(USDT, 1, USDT))
+    assert "would replace them whole" in trial.run(instance.url, "renclave rules new again.json").stderr
 
 
 def test_the_page_runs(trial, instance, members):
