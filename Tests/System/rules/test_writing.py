@@ -62,7 +62,7 @@ def test_a_safe_with_budgets_moves_no_other_token_not_even_the_one_with_the_id_z
 
 def test_zero_of_a_token_does_not_lead_past_a_rule_with_budgets(trial, instance, members):
     example = EXAMPLES["safe-treasury"]
-    rule = {name: value for name, value in example["rules"][0].items() if name not in ("to", "max_amount")}
+    rule = {name: value for name, value in example["rules"][0].items() if name not in ("to", "max_amount", "also")}
     free = {name: value for name, value in rule.items() if name not in ("budgets", "max_value")} | {"name": "free"}
     wallet = load_example(members, instance, example | {"rules": [rule, free]})
     request = exposure(trial, "rules.json")["requests"][0]["request"]
@@ -198,7 +198,7 @@ def test_a_refusal_names_only_the_nearest_rule_of_the_caller(ruled):
 
 
 SUBJECTS = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")}
-ASSETS = EXAMPLES["payment-service"]["assets"]
+ASSETS = EXAMPLES["payment-service"]["assets"] + EXAMPLES["solana"]["assets"]
 DAILY = {"name": "daily", "limit": "20000 USDC", "window": "24h"}
 USDC = {"chain_ids": [1], "contract": "USDC", "method": "transfer(address,uint256)", "max_fee": "0.01 ETH"}
 PROXY = "0x" + "33" * 20
