@@ -88,8 +88,10 @@ final class AuditWriter: ServiceLifecycle.Service {
     func run() async {
         disk.start()
         await withDiscardingTaskGroup { group in
-            group.addTask { [wake] in
+            group.addTask { [wake, enclave] in
                 await cancelWhenGracefulShutdown {
+                    // The link starts at the same time. A look before it is up would delay readiness by a second.
+                    while !enclave.isConnected, (try? await Task.sleep(for: .milliseconds(10))) != nil {}
                     repeat { wake.continuation.yield() } while (try? await Task.sleep(for: .seconds(1))) != nil
                 }
                 wake.continuation.finish()
