@@ -4,6 +4,7 @@
 import Intent
 package import Networks
 import Quorum
+import RuleAnalysis
 import Rules
 import TextFormats
 
@@ -12,7 +13,8 @@ extension RulesDraft {
     package struct Removal: Sendable {
         /// With named rules, the document keeps its own entry.
         fileprivate let choice: Choice
-        /// Whether a rule goes with the last entry of its list. Otherwise that is refused.
+        /// Whether a rule goes with the last entry of its list, or with a budget that it needs. Otherwise that is
+        /// refused.
         fileprivate let removesRules: Bool
 
         package init(from choice: Choice, removesRules: Bool) {
@@ -67,7 +69,7 @@ extension RulesDraft {
         try requireRemoved("caller", name)
     }
 
-    /// Removes a budget. A rule keeps at least one, but that may count another asset.
+    /// Removes a budget. A rule keeps at least one, and one for each asset that it can pay.
     package mutating func removeBudget(_ name: String, _ removal: Removal) throws(CommandFailure) {
         try remove(from: "budgets", removal) { $1 == name }
         if removal.choice == .fitting, let entry = text.entry(in: "budgets", name) { text.remove(entry) }
@@ -124,13 +126,21 @@ extension RulesDraft {
         from field: String, _ removal: Removal, where isMeant: (Rule, String) -> Bool
     ) throws(CommandFailure) {
         var emptied: [Int] = []
+        var uncounted: [Int] = []
         for place in try places(removal.choice, fitting: { _ in true }) {
             let rule = before.rules[place]
             let entries = list(field, of: place)
             let meant = entries.indices.filter { isMeant(rule, entries[$0]) }
             let path: JSONDraft.Path = ["rules", .element(place), .member(field)]
             if meant.count < entries.count {
-                for index in meant.reversed() { text.remove(path + [.element(index)]) }
+                var shorter = text
+                for index in meant.reversed() { shorter.remove(path + [.element(index)]) }
+                // Only the enclave's reader knows whether the other budgets count all that the rule can pay.
+                if field == "budgets", !meant.isEmpty, (try? SigningRules(shorter.bytes)) == nil {
+                    uncounted.append(place)
+                } else {
+                    text = shorter
+                }
             } else if field == "wallets", !rule.wallets.seedTypes.isEmpty, !entries.isEmpty {
                 // The exception: without this list, a rule has only the wallets of its seed types.
                 text.remove(path)
@@ -143,7 +153,12 @@ extension RulesDraft {
                 "This is the last entry of \"\(field)\" in \(names(of: emptied)). Nothing was written.",
                 hint: "Add another one first. To remove such rules too, use --with-rules.")
         }
-        for place in emptied.reversed() { text.remove(["rules", .element(place)]) }
+        guard uncounted.isEmpty || removal.removesRules else {
+            throw .failed(
+                "The other budgets of \(names(of: uncounted)) do not count all that can be paid. Nothing was written.",
+                hint: "Add another one first. To remove such rules too, use --with-rules.")
+        }
+        for place in (emptied + uncounted).sorted(by: >) { text.remove(["rules", .element(place)]) }
     }
 }
 

@@ -27,7 +27,7 @@ struct RulesRemoveCommand: MemberCommand {
     @Option(help: ArgumentHelp("Remove it only from this rule. Repeat it for more.", valueName: "name"))
     var rule: [String] = []
 
-    @Flag(help: "Also remove each rule whose list has no other entry.")
+    @Flag(help: "Also remove each rule whose list has no other entry, or that needs this budget.")
     var withRules = false
 
     @Option(help: "Remove a receiver only on this network. Every EVM chain is ethereum.")

@@ -117,6 +117,18 @@ def test_a_budget_goes_unless_it_is_the_last_of_a_rule(desk):
     assert desk.lists("budgets") == [["daily ETH"]]
 
 
+def test_a_rule_with_two_budgets_goes_only_with_the_one_that_it_needs(desk):
+    budgets = [{"name": name, "limit": f"9 {name}", "window": "24h"} for name in ("ETH", "USD")]
+    rules = DOLLARS | {"budgets": ["USD", "ETH"]}, COINS | {"budgets": ["ETH"]}
+    desk.write(*rules, budgets=budgets)
+    assert "--with-rules" in desk.leaves("remove budget USD")
+    desk.edits("remove budget USD --with-rules")
+    assert desk.lists("name") == ["small"]
+    desk.write(*rules, budgets=budgets)
+    desk.edits("remove budget ETH --with-rules")
+    assert desk.lists("budgets") == [["USD"]]
+
+
 def test_a_caller_comes_with_its_key_and_goes(desk):
     export = {"name": "export", "callers": ["payouts"], "seed_types": ["hot"], "allows": ["export"],
               "recipients": [desk.trial.public_key("alice")], "approvals": 2}
