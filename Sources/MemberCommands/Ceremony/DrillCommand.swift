@@ -83,7 +83,12 @@ struct DrillCommand: MemberCommand {
             rows.add("Can unlock", "\(count) of \(members.keys.count); \(members.threshold) are needed")
             try session.output.lines(rows.lines)
         }
-        return count >= members.threshold ? .done : .failed
+        guard count < members.threshold else { return .done }
+        if !reportOnly {
+            session.output.remark(
+                "Your part is done. The exit status is 1 until \(members.threshold) members have answered.")
+        }
+        return .failed
     }
 }
 

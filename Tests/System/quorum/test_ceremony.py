@@ -168,6 +168,7 @@ def test_two_members_approve_a_new_release_and_the_key_moves_to_it(folder, membe
 def test_a_drill_shows_who_can_unlock(members):
     first, second, _ = members
     shown = first.with_key("", "drill", FILE, code=1)
+    assert "Your part is done" in shown
     line = re.search(r"^renclave:\S+", shown, re.MULTILINE)[0]
     shown = second.with_key("", "drill", FILE, "--add", line)
     assert "2 of 3; 2 are needed" in shown and re.search('"carol" +has not answered', shown), shown
