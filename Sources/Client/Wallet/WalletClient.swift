@@ -43,6 +43,16 @@ package struct WalletClient: Sendable {
         self.signer = signer
     }
 
+    /// Fails if no caller signs, but the gateway reports rules. If it reports nothing, the call itself has the cause.
+    package func requireCallerUnderRules() async throws(CommandFailure) {
+        guard signer == nil, let standing = try? await EnclaveStanding.ask(gateway), standing.rulesVersion != nil else {
+            return
+        }
+        throw .failed(
+            "The rules demand the signature of a caller.",
+            hint: "Run this where a caller's key is, and add --caller NAME.pem.")
+    }
+
     /// Makes a call for a wallet. `fields` writes the rest of its body.
     package func ask(
         _ call: WalletRequest.Call, _ source: WalletSource, _ fields: (inout JSONObject) -> Void

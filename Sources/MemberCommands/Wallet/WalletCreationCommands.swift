@@ -86,16 +86,16 @@ struct WalletImportCommand: MemberCommand {
         try MemberFiles.demandOneStandardInput([
             phraseFile, target.passphrase.passphraseFile, single.keyFile, single.passwordFile,
         ])
-        let source = WalletSource(passphrase: try target.prepare(in: session))
-        if let key = try single.read(in: session) {
-            return try await access.withClient(in: session) { client in
+        return try await access.withClient(in: session) { client in
+            // No one should type a secret for a call that cannot pass.
+            try await client.requireCallerUnderRules()
+            let source = WalletSource(passphrase: try target.prepare(in: session))
+            if let key = try single.read(in: session) {
                 let created = try await create(source, client, field: WalletCalls.request.sealedKey) { live in
                     try Self.envelope(of: key.textForEnclave(), to: live)
                 }
                 return try await target.save(created, of: key, client, json: format.json, in: session)
             }
-        }
-        return try await access.withClient(in: session) { client in
             let phrase = try readPhrase(with: source.passphrase, in: session)
             let created = try await create(source, client, field: WalletCalls.request.sealedPhrase) { live in
                 try Self.envelope(of: phrase.json, to: live)

@@ -62,6 +62,9 @@ def wallet(trial, instance, members):
 
 def test_a_caller_imports_a_wallet_under_rules(trial, instance, members):
     members.load(instance, SMALL, LARGE)
+    unread = "renclave wallet import hot.wallet --key-file missing.json --chain ethereum"
+    assert "--caller" in trial.run(instance.url, unread, 1).stderr
+    assert "--quorum" in trial.run(instance.url, f"env -u RENCLAVE_QUORUM {unread}", 2).stderr
     trial.run(instance.url, f"echo {PHRASE} | renclave wallet import hot.wallet --phrase-file - --caller payouts.pem")
 
 
