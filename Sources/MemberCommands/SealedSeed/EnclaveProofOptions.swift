@@ -7,7 +7,10 @@ import Quorum
 
 /// How a command checks that an encrypted answer is from the right enclave, and not from the gateway.
 struct EnclaveProofOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Your own copy of the manifest.", valueName: "file"), completion: .file())
+    @Option(
+        name: [.long, .customLong("quorum")],
+        help: ArgumentHelp("Your quorum file, or your own copy of the manifest.", valueName: "file"),
+        completion: .file())
     var manifest: String?
 
     @OptionGroup var accepted: AttestationOptions
@@ -31,8 +34,8 @@ struct EnclaveProofOptions: ParsableArguments {
     func demand() throws {
         guard isGiven else {
             throw ValidationError(
-                "Name your own copy of the manifest with --manifest, so that the enclave can be verified. "
-                    + "For experiments, --insecure-development verifies nothing.")
+                "Name your own copy of the manifest with --manifest, or your quorum file with --quorum, so that the "
+                    + "enclave can be verified. For experiments, --insecure-development verifies nothing.")
         }
     }
 

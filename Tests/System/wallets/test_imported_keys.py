@@ -84,7 +84,7 @@ class Company:
         self.run(f"wallet export {self.files[chain]['file']} --caller payouts.pem --recipient alice.pub "
                  "--save-request request >answer")
         return self.run("wallet open answer --key keys/renclave/trial/alice.secret --request request "
-                        f"--manifest trial.quorum {options}")
+                        f"--quorum trial.quorum {options}")
 
 
 @pytest.fixture(scope="module")
