@@ -10,10 +10,25 @@ import NIOPosix
 extension CommandFailure {
     /// The gateway did not answer.
     static func unreachable(_ address: GatewayAddress, because cause: String) -> Self {
-        .failed(
-            "The gateway at \(address.text) cannot be reached: \(cause).",
+        let sentence = "The gateway at \(address.text) cannot be reached: \(cause)."
+        if address.isSamePlace(as: .standard), isShutOutOfServer {
+            return .failed(
+                sentence,
+                hint: "This machine is a server, and only root can read how to reach its gateway. Run the command "
+                    + "with sudo.")
+        }
+        return .failed(
+            sentence,
             hint: "Is renclave-host running there? To use another address, set --url or \(GatewayAddress.variable)."
         )
+    }
+
+    /// Whether this machine has a server's invitation that the user may not read. The tool then calls the standard
+    /// address, which lacks the server's TLS.
+    private static var isShutOutOfServer: Bool {
+        // The path is copied for the call.
+        let isReadable = unsafe access(Invitation.installedFile, R_OK) == 0
+        return !isReadable && MemberFiles.exists(Invitation.installedFile)
     }
 }
 

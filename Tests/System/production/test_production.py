@@ -184,6 +184,7 @@ def reach_first_signature(readers, guest, folder):
 
 
 def ask_doctor(readers, guest):
+    assert "with sudo" in guest.type("renclave status", code=1)
     readers.follow("renclave doctor", answer="http://127.0.0.1:9/events")
     report = json.loads(guest.type("sudo renclave doctor --quorum treasury.quorum --json 2>/dev/null"))
     results = {check["name"]: check["result"] for check in report["checks"]}
