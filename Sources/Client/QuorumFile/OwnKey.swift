@@ -116,8 +116,15 @@ extension OwnKeyChoices {
         if let alias { return alias }
         if key != nil { return try read(for: members, in: session).alias }
         let names = Set(try MemberKeyring(in: session).entries(of: members.people, in: session).map(\.alias))
-        guard let name = names.first, names.count == 1 else { throw .misuse("Add --as with your name.") }
-        return name
+        if let name = names.first, names.count == 1 { return name }
+        if let profile = try? Profiles(in: session).current(),
+            profile.gateways.allSatisfy({ $0.role == Role.seed.rawValue })
+        {
+            throw .misuse(
+                "Your profile \(profile.name.quoted) is a caller's, and only members propose or drop rules.",
+                hint: "Run this on a member's machine.")
+        }
+        throw .misuse("Add --as with your name.")
     }
 
     /// A member of the manifest set. Without a manifest, the options must say who it is.

@@ -126,6 +126,13 @@ def test_the_quorum_file_counts_only_for_its_gateways_and_with_its_key(user, lis
     assert listeners[0].tokens == listeners[1].tokens == []
 
 
+def test_a_caller_who_proposes_rules_is_sent_to_a_member(user, listeners, ceremony):
+    user.take(invitation(listeners[0].url, role="seed"), "treasury", "--quorum", ceremony.folder / "trial.quorum")
+    user.run("rules", "new")
+    refusal = user.run("rules", "propose", code=2).stderr
+    assert "a member's machine" in refusal and "--as" not in refusal
+
+
 def test_joining_again_gives_the_same_key_with_or_without_the_invitation(user):
     invited = ["--invitation", SAMPLES / "alice.invitation"]
     for quorum, first, second in ("early", invited, []), ("late", [], invited):
