@@ -6,9 +6,10 @@ import concurrent.futures
 import http.server
 import re
 import signal
+import ssl
 import threading
 
-from instances import PATIENCE, ROOT, Server, ask, free_port, wait_until
+from instances import PATIENCE, ROOT, Server, ask, free_port, make_certificate, wait_until
 
 
 class Answer(http.server.BaseHTTPRequestHandler):
@@ -29,8 +30,12 @@ class Answer(http.server.BaseHTTPRequestHandler):
 class StandIn(http.server.ThreadingHTTPServer):
     """It runs until the stack ends."""
 
-    def __init__(self, stack):
+    def __init__(self, stack, certificate=None):
         super().__init__(("127.0.0.1", 0), Answer)
+        if certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(f"{certificate}.crt", f"{certificate}.key")
+            self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
         self.port, self.was_asked, self.may_answer = str(self.server_port), threading.Event(), threading.Event()
         threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
         stack.enter_context(self)
@@ -60,9 +65,9 @@ def wait_for_answer(server, wanted, number=0):
     wait_until(f"HAProxy answers {wanted or 'no more'}", is_answered, interval=0.5)
 
 
-def balancer(folder, option, instance):
-    file = folder / "haproxy.cfg"
-    server = Server("haproxy", folder, {"haproxy": ["haproxy", option, "-f", file]}, {"FLEET_UNPRIVILEGED": "1"})
+def balancer(folder, option, instance, **settings):
+    file, settings = folder / "haproxy.cfg", settings | {"FLEET_UNPRIVILEGED": "1"}
+    server = Server("haproxy", folder, {"haproxy": ["haproxy", option, "-f", file]}, settings)
     configure(file, server.port, instance.port)
     return server
 
@@ -73,6 +78,21 @@ def test_it_uses_the_addresses_in_its_file_and_new_ones_after_a_reload(folder, s
         wait_for_answer(server, old.port)
         configure(folder / "haproxy.cfg", server.port, new.port)
         wait_for_answer(server, new.port, signal.SIGUSR2)
+
+
+def test_with_a_file_of_certificates_it_calls_only_their_gateways(folder, stack):
+    for name in "known", "unknown":
+        make_certificate(folder / name)
+    known, unknown = StandIn(stack, folder / "known"), StandIn(stack, folder / "unknown")
+    with balancer(folder, "-W", known, FLEET_CA_FILE=str(folder / "known.crt")).running() as server:
+        wait_for_answer(server, known.port)
+        configure(folder / "haproxy.cfg", server.port, unknown.port)
+
+        def is_refused():
+            server.processes["haproxy"].send_signal(signal.SIGUSR2)
+            return ask(server.port, "GET", "/livez")[0] == 503
+
+        wait_until("HAProxy refuses the other certificate", is_refused, interval=0.5)
 
 
 def test_it_answers_an_open_request_when_its_container_stops_and_then_exits(folder, stack):
