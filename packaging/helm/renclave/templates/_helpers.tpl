@@ -105,6 +105,7 @@ seccompProfile:
 Settings of both processes, with the names from docs/reference/settings.md. Each process ignores those of the other.
 PEERS names the headless service, which has the addresses of all instances, ready or not. A single server has no peers,
 because after a restart it would wait for one.
+READY_STATE is never ReadyToSign: a freeze or the end of the rules would empty the service and stop every update.
 */ -}}
 {{- define "renclave.settings" -}}
 ENCLAVE_SOCKET: /run/renclave/enclave.sock
