@@ -117,8 +117,8 @@ package final class Rule: Sendable {
         return firstFailure(of: effects, after: places.count, read, caller) == nil ? read.whole : nil
     }
 
-    /// Without `"also":["batches"]`, a Safe's batch is a delegate call like any other.
-    private func view(of use: WalletUse) -> WalletUse {
+    /// The operation that this rule judges. Without `"also":["batches"]`, a Safe's batch is a delegate call.
+    package func view(of use: WalletUse) -> WalletUse {
         guard !features.permitsBatches, let intent = use.intent, let batch = intent.batch else { return use }
         return use.with(intent.read(as: batch.asDelegateCall))
     }

@@ -137,12 +137,10 @@ extension RuledOperation {
 
 extension WalletUse {
     /// Whether it gives away a wallet or an account. Only members approve that, with their own keys.
-    ///
-    /// For a rule without `"also":["batches"]`, a Safe's batch is a delegate call.
     fileprivate func isForMembers(under rule: Rule) -> Bool {
-        switch act {
+        switch rule.view(of: self).act {
         case .export: true
-        case .sign(let intent): !intent.delegations.isEmpty || (intent.batch != nil && !rule.features.permitsBatches)
+        case .sign(let intent): !intent.delegations.isEmpty
         }
     }
 }

@@ -25,13 +25,14 @@ package struct Features: ContentCondition {
     private let assets: Names
 
     static func need(for subject: OperationKind, in rule: WrittenRule) -> Need {
-        if namesBatches(rule) { return .optional }
+        if rule.namesBatches { return .optional }
         let hasFeatures = rule.family?.features.isEmpty == false
         return subject == .sign(.transaction) && hasFeatures && !rule.kind.permitsUnread ? .optional : .useless
     }
 
-    private static func namesBatches(_ rule: WrittenRule) -> Bool {
-        let words = try? rule[name]?.set { try $0.string() }
+    /// Whether `also` has the word. False if it is malformed, which the initializer refuses in its turn.
+    static func namesBatches(in also: JSONNode?) -> Bool {
+        let words = try? also?.set { try $0.string() }
         return words?.contains(batches) == true
     }
 
@@ -49,16 +50,16 @@ package struct Features: ContentCondition {
                 .badRules, "can have batches beside \"arguments\" only if the rule has a method",
                 hint: "add \"method\", or limit the calls with \"to\", \"max_value\" and \"max_amount\"")
         }
-        _ = try node.set { try $0.one(of: [batches]) { $0 } }
     }
 
     init(_ rule: WrittenRule) throws {
-        permitsBatches = Self.namesBatches(rule)
+        permitsBatches = rule.namesBatches
         if permitsBatches { try Self.requireFitForBatches(rule) }
         let all = rule.family?.features ?? []
         let words = all.map(\.rawValue) + (rule.family?.hasCancellations == true ? [Self.cancel] : [])
         let named: Set<String>? = try rule[Self.name]?.set { node in
             if try node.string() == Self.batches { return Self.batches }
+            if rule.namesBatches { return try node.one(of: [Self.batches]) { $0 } }
             // The feature of another family is answered with the features of this one.
             let isFeature = try Feature(rawValue: node.string()) != nil
             return try node.one(of: isFeature ? all.map(\.rawValue) : words) { $0 }

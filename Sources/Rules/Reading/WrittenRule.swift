@@ -34,6 +34,8 @@ struct WrittenRule {
     let method: TransactionKind?
     /// Whether ``method`` is a token's `transfer` only because the rule names a token.
     let impliesTransfer: Bool
+    /// Whether `also` has `batches`.
+    let namesBatches: Bool
     let kind: RuleKind
 
     init(_ object: JSONBody, vocabulary: Vocabulary) throws {
@@ -49,6 +51,7 @@ struct WrittenRule {
         let budgets = try object[.budgets].map(vocabulary.budgets(namedBy:)) ?? []
         self.object = object
         self.method = method
+        namesBatches = Features.namesBatches(in: object[.features])
         let hasOtherPrefixes = network?.family.admitsOtherPrefixes(onAnyOf: chainIDs) == true
         names = RuleNames(
             vocabulary: vocabulary, network: network, chainIDs: chainIDs,
