@@ -2,10 +2,11 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+import GatewayAPI
 import Primitives
 import TextFormats
 
-/// The lines `NAME ROLE SHA256-OF-TOKEN` of a gateway's `API_TOKENS_FILE`.
+/// A `TokensFile` while it is edited. It keeps comments and invalid lines.
 package struct TokenList {
     private var lines: [String]
 
@@ -36,7 +37,7 @@ package struct TokenList {
     }
 
     mutating func add(_ name: String, _ role: Role, hash: [UInt8]) {
-        lines.append("\(name) \(role.rawValue) \(Hex.encode(hash))")
+        lines.append(TokensFile.Holder(name: name, role: role, hash: hash).line)
     }
 
     mutating func revoke(_ name: String) { lines.removeAll { Self.word(0, of: $0) == name } }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAPI
 import Logging
 import NIOCore
 import NIOSSL

@@ -3,6 +3,7 @@
 
 import CTokenHash
 import Contract
+import GatewayAPI
 import Glibc
 import NIOSSL
 import ProcessStart
@@ -35,41 +36,27 @@ extension Setting<String> {
     }
 }
 
-/// The lines `NAME ROLE SHA256-OF-TOKEN-IN-HEX` of `API_TOKENS_FILE`.
+/// The tokens that `API_TOKENS_FILE` lets in.
 struct Tokens: Sendable {
-    struct Holder {
-        let name: String
-        let role: Role
-        let hash: [UInt8]
-    }
-
-    private var holders: [Holder] = []
-    /// The first line that is not understood. The others still count, so that a typing error delays no revocation.
-    private(set) var problem: FileProblem?
+    private let holders: [TokensFile.Holder]
+    /// The first invalid line.
+    let problem: FileProblem?
 
     init(_ bytes: [UInt8]) {
-        let lines = String(decoding: bytes, as: UTF8.self).split(
-            omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-        for (index, line) in lines.enumerated() {
-            let words = line.prefix { $0 != "#" }.split(whereSeparator: \.isWhitespace).map(String.init)
-            if words.count == 3, words[0].isPlainName, let role = Role(rawValue: words[1]),
-                let hash = Hex.decode(words[2]),
-                hash.count == 32, !holders.contains(where: { $0.hash == hash })
-            {
-                holders.append(Holder(name: words[0], role: role, hash: hash))
-            } else if !words.isEmpty, problem == nil {
-                let roles = Role.allCases.map(\.rawValue).joined(separator: ", ")
-                problem = FileProblem(
-                    LockSettings.tokens,
-                    "line \(index + 1) must have a name, a role (\(roles)) and the SHA-256 of a token of its own")
-            }
+        let file = TokensFile(bytes)
+        let roles = Role.allCases.map(\.rawValue).joined(separator: ", ")
+        holders = file.holders
+        problem = file.invalidLines.first.map { line in
+            FileProblem(
+                LockSettings.tokens,
+                "line \(line) must have a name, a role (\(roles)) and the SHA-256 of a token of its own")
         }
     }
 
     var count: Int { holders.count }
 
     /// Compares with every hash, in constant time. All of them have 32 bytes.
-    func holder(of token: Substring) -> Holder? {
+    func holder(of token: Substring) -> TokensFile.Holder? {
         var (token, found): (Substring, Int?) = (token, nil)
         unsafe withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { hash in
             token.withUTF8 { unsafe renclave_token_hash($0.baseAddress, $0.count, hash.baseAddress) }

@@ -4,12 +4,11 @@
 import ArgumentParser
 import Client
 import Contract
+import GatewayAPI
 import TextFormats
 
 /// `renclave token list`
 struct TokenListCommand: MemberCommand {
-    private typealias Holder = (name: String, role: Role, hash: [UInt8])
-
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List who has a token for a gateway, and in which role.",
         discussion: """
@@ -27,7 +26,8 @@ struct TokenListCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         // A token may be in the place of the file's name, or in an invalid line. So neither is repeated.
         let bytes = try MemberFiles.read(file, "file of tokens", isNamed: false, in: session)
-        let (holders, invalidLines) = Self.holders(in: bytes)
+        let read = TokensFile(Array(bytes.dropFirst(SavedText.markLength(bytes.span))))
+        let (holders, invalidLines) = (read.holders, read.invalidLines)
         if json {
             let tokens = holders.map {
                 JSONValue.fields(["name": .string($0.name), "role": .string($0.role.rawValue)])
@@ -46,28 +46,5 @@ struct TokenListCommand: MemberCommand {
         throw CommandFailure.failed(
             "Line \(first) is invalid, and gives no access.\(more)",
             hint: "Each line has a name, a role and the SHA-256 of a token of its own.")
-    }
-
-    /// Reads the file as the gateway does: `#` begins a comment, and a hash counts only in its first line.
-    private static func holders(in bytes: [UInt8]) -> (holders: [Holder], invalidLines: [Int]) {
-        let text = String(decoding: bytes.dropFirst(SavedText.markLength(bytes.span)), as: UTF8.self)
-        var holders: [Holder] = []
-        var invalidLines: [Int] = []
-        for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
-            let words = line.prefix { $0 != "#" }.split(whereSeparator: \.isWhitespace).map(String.init)
-            if let holder = holder(words), !holders.contains(where: { $0.hash == holder.hash }) {
-                holders.append(holder)
-            } else if !words.isEmpty {
-                invalidLines.append(index + 1)
-            }
-        }
-        return (holders, invalidLines)
-    }
-
-    private static func holder(_ words: [String]) -> Holder? {
-        guard words.count == 3, words[0].isPlainName, let role = Role(rawValue: words[1]),
-            let hash = Hex.decode(words[2]), hash.count == 32
-        else { return nil }
-        return (words[0], role, hash)
     }
 }
