@@ -47,7 +47,8 @@ package struct Screen {
         case .sign(let intent):
             let screen = Screen(
                 intent: intent, path: use.path, speller: Speller(intent, names: names), isWhole: isWhole)
-            return [row(ofActIn: use)] + wallet + screen.all
+            let act: Statement = ("Operation", "Sign \(intent.kind.inWords)")
+            return [act] + wallet + screen.all
         case .export(_, let fingerprint):
             return [row(ofActIn: use)] + wallet + [("Recipient", Hex.encode(fingerprint))]
         }
@@ -289,6 +290,9 @@ extension Action {
 }
 
 extension SigningKind {
-    /// Such as `a transaction`.
+    /// For a screen that no one signs.
+    fileprivate var inWords: String { self == .typedData ? "typed data" : withArticle }
+
+    /// Such as `a transaction`. It never changes: approvers sign it, and it stands in the audit log.
     package var withArticle: String { "\(self == .authorization ? "an" : "a") \(rawValue)" }
 }

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import Testing
+
+@Suite("the name of an operation")
+struct ScreenWordsTests {
+    @Test("a screen names typed data in plain words, and the text that approvers sign keeps its bytes")
+    func typedData() throws {
+        let use = try Specimen.request("x402-permit2-seller").use
+        #expect(Screen.words(of: use, names: .none).first == "Operation: Sign typed data")
+        #expect(Screen.parts(of: use, names: .none).summary.first?.text == "Sign a typed_data")
+    }
+}
