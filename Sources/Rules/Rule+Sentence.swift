@@ -97,13 +97,20 @@ extension Rule {
             return arguments.subject == .nothing ? "\(signing) with ANY content" : "\(signing), WHATEVER that pays"
         case .ofToken: return "\(signing) to give \(tokens) to \(payees)"
         case .namingTokens:
-            let hasWitness = kind.primaryType?.hasSuffix("WitnessTransferFrom") == true
             return "\(signing) to give \(tokens) to \(payees)"
-                + (hasWitness ? ", or to whom its UNREAD witness names" : "")
+                + (permitsUnreadWitness ? ", or to whom its UNREAD witness names" : "")
         case .safePayments:
             return "have the Safe \(kind.transactions.isCall ? tokenCall(of: tokens) : payment(of: tokens))"
         case .safeCalls: return "have the Safe \(call(of: receivers.payees == nil ? "ANY contract" : payees))"
         }
+    }
+
+    /// With an unread witness, the spender is the receiver, so it must pass both `arguments` and `to`.
+    private var permitsUnreadWitness: Bool {
+        guard kind.primaryType?.hasSuffix("WitnessTransferFrom") == true else { return false }
+        let bound = arguments.bounds.first { $0.path == [.field("spender")] }
+        guard let spenders = bound?.choices, let listed = receivers.payees else { return true }
+        return spenders.contains(.payer) || listed.contains { spenders.contains(.value(.address($0.address))) }
     }
 
     /// Tokens, coins, or both.

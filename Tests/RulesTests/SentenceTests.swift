@@ -71,6 +71,25 @@ struct SentenceTests {
         #expect(rules.rules[0].sentence.hasSuffix("to ANYONE, out of OTHERS' allowances, with 1 approval."))
     }
 
+    @Test("a witness is unread only if the rule lists a spender that it permits")
+    func witness() throws {
+        let (seller, proxy) = ("0x" + String(repeating: "4", count: 40), "0x402085c248EeA27D92E8b30b2C58ed07f9E20001")
+        func isUnread(to receiver: String, spender: String) throws -> Bool {
+            let rule = """
+                "chain":"ethereum","chain_ids":[1],"allows":["typed_data"],"primary_type":"PermitWitnessTransferFrom",
+                "contract":"0x000000000022D473030F116dDEE9F6B43aC78BA3","max_amount":"1 USD","to":["\(receiver)"],
+                "arguments":{"spender":\(spender),"permitted":"any","nonce":"any","deadline":"any","witness":"any"}
+                """
+            let token = #"{"symbol":"USD","chain":"ethereum","chain_id":1,"contract":"\#(Cast.safe)","decimals":6}"#
+            let rules = try SigningRules.with(rules: [rule], #""assets":[\#(token)],"#)
+            return rules.rules[0].sentence.contains("UNREAD witness")
+        }
+        let pinned = #"{"in":["\#(proxy)"]}"#
+        #expect(try !isUnread(to: seller, spender: pinned))
+        #expect(try isUnread(to: proxy, spender: pinned))
+        #expect(try isUnread(to: seller, spender: #""any""#))
+    }
+
     @Test("what can cost any amount stands out in capitals, and so does a hand-over")
     func capitals() {
         var open = 0
