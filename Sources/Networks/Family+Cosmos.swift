@@ -16,10 +16,15 @@ extension Family {
         if case .cosmos = self { true } else { false }
     }
 
+    /// Whether it also stands for chains that have their own addresses.
+    package var standsForOtherChains: Bool {
+        guard case .cosmos(let prefix, _) = self else { return false }
+        return prefix == Self.hubPrefix
+    }
+
     /// Whether the addresses of a chain may begin otherwise than the network's own.
     package func admitsOtherPrefixes(onChain identifier: String) -> Bool {
-        guard case .cosmos(let prefix, _) = self else { return false }
-        return prefix == Self.hubPrefix && identifier != Self.hubChain
+        standsForOtherChains && identifier != Self.hubChain
     }
 
     /// Whether an account's address begins otherwise than the network's own.

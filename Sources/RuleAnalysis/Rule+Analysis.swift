@@ -146,7 +146,10 @@ extension SigningRules {
     /// Which rules permit more or less than they seem to, which share operations, and which can never decide.
     package func review(quote: Quoting) -> RulesReview {
         var review = RulesReview()
-        let ofRules = rules.flatMap { rule in rule.warnings.map { "The rule \(quote(rule.name)) \($0)" } }
+        let ofRules = rules.flatMap { rule -> [String] in
+            let warnings = rule.warnings + RuleShape(rule).warningsOfChains(among: names)
+            return warnings.map { "The rule \(quote(rule.name)) \($0)" }
+        }
         review.remarks = (ofRules + budgetWarnings(quote: quote) + approverWarnings(quote: quote)).map {
             "Warning: \($0)."
         }

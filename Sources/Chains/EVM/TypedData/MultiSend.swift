@@ -2,11 +2,11 @@
 // Copyright (c) the renclave authors
 
 import ABI
-import Intent
+package import Intent
 import TextFormats
 
 /// A canonical deployment of Safe's `MultiSendCallOnly`, which makes a list of calls and no delegate call.
-struct MultiSend {
+package struct MultiSend: Sendable {
     /// One entry of the list.
     struct Call {
         let target: Address
@@ -60,9 +60,15 @@ struct MultiSend {
     /// Whether the data begins like a list of calls.
     static func isCalled(by data: [UInt8]) -> Bool { method.map { data.starts(with: $0.selector) } ?? false }
 
+    /// Whether the enclave reads batches on this chain.
+    package static func isKnown(on chainID: Amount?) -> Bool {
+        guard let chainID else { return false }
+        return chainID.bitCount <= 64 && chains.contains(chainID.low)
+    }
+
     /// The code at this address.
     static func deployed(at address: Address, on chainID: Amount?) throws(Obstacle) -> MultiSend {
-        guard let chainID, chainID.bitCount <= 64, chains.contains(chainID.low) else { throw .unknownChain }
+        guard isKnown(on: chainID) else { throw .unknownChain }
         guard let code = byAddress[Hex.encode(address.bytes)] else { throw .unknownCode }
         return code
     }
