@@ -14,8 +14,8 @@ package struct DailyRules {
     /// What the author asks for. Amounts are in whole units.
     package struct Terms {
         package let network: Network
-        /// nil outside the EVM.
-        package let chainID: UInt64?
+        /// nil for every chain of the network.
+        package let chainID: ChainID?
         package let daily: String
         /// nil for the coin.
         package var token: String?
@@ -27,7 +27,7 @@ package struct DailyRules {
         /// Each is `NAME=ADDRESS` or an address. With none, anyone is paid.
         package var receivers: [String] = []
 
-        package init(daily: String, on network: Network, chainID: UInt64?) {
+        package init(daily: String, on network: Network, chainID: ChainID?) {
             self.daily = daily
             self.network = network
             self.chainID = chainID
@@ -48,7 +48,7 @@ package struct DailyRules {
 
     /// - Parameter label: for the names of the budgets, such as `agent on Base`; nil in a new document.
     package init(_ terms: Terms, label: String? = nil) throws(CommandFailure) {
-        let (network, known) = (terms.network, KnownChain.find(terms.network, chainID: terms.chainID))
+        let (network, known) = (terms.network, KnownChain.find(terms.network, chainID: terms.chainID?.number?.low))
         if let own = terms.wallet?.onlyNetwork, own != network {
             throw .failed("This wallet is an imported key for \(own.name), and cannot sign for \(network.name).")
         }
@@ -133,7 +133,7 @@ package struct DailyRules {
         Self.members([
             ("callers", .array([.string(caller)])), ("wallets", terms.wallet.map { .array([.string($0.name)]) }),
             ("seed_types", terms.wallet == nil ? .array([.string("hot")]) : nil),
-            ("chain", .string(terms.network.name)), ("chain_ids", terms.chainID.map { .array([.number($0)]) }),
+            ("chain", .string(terms.network.name)), ("chain_ids", terms.chainID.map { .array([$0.inRules]) }),
         ])
     }
 
@@ -150,7 +150,7 @@ package struct DailyRules {
         func entry(_ symbol: String, contract: String? = nil, decimals: Int? = nil) -> JSONValue {
             .fields([
                 "symbol": .string(symbol), "chain": .string(terms.network.name),
-                "chain_id": terms.chainID.map { .number($0) }, "contract": contract.map(JSONValue.string),
+                "chain_id": terms.chainID?.inRules, "contract": contract.map(JSONValue.string),
                 "decimals": decimals.map { .number($0) },
             ])
         }

@@ -62,7 +62,7 @@ extension RulesDraft {
         return before.names.assets(on: terms.network).contains { known in
             let hasDecimals = entry.member("decimals").map { $0 == .number(known.decimals) } ?? true
             let isSameAsset = contract.map { $0 != nil && $0 == known.contract } ?? (known.contract == nil)
-            return known.symbol == entry.text("symbol") && known.isOn(terms.chain) && isSameAsset && hasDecimals
+            return known.symbol == entry.text("symbol") && known.isOn(terms.chainID) && isSameAsset && hasDecimals
         }
     }
 
@@ -74,17 +74,13 @@ extension RulesDraft {
     }
 }
 
-extension DailyRules.Terms {
-    fileprivate var chain: ChainID? { chainID.map { .number(Amount($0)) } }
-}
-
 extension Rule {
     /// Whether it is for transactions of this caller with the wallet of these terms, on their chain.
     fileprivate func isFor(_ caller: String, _ terms: DailyRules.Terms) -> Bool {
         guard callers.names.contains(caller), kind.network == terms.network, kind.allowsTransactions else {
             return false
         }
-        if let chain = terms.chain, chainIDs.identifiers?.contains(chain) == false { return false }
+        if let chain = terms.chainID, chainIDs.identifiers?.contains(chain) == false { return false }
         guard let wallet = terms.wallet else { return wallets.seedTypes.contains(Array("hot".utf8)) }
         return covers(wallet)
     }

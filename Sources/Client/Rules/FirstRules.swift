@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Intent
 package import Networks
 package import Quorum
 package import TextFormats
@@ -22,15 +23,15 @@ package struct FirstRules {
     ///   - caller: the entry for `callers`.
     ///   - coin: its symbol; nil for that of the network.
     package init(
-        for manifest: CheckedManifest, caller: JSONValue, name: String, on network: Network, chainID: UInt64?,
+        for manifest: CheckedManifest, caller: JSONValue, name: String, on network: Network, chainID: ChainID?,
         coin: String?, in session: CommandSession
     ) {
-        let chain = chainID ?? Self.sepolia
         let hasManyCoins = network.family.hasManyCoins
+        let chain = (chainID ?? .number(Amount(Self.sepolia))).inRules.line
         let symbol = coin ?? network.coin.symbol
         let subjects =
             #""callers": ["\#(name)"], "seed_types": ["hot"], "chain": "\#(network.name)""#
-            + (hasManyCoins ? #", "chain_ids": [\#(chain)]"# : "")
+            + (hasManyCoins || chainID != nil ? #", "chain_ids": [\#(chain)]"# : "")
         let coin = hasManyCoins ? #"{"symbol": "\#(symbol)", "chain": "\#(network.name)", "chain_id": \#(chain)}"# : ""
         let (value, fee) = Self.limits(on: network)
         let small = #""max_value": "\#(value) \#(symbol)", "max_fee": "\#(fee) \#(symbol)""#
@@ -90,5 +91,13 @@ package struct FirstRules {
         case .cosmos, .aptos, .sui: ("10", "0.1")
         case .xrp, .stellar: ("100", "0.1")
         }
+    }
+}
+
+extension ChainID {
+    /// As a document of rules has it, where a number has at most 64 bits.
+    var inRules: JSONValue {
+        guard let number else { return .string(description) }
+        return .number(number.low)
     }
 }

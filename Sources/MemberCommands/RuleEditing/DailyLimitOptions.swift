@@ -19,9 +19,10 @@ struct DailyLimitOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The EVM chain. (default: 1 with --daily, otherwise \(FirstRules.sepolia), the test network Sepolia)",
-            valueName: "number"))
-    var chainId: UInt64?
+            "The chain's id: a number, or on cosmos and osmosis a text such as noble-1. (default for ethereum: 1 with "
+                + "--daily, otherwise \(FirstRules.sepolia), the test network Sepolia)",
+            valueName: "id"))
+    var chainId: String?
 
     @Option(help: ArgumentHelp("The most in any 24 hours, in whole coins or tokens.", valueName: "amount"))
     var daily: String?
@@ -52,7 +53,27 @@ struct DailyLimitOptions: ParsableArguments {
     private var token: String? { tokens.first }
     private var wallet: String? { wallets.first }
     var network: Network { chain?.network ?? FirstRules.usualNetwork }
-    var namedChainID: UInt64? { chainId ?? chain?.chainID }
+
+    /// The chain that `--chain-id` or `--chain` names, in the form of the network's ids.
+    func namedChainID() throws -> ChainID? {
+        guard let chainId else { return chain?.chainID.map { ChainID.number(Amount($0)) } }
+        guard let form = network.family.chainIDs, chain?.chainID == nil else {
+            throw ValidationError("--chain-id is only for ethereum, aptos, cosmos and osmosis.")
+        }
+        switch form {
+        case .numbers:
+            guard let number = UInt64(chainId) else {
+                throw ValidationError(
+                    "--chain-id must be a number for \(network.name). A text needs --chain cosmos or osmosis.")
+            }
+            return .number(Amount(number))
+        case .texts:
+            guard let text = ChainID(text: Array(chainId.utf8)) else {
+                throw ValidationError("--chain-id must have 1 to 50 letters, digits, points or hyphens.")
+            }
+            return text
+        }
+    }
 
     func validate() throws {
         // The parser would take the last one, and the limit would be for another asset than was meant.
@@ -60,9 +81,7 @@ struct DailyLimitOptions: ParsableArguments {
             throw ValidationError("Give one --token and one --wallet. renclave rules add limit adds another.")
         }
         guard caller.isPlainName else { throw ValidationError("--caller must have \(String.plainNameRule).") }
-        guard chainId == nil || network.family.hasManyCoins && chain?.chainID == nil else {
-            throw ValidationError("--chain-id is only for ethereum.")
-        }
+        _ = try namedChainID()
         guard daily == nil || chain != nil || chainId != nil else {
             throw ValidationError("--daily needs --chain, such as base, ethereum, solana or tron.")
         }
@@ -79,8 +98,8 @@ struct DailyLimitOptions: ParsableArguments {
     /// - Parameter names: those of the document, in which `--wallet` can be a name.
     func terms(among names: Names, in session: CommandSession) throws -> DailyRules.Terms? {
         guard let daily else { return nil }
-        let mainChain: UInt64? = network.family.hasManyCoins ? 1 : nil
-        var terms = DailyRules.Terms(daily: daily, on: network, chainID: namedChainID ?? mainChain)
+        let mainChain: ChainID? = network.family.hasManyCoins ? .number(Amount(1)) : nil
+        var terms = try DailyRules.Terms(daily: daily, on: network, chainID: namedChainID() ?? mainChain)
         terms.token = token
         if let contract, let decimals { terms.contract = (contract, decimals) }
         terms.dailyFees = dailyFees

@@ -44,8 +44,8 @@ struct RulesNewCommand: MemberCommand {
         let key = try CallerKeyFile(caller, in: session)
         guard let terms = try limit.terms(among: .none, in: session) else {
             let coin = limit.chain?.chainID.flatMap { KnownChain.find(network, chainID: $0) }?.coin
-            let rules = FirstRules(
-                for: manifest, caller: key.entry, name: caller, on: network, chainID: limit.namedChainID, coin: coin,
+            let rules = try FirstRules(
+                for: manifest, caller: key.entry, name: caller, on: network, chainID: limit.namedChainID(), coin: coin,
                 in: session)
             try write(rules.text, with: key, in: session)
             session.output.remark("Edit the limits, and add \"to\". Then run: renclave rules check \(file.shellWord)")

@@ -151,7 +151,17 @@ def test_coins_and_other_tokens_get_bounded_rules_too(ruled, options, total):
     assert exposure(ruled.trial, "other.json")["total"].startswith(f"at most {total} in any 24h")
 
 
+@pytest.mark.parametrize("options,chain_id", [
+    ("--chain cosmos", "cosmoshub-4"), ("--chain aptos --daily 7", 1),
+    ("--chain cosmos --daily 7 --token USDC --contract uusdc --decimals 6 --daily-fees 1", "noble-1")])
+def test_a_chain_id_has_the_form_of_its_network(ruled, options, chain_id):
+    ruled.trial.run("", f"rm -f other.json; renclave rules new other.json {options} --chain-id {chain_id}")
+    rules = json.loads((ruled.trial.folder / "other.json").read_text())["rules"]
+    assert [rule["chain_ids"] for rule in rules] == [[chain_id]] * 2
+
+
 @pytest.mark.parametrize("options,code,words", [
+    ("--chain-id noble-1", 2, "must be a number for ethereum"),
     ("--chain base --token USDT --daily 1", 1, 'no token "USDT" on this chain, only USDC'),
     ("--chain base --token USDC --daily 20,000", 2, "--daily must not have a comma"),
     ("--chain base --token USDC --daily 0.0000001", 2, "at most 6 digits"),
