@@ -134,7 +134,10 @@ package struct InstalledServer {
     // MARK: The webhook
 
     /// Sets where the gateway posts events; nil for nowhere. The secret that signs them is created once.
-    package func setWebhook(_ url: String?, format: WebhookFormat, console: ConsoleAddress?) async throws {
+    ///
+    /// - Parameter console: nil keeps the present address, which an invited approver needs too.
+    /// - Returns: the console's address; nil if it is not set.
+    package func setWebhook(_ url: String?, format: WebhookFormat, console: ConsoleAddress?) async throws -> String? {
         if let url, !Self.isWebhook(url) {
             throw CommandFailure.misuse(
                 "The URL must begin with https:// or http://, and have no user name, quotation mark or backslash.")
@@ -150,11 +153,12 @@ package struct InstalledServer {
         var settings = try UnitSettings(ServerFiles.settings, in: session)
         settings["WEBHOOK_URL"] = url
         settings["WEBHOOK_FORMAT"] = url == nil ? nil : format.rawValue
-        settings["CONSOLE_URL"] = console?.text
+        if let console { settings["CONSOLE_URL"] = console.text }
         settings["WEBHOOK_SECRET_FILE"] = url == nil ? nil : ServerFiles.webhookSecret
         try change.write(settings.text, to: ServerFiles.settings, for: .noOne)
         try change.publish()
         try await units.restartGateway()
+        return settings["CONSOLE_URL"]
     }
 
     /// Whether systemd passes the URL on unchanged, and the gateway starts with it.

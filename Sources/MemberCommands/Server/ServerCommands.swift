@@ -126,7 +126,8 @@ struct ServerWebhookCommand: MemberCommand {
         commandName: "webhook", abstract: "Set where this gateway posts its events.",
         discussion: """
             The URL often holds a secret, so the command asks for it, or reads it from standard input. The gateway \
-            restarts; the enclave keeps running. Each run replaces the URL, the format and the console's address.
+            restarts; the enclave keeps running. Each run replaces the URL and the format. The console's address \
+            stays, unless --console gives another.
             """)
     private static let formats = WebhookFormat.allCases.map(\.rawValue).joined(separator: ", ")
 
@@ -163,9 +164,10 @@ struct ServerWebhookCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         let server = try InstalledServer(in: session)
         let (format, console) = try choices()
-        try await server.setWebhook(isOff ? nil : url(in: session), format: format, console: console)
+        let page = try await server.setWebhook(isOff ? nil : url(in: session), format: format, console: console)
+        let links: String? = format == .standard ? nil : page
         try session.output.lines(["Webhook: \(isOff ? "none" : "set, and signed with \(ServerFiles.webhookSecret)")"])
-        if !isOff { try session.output.lines(["Format: \(format.rawValue)", "Links: \(console?.text ?? "none")"]) }
+        if !isOff { try session.output.lines(["Format: \(format.rawValue)", "Links: \(links ?? "none")"]) }
         session.output.remark("To check the installation: sudo renclave doctor --quorum QUORUM.quorum")
         return .done
     }

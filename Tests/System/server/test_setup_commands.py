@@ -144,8 +144,9 @@ def test_the_gateway_gets_a_webhook_while_its_enclave_keeps_running(one):
         one.refuses(f"echo '{url}' | renclave server webhook {options}", words, 2)
     one.run(f"echo '{url}' | renclave server webhook --format ntfy --console https://console.example")
     assert {"WEBHOOK_FORMAT=ntfy", "CONSOLE_URL=https://console.example/"} <= set(one.run(environment).split("\0"))
+    assert "Links: https://console.example/" in one.run(f"echo '{url}' | renclave server webhook --format slack")
     one.run("renclave server webhook --none")
-    assert "CONSOLE_URL" not in one.run(environment)
+    assert "CONSOLE_URL=https://console.example/\0" in one.run(environment)
     assert "WEBHOOK" not in one.run(environment) and one.information()["enclave_id"] == enclave
 
 
