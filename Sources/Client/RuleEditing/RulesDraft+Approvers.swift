@@ -39,12 +39,13 @@ extension RulesDraft {
         try list(name, in: chosen)
     }
 
-    /// Lets a person freeze with their passkey, or ends that.
+    /// Lets a person freeze with their key or passkey, or ends that.
     package mutating func setMayFreeze(_ mayFreeze: Bool, of name: String) throws(CommandFailure) {
-        guard let entry = text.entry(in: "approvers", name), text.has(entry + ["passkey"]) else {
+        // Only a member approves without an entry.
+        guard let entry = text.entry(in: "approvers", name) else {
             throw .failed(
-                "\(name.quoted) has no passkey with which to freeze. Nothing was written.",
-                hint: "Invite them with: renclave inbox invite \(name.shellWord)")
+                "\(name.quoted) has no passkey, and as a member can always freeze with their key. Nothing was written.",
+                hint: "For a passkey, invite them with: renclave inbox invite \(name.shellWord)")
         }
         guard mayFreeze else { return text.remove(entry + ["may_freeze"]) }
         text.set("may_freeze", to: .bool(true), in: entry)

@@ -36,7 +36,7 @@ struct RulesAddApproverCommand: MemberCommand {
     @Option(help: ArgumentHelp("Let this many approvals under those rules come from passkeys.", valueName: "number"))
     var passkeys: Int?
 
-    @Flag(inversion: .prefixedNo, help: "Let them stop all signing with their passkey.")
+    @Flag(inversion: .prefixedNo, help: "Let them stop all signing with their key or passkey.")
     var mayFreeze: Bool?
 
     @OptionGroup var rules: RuleChoiceOptions

@@ -150,6 +150,9 @@ def test_an_approver_counts_beside_the_members_and_the_last_one_stays(desk):
     desk.trial.write("erik.json", PasskeyHolder("erik").entry)
     desk.write(COINS, LARGE | {"approvals": 1})
     assert 'PERMITS MORE The approver "dora" is new' in desk.edits("add approver dora")
+    for flag, field in ("--may-freeze", True), ("--no-may-freeze", None):
+        desk.edits(f"add approver dora {flag}")
+        assert desk.read()["approvers"][0].get("may_freeze") is field
     desk.edits("add approver erik erik.json --passkeys 1")
     assert desk.lists("approvers") == [None, ["alice", "bob", "carol", "dora", "erik"]]
     assert "neither a public key" in desk.leaves("add approver fritz payouts.pem")
