@@ -11,7 +11,8 @@ package struct TokenList {
     private var lines: [String]
 
     package init(_ bytes: [UInt8] = []) {
-        lines = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).map(String.init)
+        let content = bytes.dropFirst(SavedText.markLength(bytes.span))
+        lines = String(decoding: content, as: UTF8.self).split(whereSeparator: \.isNewline).map(String.init)
     }
 
     package var text: String { lines.map { $0 + "\n" }.joined() }
@@ -22,10 +23,11 @@ package struct TokenList {
     }
 
     /// Whether a token has this name.
-    package func has(_ name: String) -> Bool { lines.contains { Self.word(0, of: $0) == name } }
+    package func has(_ name: String) -> Bool { role(of: name) != nil }
 
     func role(of name: String) -> Role? {
-        lines.first { Self.word(0, of: $0) == name }.flatMap { Role(rawValue: Self.word(1, of: $0)) }
+        let holders = lines.compactMap { Self.holder(in: $0) }
+        return holders.first { $0.name == name }?.role
     }
 
     /// Creates a token, which replaces any of the same name.
@@ -40,11 +42,10 @@ package struct TokenList {
         lines.append(TokensFile.Holder(name: name, role: role, hash: hash).line)
     }
 
-    mutating func revoke(_ name: String) { lines.removeAll { Self.word(0, of: $0) == name } }
+    mutating func revoke(_ name: String) { lines.removeAll { Self.holder(in: $0)?.name == name } }
 
-    mutating func revokeAll(of role: Role) { lines.removeAll { Self.word(1, of: $0) == role.rawValue } }
+    mutating func revokeAll(of role: Role) { lines.removeAll { Self.holder(in: $0)?.role == role } }
 
-    private static func word(_ index: Int, of line: String) -> String {
-        String(line.split(whereSeparator: \.isWhitespace).dropFirst(index).first ?? "")
-    }
+    /// nil for a comment or an invalid line.
+    private static func holder(in line: String) -> TokensFile.Holder? { TokensFile(Array(line.utf8)).holders.first }
 }

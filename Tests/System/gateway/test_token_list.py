@@ -37,6 +37,8 @@ def test_it_reads_the_file_as_the_gateway_does_and_repeats_no_misplaced_token(op
     assert ran.stdout == "NAME  ROLE\nbob   member\n"
     assert "Line 3 is invalid, and gives no access. Invalid lines: 3." in ran.stderr
     assert token not in ran.stderr + listed(operator, file=token, code=1).stderr
+    again = operator.run(None, "token", "create", "bob", "--role", "member", "--file", "tokens", code=1)
+    assert "already has a token" in again.stderr
 
 
 def test_a_file_without_tokens_is_no_error(operator):

@@ -112,6 +112,8 @@ def test_an_invitation_can_be_given_renewed_and_revoked(one):
     one.run("renclave server invite watch --renew")
     wait_until("the new token works", lambda: one.get("/metrics", one.invitation("watch"))[0] == 200, 0.1)
     assert one.get("/metrics", first)[0] == 401
+    # Its line comes first, after a byte order mark.
+    one.run(r"""cd /var/lib/renclave; lines=$(tac tokens); printf '\357\273\277%s\n' "$lines" >tokens""")
     one.run("renclave server invite watch --revoke")
     wait_until("it has ended", lambda: one.get("/metrics", one.invitation("watch"))[0] == 401, 0.1)
 
