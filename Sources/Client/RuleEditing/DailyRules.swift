@@ -57,17 +57,27 @@ package struct DailyRules {
         func limit(_ amount: String, _ symbol: String) -> (symbol: String, text: String) {
             (symbol, amount.hasSuffix(" \(symbol)") ? amount : "\(amount) \(symbol)")
         }
-        if let token {
+        let feeSymbol: String
+        if let chain = terms.chainID, !network.hasCoin(on: chain) {
+            guard let token else { throw .unknownCoin(of: chain) }
+            guard terms.dailyFees == nil else {
+                throw .misuse("On \(chain), fees are paid in \(token.symbol), and --daily already counts them.")
+            }
+            limits = [limit(terms.daily, token.symbol)]
+            feeSymbol = token.symbol
+        } else if let token {
             let usual = known?.fees.daily ?? (network.family.hasManyCoins ? KnownChain.usualFees.daily : nil)
             guard let fees = terms.dailyFees ?? usual else {
                 throw .misuse("A token on \(network.name) needs --daily-fees, in \(coin).")
             }
             limits = [limit(terms.daily, token.symbol), limit(fees, coin)]
+            feeSymbol = coin
         } else {
             guard terms.dailyFees == nil else { throw .misuse("--daily already counts the fees of the coin.") }
             limits = [limit(terms.daily, coin)]
+            feeSymbol = coin
         }
-        mostFee = "\(known?.fees.each ?? FirstRules.limits(on: network).fee) \(coin)"
+        mostFee = "\(known?.fees.each ?? FirstRules.limits(on: network).fee) \(feeSymbol)"
         self.terms = terms
         self.label = label
         self.known = known
@@ -213,7 +223,8 @@ package struct DailyRules {
     /// What the document permits, with every default that was chosen; labels and texts.
     package func summary(caller: String, approvals: Int) -> [(String, String)] {
         let chain = (known?.name ?? terms.network.name) + (terms.chainID.map { " (chain \($0))" } ?? "")
-        let fees = token == nil ? "included" : "up to \(limits[1].text) in any \(Self.window); --daily-fees sets this"
+        let fees =
+            limits.count == 1 ? "included" : "up to \(limits[1].text) in any \(Self.window); --daily-fees sets this"
         let listed = receivers.map { $0.name?.quoted ?? $0.address }.joined(separator: ", ")
         return [
             ("Chain", chain), ("Wallet", terms.wallet?.name ?? "every derived wallet of the type \"hot\""),

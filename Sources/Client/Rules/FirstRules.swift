@@ -25,7 +25,8 @@ package struct FirstRules {
     package init(
         for manifest: CheckedManifest, caller: JSONValue, name: String, on network: Network, chainID: ChainID?,
         coin: String?, in session: CommandSession
-    ) {
+    ) throws(CommandFailure) {
+        if let chainID, !network.hasCoin(on: chainID) { throw .unknownCoin(of: chainID) }
         let hasManyCoins = network.family.hasManyCoins
         let chain = (chainID ?? .number(Amount(Self.sepolia))).inRules.line
         let symbol = coin ?? network.coin.symbol
@@ -91,6 +92,21 @@ package struct FirstRules {
         case .cosmos, .aptos, .sui: ("10", "0.1")
         case .xrp, .stellar: ("100", "0.1")
         }
+    }
+}
+
+extension Network {
+    /// False for Noble and the other chains that `cosmos` stands for: all their assets are tokens, also for fees.
+    func hasCoin(on chain: ChainID) -> Bool { !family.admitsOtherPrefixes(onChain: chain.description) }
+}
+
+extension CommandFailure {
+    /// Rules in the network's coin would pay nothing on this chain.
+    static func unknownCoin(of chain: ChainID) -> Self {
+        .misuse(
+            "The tool knows no coin of the chain \(chain).",
+            hint: "Name the asset with --daily, --token, --contract and --decimals, or follow the example in "
+                + "docs/reference/rules-cosmos.md.")
     }
 }
 

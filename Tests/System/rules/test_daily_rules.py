@@ -17,6 +17,7 @@ from tron_account import USDT, TronAccount
 
 SCHEMA = json.loads((ROOT / "docs/rules.schema.json").read_text())
 BASE, USDC = 8453, "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
+NOBLE, NOBLE_USDC = "--chain cosmos --chain-id noble-1", "--token USDC --contract uusdc --decimals 6"
 LOAD = ("for name in alice bob; do renclave rules approve rules.json --as $name --yes; done; "
         "renclave rules load rules.json")
 
@@ -152,16 +153,26 @@ def test_coins_and_other_tokens_get_bounded_rules_too(ruled, options, total):
 
 
 @pytest.mark.parametrize("options,chain_id", [
-    ("--chain cosmos", "cosmoshub-4"), ("--chain aptos --daily 7", 1),
-    ("--chain cosmos --daily 7 --token USDC --contract uusdc --decimals 6 --daily-fees 1", "noble-1")])
+    ("--chain cosmos", "cosmoshub-4"), ("--chain aptos --daily 7", 1)])
 def test_a_chain_id_has_the_form_of_its_network(ruled, options, chain_id):
     ruled.trial.run("", f"rm -f other.json; renclave rules new other.json {options} --chain-id {chain_id}")
     rules = json.loads((ruled.trial.folder / "other.json").read_text())["rules"]
     assert [rule["chain_ids"] for rule in rules] == [[chain_id]] * 2
 
 
+def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
+    shown = said(ruled.trial, f"renclave rules new noble.json {NOBLE} --daily 7 {NOBLE_USDC}")
+    assert "included; at most 0.1 USDC for one transaction" in shown
+    text = (ruled.trial.folder / "noble.json").read_text()
+    rule = json.loads(text)["rules"][0]
+    assert (rule["chain_ids"], rule["max_fee"], rule["budgets"]) == (["noble-1"], "0.1 USDC", ["daily USDC"])
+    assert "ATOM" not in text
+
+
 @pytest.mark.parametrize("options,code,words", [
     ("--chain-id noble-1", 2, "must be a number for ethereum"),
+    (NOBLE, 2, "rules-cosmos.md"), (f"{NOBLE} --daily 7", 2, "rules-cosmos.md"),
+    (f"{NOBLE} --daily 7 {NOBLE_USDC} --daily-fees 1", 2, "fees are paid in USDC"),
     ("--chain base --token USDT --daily 1", 1, 'no token "USDT" on this chain, only USDC'),
     ("--chain base --token USDC --daily 20,000", 2, "--daily must not have a comma"),
     ("--chain base --token USDC --daily 0.0000001", 2, "at most 6 digits"),
