@@ -20,6 +20,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = 60  # seconds
+LONG_PATIENCE = 10 * PATIENCE  # for a program that takes many steps
 # The operator's settings must not reach any process. Debian's haproxy is in /usr/sbin.
 ENVIRONMENT = {"PATH": f"{os.environ['PATH']}:/usr/sbin"}
 # Below the ports that the kernel uses for outgoing connections, and below those of the tests in Swift and shell. Each

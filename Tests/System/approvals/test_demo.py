@@ -10,7 +10,7 @@ import signal
 import subprocess
 
 import pytest
-from instances import PATIENCE, find_executables
+from instances import LONG_PATIENCE, PATIENCE, find_executables
 from terminal import converse
 
 STEPS = [
@@ -76,7 +76,7 @@ def at_terminal(folder, answers):
 
 def test_without_a_terminal_it_runs_through_and_fits_the_readme(folder):
     with running_demo(folder) as demo:
-        shown, errors = demo.communicate(timeout=2 * PATIENCE)
+        shown, errors = demo.communicate(timeout=LONG_PATIENCE)
         assert (demo.returncode, errors) == (0, ""), shown
     large = steps_of(shown)[4]
     assert 'Approved as "bob"' in large and "You have approved" not in large

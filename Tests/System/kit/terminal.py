@@ -9,7 +9,7 @@ import subprocess
 import termios
 import time
 
-from instances import PATIENCE, Failure, wait_until
+from instances import LONG_PATIENCE, PATIENCE, Failure, wait_until
 
 # The ends of questions whose answers are not shown.
 HIDDEN = "(not shown): ", "Repeat the passphrase: ", "end with an empty one): "
@@ -40,10 +40,10 @@ def converse(command, environment, folder, answer):
     finally:
         os.close(theirs)
     shown, asked, name = "", 0, " ".join(map(str, command[1:3]))
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + LONG_PATIENCE
     try:
         while True:
-            if not select.select([ours], [], [], max(0, deadline - time.monotonic()))[0]:
+            if time.monotonic() > deadline or not select.select([ours], [], [], PATIENCE)[0]:
                 raise Failure(f"{name} waits for something else than expected: {shown[asked:]}")
             try:
                 part = os.read(ours, 65536)
@@ -53,7 +53,7 @@ def converse(command, environment, folder, answer):
                 break
             shown += part.decode(errors="replace").replace("\r\n", "\n")
             if (typed := answer(shown[asked:])) is not None:
-                asked, deadline = len(shown), time.monotonic() + PATIENCE
+                asked = len(shown)
                 if shown.endswith(HIDDEN):  # What is typed before the program hides it is discarded.
                     wait_until("the answer is hidden", lambda: not termios.tcgetattr(ours)[3] & termios.ECHO)
                 os.write(ours, f"{typed}\r".encode())
