@@ -33,7 +33,8 @@ CLIENTS, DOLLARS = 8, 10**7 * DOLLAR
 RECEIVERS = [to_checksum_address(f"{number:02x}" * 20) for number in range(0xd0, 0xd5)]
 WAYS = "field", "header", "order"
 # What a client repeats after. Any other refusal would leave its payment to a person.
-PASSING = {"approval_required", "nonce_pending", "node_unavailable", "gateway_unavailable", "request_timeout"}
+PASSING = {"approval_required", "nonce_pending", "node_unavailable", "gateway_unavailable", "enclave_unavailable",
+           "request_timeout"}
 OPTIONS = *MAX_FEE, "--bump", "--bump-after", "2"
 
 
