@@ -582,8 +582,9 @@ for target in package.targets where ["Client", "MemberCommands", "RuleAnalysis"]
     target.swiftSettings = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 }
 
-// Nearly every test reads JSON, byte by byte.
-for target in package.targets where target.name == "TextFormats" {
+// Nearly every test reads JSON byte by byte, and starts processes that index the word lists and name their metrics.
+// Other modules take longer to optimise than the tests would save.
+for target in package.targets where ["TextFormats", "SeedWords", "Prometheus"].contains(target.name) {
     target.swiftSettings = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 }
 
@@ -600,7 +601,7 @@ for target in package.targets where target.name == "renclave" {
 // `scripts/build.sh --debug` saves the time for indexing all other code.
 if let index = Context.environment["RENCLAVE_TEST_INDEX"] {
     for target in package.targets where target.isTest {
-        target.swiftSettings = settings + [.unsafeFlags(["-index-store-path", index])]
+        target.swiftSettings = settings + [.unsafeFlags(["-index-store-path", index, "-index-ignore-system-modules"])]
     }
 }
 

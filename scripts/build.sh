@@ -8,8 +8,9 @@
 #   scripts/build.sh --debug [OPTION…]   "swift build", in debug mode
 #   scripts/build.sh --test [OPTION…]    "swift test", in debug mode
 #
-#   RENCLAVE_SYMBOLS=1    keeps the names of functions, for profilers
-#   RENCLAVE_PORTABLE=1   links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
+#   RENCLAVE_SYMBOLS=1       keeps the names of functions, for profilers
+#   RENCLAVE_PORTABLE=1      links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
+#   RENCLAVE_INCREMENTAL=1   in debug mode, compiles only changed files, not their modules; the first build is slower
 #
 # A release build uses the Swift packages of scripts/package/swift-packages.txt, and fails with any others.
 #
@@ -66,6 +67,11 @@ debug_flags() {
     export RENCLAVE_TEST_INDEX
     # A backtrace needs only line numbers. For a debugger, use "swift build --scratch-path" with another folder.
     flags+=(-debug-info-format none -Xswiftc -gline-tables-only)
+    [[ -z ${RENCLAVE_INCREMENTAL:-} ]] || return 0
+    # Otherwise several compilers share a module, and each reads all its declarations and expands their macros. That
+    # doubles the work. With threads, the one compiler still writes an object for each file, as SwiftPM expects.
+    flags+=(-Xswiftc -whole-module-optimization -Xswiftc -no-emit-module-separately-wmo)
+    flags+=(-Xswiftc -num-threads -Xswiftc "$(nproc)")
 }
 
 terminal=0
@@ -96,7 +102,10 @@ case ${1:-} in
         action=build optimisation=-O0 options=("${@:2}")
         [[ $1 == --debug ]] || action='test'
         debug_flags
-        build() { swift "$action" "${flags[@]}" "$@" "${options[@]}" 2>&1 | tee "$log"; }
+        build() {
+            swift "$action" "${flags[@]}" "$@" "${options[@]}" 2>&1 | tee "$log" |
+                sed -u "/^warning: ignoring '-enable-batch-mode'/d; /^remark: Incremental compilation has been/d"
+        }
         ;;
     *)
         optimisation=-O2

@@ -27,9 +27,8 @@ extension TwoProcesses {
 
         /// The owner of the process's memory under `/proc`. It is root if the process cannot be dumped.
         private static func ownerOfMemory(_ process: ChildProcess) throws -> UInt32 {
-            var status = stat()
-            try #require(unsafe stat("/proc/\(process.pid)/mem", &status) == 0)
-            return status.st_uid
+            let attributes = try FileManager.default.attributesOfItem(atPath: "/proc/\(process.pid)/mem")
+            return try #require(attributes[.ownerAccountID] as? NSNumber).uint32Value
         }
 
         /// Whether the process has its own handler for a signal.
