@@ -8,6 +8,7 @@ import threading
 import time
 
 from fleet import Fleet, load
+from instances import SHORTEST_PAUSE
 
 
 def restart_all(fleet):
@@ -26,7 +27,7 @@ def restart_all(fleet):
             began = time.monotonic()
             instance.stop()
             instance.start()
-            instance.wait()
+            instance.wait(interval=SHORTEST_PAUSE)
             away.append((time.monotonic() - began) * 1000)
             fleet.wait_for(instance)
         end.set()

@@ -12,7 +12,7 @@ import socket
 import time
 
 from bench_ceremony import call, describe, restart_enclave
-from instances import Instance, Quorum, ask
+from instances import SHORTEST_PAUSE, Instance, Quorum, ask
 
 RUNS = 15
 
@@ -29,8 +29,8 @@ def start_ms(instance: Instance) -> float:
     try:
         instance.start()
         with socket.socket() as connection:
-            instance.wait(lambda: connection.connect_ex(("127.0.0.1", instance.port)) == 0)
-            instance.wait(is_ready)
+            instance.wait(lambda: connection.connect_ex(("127.0.0.1", instance.port)) == 0, SHORTEST_PAUSE)
+            instance.wait(is_ready, SHORTEST_PAUSE)
             return (time.perf_counter() - began) * 1000
     finally:
         instance.stop()

@@ -21,6 +21,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = 60  # seconds
 LONG_PATIENCE = 10 * PATIENCE  # for a program that takes many steps
+SHORTEST_PAUSE, LONGEST_PAUSE = 0.002, 0.1  # between two looks at a condition
 # The operator's settings must not reach any process. Debian's haproxy is in /usr/sbin.
 ENVIRONMENT = {"PATH": f"{os.environ['PATH']}:/usr/sbin"}
 # Below the ports that the kernel uses for outgoing connections, and below those of the tests in Swift and shell. Each
@@ -59,12 +60,14 @@ def free_port():
     raise Failure("no port is free")
 
 
-def wait_until(what, condition, interval=0.002, patience=PATIENCE):
-    deadline = time.monotonic() + patience
+def wait_until(what, condition, interval=None, patience=PATIENCE):
+    """Without an interval, it asks less often the longer it waits, because each question takes CPU from the answer."""
+    began = time.monotonic()
     while not condition():
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - began
+        if waited > patience:
             raise Failure(f"not within {patience} s: {what}")
-        time.sleep(interval)
+        time.sleep(min(SHORTEST_PAUSE + waited / 4, LONGEST_PAUSE) if interval is None else interval)
 
 
 def make_certificate(name: pathlib.Path, key: str = "P-256", usage: str = "serverAuth,clientAuth",
@@ -112,7 +115,7 @@ class Server:
                 self.processes[name] = subprocess.Popen(self.commands[name], env=ENVIRONMENT | self.settings,
                                                         stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def wait(self, condition=None, interval=0.002):
+    def wait(self, condition=None, interval=None):
         """Wait for a condition, by default until it is ready. No process may end."""
         def is_ready():
             for name, process in self.processes.items():
