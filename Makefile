@@ -12,7 +12,7 @@ DEBUG_DIR = $(shell swift build --show-bin-path)
 PYTEST := .build/python/bin/python -B -m pytest
 PREFIX ?= /usr/local
 
-.PHONY: help setup setup-to-build setup-to-test build build-pair build-trial dev-build run trial-key run-vm
+.PHONY: help setup setup-to-build setup-debian setup-to-test build build-pair build-trial dev-build run trial-key run-vm
 .PHONY: run-enclave run-host docker-build docker-test setup-machine image archive test-nitro
 .PHONY: install uninstall deb test-deb test-server
 .PHONY: demo docs setup-to-release release test-release test-reproducible
@@ -32,6 +32,9 @@ setup-to-build:
 
 setup-machine:
 	@scripts/setup.sh --check --machine || scripts/setup.sh --machine
+
+setup-debian:
+	@scripts/setup.sh --check --debian-only || scripts/setup.sh --debian-only
 
 setup-to-test:
 	@scripts/setup.sh --check || $(MAKE) --no-print-directory setup
@@ -73,10 +76,10 @@ run-enclave: build-pair ## Run the development enclave alone
 run-host: build-pair ## Run the gateway alone
 	@exec "$(RELEASE_DIR)/renclave-host"
 
-test: setup-to-test ## Build everything, then run all tests and checks
+test: setup-debian ## Build everything, then run all tests and checks
 	@scripts/test.sh
 
-test-long: setup-to-test ## Run the random tests with more cases, for about 20 minutes
+test-long: setup-debian ## Run the random tests with more cases, for about 20 minutes
 	@scripts/test.sh --long
 
 test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options of "swift test")

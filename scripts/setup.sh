@@ -17,6 +17,7 @@
 #   scripts/setup.sh --server     installs the additional tools to test a server in a virtual machine
 #   --check                       installs nothing; prints what is missing and exits with 1, or exits with 0
 #   --build-only                  only the tools and libraries to build, run and call renclave
+#   --debian-only                 only the packages that apt installs, which needs root
 set -euo pipefail
 
 swift_wanted=6.3
@@ -267,8 +268,9 @@ for option in "$@"; do
         --release) wanted=$for_building$for_image$for_release parts=(release_tools) ;;
         --server) wanted=$for_machine$for_server parts=(python_tools) ;;
         --build-only) wanted=$for_building parts=() ;;
+        --debian-only) parts=() ;;
         *)
-            say "usage: scripts/setup.sh [--check]"
+            say "usage: scripts/setup.sh [--check] [--debian-only]"
             say "           [--bench | --image | --nitro | --machine | --release | --server | --build-only]"
             exit 2
             ;;

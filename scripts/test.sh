@@ -140,8 +140,10 @@ trap 'end_all 130' INT
 trap 'end_all 143' TERM
 
 printf 'Building. The first time takes several minutes.\n'
+# The build needs only Debian's packages, so the other tools of the tests are fetched meanwhile.
+begin 'the setup' step setup.log scripts/setup.sh
 begin 'the build' step build.log scripts/build.sh --debug --build-tests
-finish 'the build'
+finish 'the setup' 'the build'
 RENCLAVE_BIN_DIR=$(swift build --show-bin-path) || exit 1
 export RENCLAVE_BIN_DIR # where the end-to-end tests find the executables
 
