@@ -74,7 +74,9 @@ extension RulesDraft {
         try remove(from: "budgets", removal) { $1 == name }
         if removal.choice == .fitting, let entry = text.entry(in: "budgets", name) { text.remove(entry) }
         try requireRemoved("budget", name)
-        remarks.append("Warning: What only this budget counted has no limit over time. Check: renclave rules exposure")
+        remarks.append(
+            "Warning: If a remaining rule pays something that only this budget counted, such as fees, that has no "
+                + "limit over time. Check: renclave rules exposure")
     }
 
     /// Removes a person from the lists of approvers, with their key and passkey.
