@@ -61,7 +61,9 @@ package struct DailyRules {
         if let chain = terms.chainID, !network.hasCoin(on: chain) {
             guard let token else { throw .unknownCoin(of: chain) }
             guard terms.dailyFees == nil else {
-                throw .misuse("On \(chain), fees are paid in \(token.symbol), and --daily already counts them.")
+                throw .misuse(
+                    "On \(chain), fees are paid in \(token.symbol), and --daily already counts them.",
+                    hint: "Leave out --daily-fees.")
             }
             limits = [limit(terms.daily, token.symbol)]
             feeSymbol = token.symbol
