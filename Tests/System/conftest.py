@@ -17,7 +17,8 @@ import tempfile
 import pytest
 
 pytest.register_assert_rewrite(
-    "audit_chain", "chain_trial", "imported_keys", "people", "rules_trial", "wallet_chains", "wallet_trial", "world")
+    "audit_chain", "chain_company", "chain_trial", "imported_keys", "people", "rules_trial", "wallet_chains",
+    "wallet_trial", "world", *(f"{family}_account" for family in ("tron", "xrp", "stellar", "cosmos", "aptos", "sui")))
 from needs import lacks_tool
 from people import Company, Person
 from rules_trial import Members

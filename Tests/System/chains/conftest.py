@@ -3,9 +3,6 @@
 """An instance without rules, for the tests of one family."""
 
 import pytest
-
-pytest.register_assert_rewrite("chain_company", *(
-    f"{family}_account" for family in ("tron", "xrp", "stellar", "cosmos", "aptos", "sui")))
 from chain_trial import PHRASE
 from wallet_trial import Wallet
 
