@@ -12,7 +12,7 @@ extension Rule {
         !wallets.seedTypes.isEmpty || !wallets.identifiers.isEmpty || !wallets.origins.isEmpty
     }
 
-    /// Whether this rule leaves nothing for a later one to decide. If in doubt, it does not.
+    /// Whether this rule leaves nothing for a later one to decide, if no other comes first. If in doubt, it does not.
     package func covers(_ other: Rule) -> Bool { RuleShape(self).hides(RuleShape(other)) }
 
     /// Whether the rule is for this wallet: by its name, its id or its seed type.
@@ -153,11 +153,9 @@ extension SigningRules {
         review.remarks = (ofRules + budgetWarnings(quote: quote) + approverWarnings(quote: quote)).map {
             "Warning: \($0)."
         }
-        let shapes = rules.map(RuleShape.init)
+        let (shapes, hiders) = (rules.map(RuleShape.init), hiders)
         for (index, rule) in rules.enumerated() {
-            let cover = (0..<index).first { shapes[$0].hides(shapes[index]) }.map {
-                "\(quote(rules[$0].name)) comes first and matches all that it does"
-            }
+            let cover = hiders[index].map { "\(quote($0.name)) comes first and matches all that it does" }
             if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
                 review.remarks.append("Warning: The rule \(quote(rule.name)) is unreachable: \(cause).")
                 review.areAllReachable = false
@@ -169,6 +167,20 @@ extension SigningRules {
             }
         }
         return review
+    }
+
+    /// For each rule, an earlier one that leaves nothing for it to decide; nil if in doubt.
+    package var hiders: [Rule?] {
+        let shapes = rules.map(RuleShape.init)
+        return shapes.enumerated().map { place, later in
+            let hider = shapes[..<place].enumerated().first { index, earlier in
+                guard earlier.hides(later) else { return false }
+                // The search for a rule that follows short budgets goes past all others, but not past approvers.
+                return earlier.kind.reliesOnApprovers
+                    || !shapes[..<index].contains { $0.passes(over: earlier, to: later) }
+            }
+            return hider?.element.rule
+        }
     }
 
     /// Where budgets limit less than they seem to; each is a sentence without a full stop.

@@ -191,7 +191,8 @@ extension SigningRules {
 
     /// Whether the old rules permitted all that a rule decides, with approvals that are no harder to get.
     ///
-    /// An old rule must cover it. And if a stricter rule came before that one, it must still come first.
+    /// An old rule must cover it. And if a rule before that one was stricter, or ended the search after short
+    /// budgets, it must still come first.
     private func wasPermitted(
         _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape]
     ) -> Bool {
@@ -200,11 +201,13 @@ extension SigningRules {
             guard rule.demandsAsMuch(as: old[place], outsiders: outsiders), old[place].covers(rule),
                 old[place].budgets.isSubset(of: rule.budgets)
             else { return false }
-            return old[..<place].allSatisfy { guarding in
+            return old[..<place].enumerated().allSatisfy { index, guarding in
                 let couldFollow = !guarding.budgets.isEmpty && old[place].rule.canFollow(guarding.rule)
                 let demandedMore = !rule.demandsAsMuch(as: guarding, outsiders: outsiders)
                 let hidIt = !guarding.budgets.isEmpty && !couldFollow
-                guard demandedMore || hidIt, guarding.meets(rule) else { return true }
+                let endedSearch =
+                    guarding.kind.reliesOnApprovers && old[..<index].contains { $0.passes(over: guarding, to: rule) }
+                guard demandedMore || hidIt || endedSearch, guarding.meets(rule) else { return true }
                 return earlier.contains { $0.keeps(guarding, from: rule, whichCouldFollow: couldFollow) }
             }
         }

@@ -59,6 +59,11 @@ struct RuleShape {
         let isPassedOver = !later.rule.canFollow(rule) || later.budgets.isSuperset(of: budgets)
         return (budgets.isEmpty || isPassedOver) && covers(meant)
     }
+
+    /// Whether a later rule can take over when these budgets are short, though a rule between the two cannot.
+    func passes(over between: RuleShape, to later: RuleShape) -> Bool {
+        !kind.budgets.isEmpty && !between.rule.canFollow(rule) && later.rule.canFollow(rule) && meets(later)
+    }
 }
 
 // MARK: Whether an operation can match two rules

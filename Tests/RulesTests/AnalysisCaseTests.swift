@@ -97,4 +97,36 @@ struct AnalysisCaseTests {
             #expect(try SigningRules.with(rules: [rule], token).permitsMore(than: .with(rules: [rule])) == isMarked)
         }
     }
+
+    // MARK: A rule between two with budgets
+
+    private let twoBudgets = """
+        "assets":[{"symbol":"ETH","chain":"ethereum","chain_id":1}],
+        "budgets":[{"name":"a","limit":"1 ETH","window":"24h"},{"name":"b","limit":"1 ETH","window":"1h"}],
+        "approvers":[{"name":"erik","passkey":{"origin":"http://localhost","id":"AA",
+        "public_key":"\(World.recipients[1].prefix(130))"}}],
+        """
+
+    @Test("a rule behind one without budgets is reachable if it follows short budgets")
+    func passedOver() throws {
+        let rule = #""chain":"ethereum","chain_ids":[1],"max_value":"1 ETH","max_fee":"1 ETH""#
+        let three = [rule + #","budgets":["a"]"#, rule, rule + #","budgets":["b"]"#]
+        #expect(try SigningRules.with(rules: three, twoBudgets).hiders.last??.name == nil)
+        #expect(try SigningRules.with(rules: Array(three[1...]), twoBudgets).hiders.last??.name == "0")
+    }
+
+    @Test("a change permits more if a rule that ended the search after short budgets matches less")
+    func endOfSearch() throws {
+        let rule = #""chain":"ethereum","chain_ids":[1],"max_fee":"1 ETH","approvals":1,"approvers":["erik"],"#
+        func rules(endingUpTo value: String) throws -> SigningRules {
+            let ends = [
+                #""max_value":"1 ETH","budgets":["a"]"#, #""max_value":"\#(value)""#,
+                #""max_value":"1 ETH","budgets":["b"]"#,
+            ]
+            return try .with(rules: ends.map { rule + #""passkeys":1,"# + $0 }, twoBudgets)
+        }
+        let (old, new) = (try rules(endingUpTo: "1 ETH"), try rules(endingUpTo: "0.5 ETH"))
+        #expect(new.permitsMore(than: old))
+        #expect(!old.permitsMore(than: old))
+    }
 }

@@ -253,7 +253,7 @@ struct AnalysisTests {
     /// Returns those signatures.
     private static func checkSignatures(in scene: Scene, under rules: SigningRules) -> [SigningRules.Match] {
         let (exposures, all) = (rules.exposures(of: "app"), rules.rules)
-        let hidden = all.indices.filter { place in all[..<place].contains { $0.covers(all[place]) } }
+        let hidden = rules.hiders.enumerated().filter { $0.element != nil }.map(\.offset)
         var signed: [SigningRules.Match] = []
         for request in scene.requests {
             for way in rules.openWays(for: request.use) {
@@ -285,10 +285,7 @@ struct AnalysisTests {
     func unreachable() {
         var hidden = 0
         for (scene, rules) in Self.scenes(Self.length(300), from: 3_000_000) {
-            let all = rules.rules
-            let names = all.indices.filter { place in all[..<place].contains { $0.covers(all[place]) } }.map {
-                all[$0].name
-            }
+            let names = zip(rules.rules, rules.hiders).filter { $1 != nil }.map(\.0.name)
             hidden += names.count
             // Approvals permit a large access list without a word, which is not what a rule is written for.
             for request in scene.requests
