@@ -197,6 +197,12 @@ extension SigningRules {
         _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape]
     ) -> Bool {
         let outsiders = outsiders
+        // After short budgets, the search goes past a rule that has neither budgets nor approvals.
+        let keepers = earlier.indices.filter { place in
+            let keeper = earlier[place]
+            guard keeper.kind.budgets.isEmpty, keeper.kind.approvals == 0 else { return true }
+            return !earlier[..<place].contains { $0.passes(over: keeper, to: rule) }
+        }.map { earlier[$0] }
         return old.indices.contains { place in
             guard rule.demandsAsMuch(as: old[place], outsiders: outsiders), old[place].covers(rule),
                 old[place].budgets.isSubset(of: rule.budgets)
@@ -208,7 +214,7 @@ extension SigningRules {
                 let endedSearch =
                     guarding.kind.reliesOnApprovers && old[..<index].contains { $0.passes(over: guarding, to: rule) }
                 guard demandedMore || hidIt || endedSearch, guarding.meets(rule) else { return true }
-                return earlier.contains { $0.keeps(guarding, from: rule, whichCouldFollow: couldFollow) }
+                return keepers.contains { $0.keeps(guarding, from: rule, whichCouldFollow: couldFollow) }
             }
         }
     }

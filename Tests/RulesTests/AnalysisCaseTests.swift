@@ -129,4 +129,14 @@ struct AnalysisCaseTests {
         #expect(new.permitsMore(than: old))
         #expect(!old.permitsMore(than: old))
     }
+
+    @Test("removing approvals between two budgets permits more, also behind a rule that the search goes past")
+    func removedGuard() throws {
+        let rule = #""chain":"ethereum","chain_ids":[1],"max_value":"1 ETH","max_fee":"1 ETH""#
+        let first = [rule + #","budgets":["a"]"#, rule + #","also":["large_access_lists"]"#]
+        let (guarding, last) = (rule + #","approvals":2"#, rule + #","budgets":["b"]"#)
+        let old = try SigningRules.with(rules: first + [guarding, last], twoBudgets)
+        #expect(try SigningRules.with(rules: first + [last], twoBudgets).permitsMore(than: old))
+        #expect(!old.permitsMore(than: old))
+    }
 }
