@@ -146,14 +146,15 @@ extension SigningRules {
     /// Which rules permit more or less than they seem to, which share operations, and which can never decide.
     package func review(quote: Quoting) -> RulesReview {
         var review = RulesReview()
-        let ofRules = rules.flatMap { rule -> [String] in
-            let warnings = rule.warnings + RuleShape(rule).warningsOfChains(among: names)
-            return warnings.map { "The rule \(quote(rule.name)) \($0)" }
+        let shapes = rules.map(RuleShape.init)
+        let ofRules = shapes.flatMap { shape -> [String] in
+            let warnings = shape.rule.warnings + shape.warningsOfChains(among: names)
+            return warnings.map { "The rule \(quote(shape.rule.name)) \($0)" }
         }
         review.remarks = (ofRules + budgetWarnings(quote: quote) + approverWarnings(quote: quote)).map {
             "Warning: \($0)."
         }
-        let (shapes, hiders) = (rules.map(RuleShape.init), hiders)
+        let hiders = Self.hiders(among: shapes)
         for (index, rule) in rules.enumerated() {
             let cover = hiders[index].map { "\(quote($0.name)) comes first and matches all that it does" }
             if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
@@ -170,9 +171,10 @@ extension SigningRules {
     }
 
     /// For each rule, an earlier one that leaves nothing for it to decide; nil if in doubt.
-    package var hiders: [Rule?] {
-        let shapes = rules.map(RuleShape.init)
-        return shapes.enumerated().map { place, later in
+    package var hiders: [Rule?] { Self.hiders(among: rules.map(RuleShape.init)) }
+
+    private static func hiders(among shapes: [RuleShape]) -> [Rule?] {
+        shapes.enumerated().map { place, later in
             let hider = shapes[..<place].enumerated().first { index, earlier in
                 guard earlier.hides(later) else { return false }
                 // The search for a rule that follows short budgets goes past all others, but not past approvers.
