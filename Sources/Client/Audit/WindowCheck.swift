@@ -26,6 +26,7 @@ struct WindowCheck {
 
     /// Milliseconds since 1970.
     let since: Int64
+    private var trail: GrantTrail
     private let attestation: RunAttestation
     private var spending: LoggedSpending
     /// The hashes of the entries that are counted.
@@ -45,6 +46,7 @@ struct WindowCheck {
     init(window: Int64, at now: Int64, _ attestation: RunAttestation) {
         spending = LoggedSpending(at: now)
         since = spending.earliestTime(inWindow: window)
+        trail = GrantTrail(since: since)
         self.attestation = attestation
     }
 
@@ -84,6 +86,7 @@ struct WindowCheck {
     private mutating func learnKey(from entry: AuditEntry) async {
         guard keys[entry.receipt.run] == nil, let key = await attestation.liveKey(in: entry) else { return }
         keys[key.run] = key
+        trail.add(run: key.run)
     }
 
     private mutating func extend(with line: [UInt8]) async throws(CommandFailure) {
@@ -99,7 +102,10 @@ struct WindowCheck {
             stretches.append(Stretch(source: source, first: entry, last: entry))
         }
         if entry.event.kind == .grant { firstGrantAt = min(firstGrantAt ?? .max, entry.event.time) }
-        if entry.event.facts.charged != nil, counted.insert(entry.receipt.hash).inserted { try spending.add(entry) }
+        let isOfHolder = entry.event.kind == .grant || entry.event.facts.charged != nil
+        guard isOfHolder, counted.insert(entry.receipt.hash).inserted else { return }
+        trail.add(entry.event, of: entry.receipt.run)
+        try spending.add(entry)
     }
 
     // MARK: The result
@@ -119,6 +125,13 @@ struct WindowCheck {
             }
         }
         return figures
+    }
+
+    /// One sentence for each reason to believe that the log of a grant's holder was not read.
+    func signsOfMissingLogs(after grant: LastGrant) -> [String] {
+        let gaps = trail.gaps(after: grant.identity)
+        guard !spending.includes(grant.counted) else { return gaps }
+        return gaps + ["These logs lack payments that you counted when you last approved a grant."]
     }
 
     private func flawOfSignature(_ stretch: Stretch) -> String? {

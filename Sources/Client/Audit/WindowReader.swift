@@ -17,9 +17,13 @@ package struct WindowReader {
     /// The names of the fetched files, by instance.
     private var sources: [String: [String]] = [:]
     private var pageCount = 0
+    private let lastGrant: LastGrant
+    /// Whether the gateway finds peers by name, so that its list may lack an instance.
+    private var hasNamedPeers = false
 
     /// - Parameter window: the longest of the budgets, in milliseconds.
-    package init(window: Int64, _ attestation: RunAttestation, in session: CommandSession) {
+    package init(window: Int64, after lastGrant: LastGrant, _ attestation: RunAttestation, in session: CommandSession) {
+        self.lastGrant = lastGrant
         check = WindowCheck(window: window, at: session.clock().milliseconds, attestation)
     }
 
@@ -28,6 +32,7 @@ package struct WindowReader {
         var figures = check.figures
         figures.missing = missing
         guard figures.flaws.isEmpty else { return figures }
+        if hasNamedPeers { figures.doubts += check.signsOfMissingLogs(after: lastGrant) }
         for (instance, names) in sources.sorted(by: { $0.key < $1.key }) {
             figures.noteDoubt(about: instance, withSources: names)
         }
@@ -59,9 +64,10 @@ package struct WindowReader {
         let since = max(0, check.since - Limits.clockSkewMilliseconds)
         let answer = try await client.call(AuditCalls.files, option: true, value: "\(since)")
         guard answer.status != 404 else { throw CommandFailure.failed("The gateway is too old to serve them.") }
-        let logs = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in
-            try body[AuditCalls.logs]
+        let (logs, isByName) = try answer.read(AuditCalls.files, from: client.address) { body throws(RequestError) in
+            (try body[AuditCalls.logs], try body[AuditCalls.namedPeers])
         }
+        hasNamedPeers = isByName == true
         for log in logs {
             let keys = AuditCalls.Log.keys
             let (peer, files) = (try log[keys.peer], try log[keys.files])

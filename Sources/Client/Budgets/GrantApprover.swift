@@ -99,7 +99,8 @@ package struct GrantApprover: Sendable {
             guard questions.areOthersGone(because: doubt, beyond: proof) else { return .decline(doubt.words) }
         }
         let assumed = situation.hasOnlyFigures(below: rulesVersion) ? .everything : past.loss
-        guard let loss = try await questions.loss(assuming: assumed) else {
+        let last = LastGrant(identity: past.lastGrant, counted: record?.counted ?? [])
+        guard let loss = try await questions.loss(assuming: assumed, after: last) else {
             return .decline("you have accepted no figures for what is spent")
         }
 
@@ -131,6 +132,7 @@ package struct GrantApprover: Sendable {
         var doubt: GrantDoubt?
         /// What they count as without an audit log.
         let loss: GrantTerms.Loss
+        let lastGrant: LastGrant.Identity
         /// The new one may not begin before this.
         var end: Int64 = 0
     }
@@ -138,14 +140,21 @@ package struct GrantApprover: Sendable {
     private func past(before ticket: [UInt8], _ record: GrantMemory.Record?, isFirstGrant: Bool) -> Past {
         let knowsAll = knowsAllGrants(record)
         if knowsAll, record?.grant == ticket, case .new(let loss, let end, _) = record?.first?.kind {
-            return Past(loss: loss, end: end)
+            // The member repeats the command, so the record is already of the new grant.
+            switch loss {
+            case .none, .logged: return Past(loss: loss, lastGrant: .none, end: end)
+            case .everything, .endedAt: return Past(loss: loss, lastGrant: .unknown, end: end)
+            }
         }
         if let record, record.validUntil > now {
-            return Past(doubt: .lost(approvedAt: record.since, until: record.validUntil), loss: .everything)
+            let doubt = GrantDoubt.lost(approvedAt: record.since, until: record.validUntil)
+            return Past(doubt: doubt, loss: .everything, lastGrant: record.identity)
         }
-        guard knowsAll || isFirstGrant else { return Past(doubt: .otherMembers, loss: .everything) }
-        guard let record else { return Past(loss: .none) }
-        return Past(loss: .endedAt(record.validUntil), end: record.validUntil)
+        guard knowsAll || isFirstGrant else {
+            return Past(doubt: .otherMembers, loss: .everything, lastGrant: .unknown)
+        }
+        guard let record else { return Past(loss: .none, lastGrant: .none) }
+        return Past(loss: .endedAt(record.validUntil), lastGrant: record.identity, end: record.validUntil)
     }
 
     /// The argument that two grants share a member holds only within one set of members.

@@ -21,6 +21,13 @@ package struct GrantMemory: Sendable {
         /// The terms with which the member has approved it as a new grant.
         let first: GrantTerms?
 
+        var identity: LastGrant.Identity { .known(grant, since: since, until: validUntil) }
+
+        /// The figures from audit logs with which the member approved it.
+        var counted: [SignedCharge] {
+            if case .new(.logged(let charges), _, _) = first?.kind { charges } else { [] }
+        }
+
         /// Whether a run could still take it as a new grant.
         func isPending(at now: Int64) -> Bool {
             if case .new(_, _, let before) = first?.kind { now < before } else { false }

@@ -30,9 +30,11 @@ package protocol GrantQuestions {
 
     /// What earlier grants have spent.
     ///
-    /// - Parameter assumed: what counts without an audit log.
+    /// - Parameters:
+    ///   - assumed: what counts without an audit log.
+    ///   - last: what the member's record says about them.
     /// - Returns: nil if the member accepts no figures.
-    func loss(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss?
+    func loss(assuming assumed: GrantTerms.Loss, after last: LastGrant) async throws -> GrantTerms.Loss?
 }
 
 extension GrantDoubt {

@@ -31,10 +31,24 @@ struct LoggedSpending: Sendable {
         for charge in charges {
             // The entry is not verified yet, so its time could overflow.
             let end = charge.budget.endOfSlot(at: min(entry.event.time, 1 << 52))
-            // One slot more, in case this machine's clock is ahead.
-            guard end + charge.budget.window + charge.budget.slot > now else { continue }
+            guard counts(slotEndingAt: end, of: charge.budget) else { continue }
             slots[charge.budget, default: [:]].merge([end: charge.amount], uniquingKeysWith: +)
         }
+    }
+
+    /// Whether this has at least those of the earlier figures that still count.
+    func includes(_ earlier: [SignedCharge]) -> Bool {
+        earlier.allSatisfy { spent in
+            let (budget, end) = (spent.charge.budget, spent.signedAt.milliseconds)
+            guard counts(slotEndingAt: end, of: budget) else { return true }
+            guard let logged = slots[budget]?[end] else { return false }
+            return logged >= spent.charge.amount
+        }
+    }
+
+    /// It allows one slot more, in case this machine's clock is ahead.
+    private func counts(slotEndingAt end: Int64, of budget: Budget.Identity) -> Bool {
+        end > now - budget.window - budget.slot
     }
 
     var charges: [SignedCharge] {
@@ -56,8 +70,8 @@ package struct LoggedFigures: Sendable {
     package var flaws: [String] = []
     /// The logs that could not be fetched. Each is a sentence.
     package var missing: [String] = []
-    /// The instances that may have lost an earlier log. Each is a sentence.
-    package private(set) var doubts: [String] = []
+    /// The signs that a log is lost. Each is a sentence.
+    package internal(set) var doubts: [String] = []
     /// The time of the earliest entry about a grant.
     var firstGrantAt: Int64?
     private var sources: [String: (first: Int64, last: Int64)] = [:]

@@ -31,13 +31,17 @@ package enum AuditCalls {
 
     /// The logs of a fleet.
     package static let logs = Field("logs", List(Object(Log.keys), 1...256), "This instance first, then its peers.")
+    /// Says that the list of logs may be incomplete.
+    package static let namedPeers = Field(
+        "named_peers", Truth().optional,
+        "`true` if `PEERS` has a host name. An instance that left the DNS is not listed.")
 
     /// `GET /audit/files`.
     package static let files = Call(
         .get, "/audit/files", "Tells where the entries since a time are, in the audit logs of the fleet.",
         option: ("since_ms", "Milliseconds since 1970. The default is 0."),
-        answer: .object(Fields([logs])), access: .gateway, reasons: [.outOfRange], roles: [.member, .peer],
-        needsEntry: false)
+        answer: .object(Fields([logs, namedPeers])), access: .gateway, reasons: [.outOfRange],
+        roles: [.member, .peer], needsEntry: false)
 
     /// One page of a file.
     package static let page = Field("lines", Text(), "Whole lines, up to 256 KiB.")

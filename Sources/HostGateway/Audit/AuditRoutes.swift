@@ -46,7 +46,11 @@ actor AuditRoutes {
             return log
         }
         let logs = oneForEachInstance(own: own, others: others ?? [], address: \.peer, instance: \.gateway)
-        return .json { $0.write(AuditCalls.logs, logs, Self.write) }
+        let hasNamedPeers = peers?.directory.named.isEmpty == false
+        return .json { object in
+            object.write(AuditCalls.logs, logs, Self.write)
+            if hasNamedPeers { object.write(AuditCalls.namedPeers, true) }
+        }
     }
 
     /// Of the files that ended before the time, the last one shows that no entry is missing after it.

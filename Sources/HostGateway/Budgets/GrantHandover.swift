@@ -15,6 +15,8 @@ final class GrantHandover: Sendable {
     /// waits fit into the five seconds that a gateway has to stop.
     private static let patience = Duration.milliseconds(2200)
     private static let pause = Duration.milliseconds(100)
+    /// The name of a dead peer can take longer to fail than the gateway has to stop.
+    private static let lookupLimit = Duration.seconds(2)
     private static let identifier = "handover"
 
     private let peers: Peers
@@ -106,7 +108,7 @@ final class GrantHandover: Sendable {
         guard own.run?.grant != nil else { return true }
         // A server gives only what it can erase from its disk, and a challenge in vain would block the peer's ticket.
         if let machine = own.machineStatus, !machine.isWritable { return false }
-        return await peers.withClients(requestIdentifier: Self.identifier) { clients in
+        return await peers.withClients(requestIdentifier: Self.identifier, lookupLimit: Self.lookupLimit) { clients in
             for peer in await receivers(among: clients, for: own) {
                 guard let challenge = try? await peer.ask(BudgetCalls.challenge),
                     let handover = try? await enclave.perform(.give, challenge, requestIdentifier: Self.identifier)

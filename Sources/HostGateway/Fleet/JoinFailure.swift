@@ -21,6 +21,8 @@ struct JoinFailure: Error, Equatable, Sendable {
     enum Cause: Error, Equatable, Sendable {
         /// There is no connection to the peer, or it broke.
         case unreachable
+        /// The peer's name has no address, or the lookup failed.
+        case unresolved
         /// TLS with the peer failed.
         case tls(TLSFault)
         /// This gateway's token, certificate or authorities for peers cannot be used.
@@ -57,6 +59,7 @@ extension JoinFailure.Cause: CustomStringConvertible {
     var description: String {
         switch self {
         case .unreachable: "it cannot be reached"
+        case .unresolved: "its name does not resolve"
         case .tls(let fault): "TLS failed: \(fault)"
         case .ownFile(let problem): "this gateway's \(problem)"
         case .timedOut: "it did not answer in time"

@@ -24,6 +24,8 @@ final class PeerAttendance: Sendable {
         lastAnswers.withLock { times in
             let now = ContinuousClock.now
             for peer in listed where times[peer] == nil { times[peer] = now }
+            // A name that resolves again stands for its addresses.
+            times = times.filter { $0.key.address != nil || listed.contains($0.key) }
             let recent = Set(times.filter { now - $0.value < Self.grace }.keys)
             times = times.filter { recent.contains($0.key) || listed.contains($0.key) }
             return recent

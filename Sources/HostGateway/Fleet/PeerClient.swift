@@ -123,20 +123,21 @@ struct PeerClient: Sendable {
         _ request: JSONRequest,
         within limit: Duration
     ) async throws(JoinFailure.Cause) -> HTTPReply {
+        guard let origin = endpoint.origin else { throw .unresolved }
         do {
-            return try await withTimeLimit(limit, sleep: patience.sleep) { try await send(request) }
+            return try await withTimeLimit(limit, sleep: patience.sleep) { try await send(request, to: origin) }
         } catch {
             throw Task.isCancelled ? .interrupted : Self.cause(of: error)
         }
     }
 
-    private func send(_ request: JSONRequest) async throws -> HTTPReply {
+    private func send(_ request: JSONRequest, to origin: HTTPOrigin) async throws -> HTTPReply {
         let credentials = try patience.credentials()
         var request = request
         if let token = credentials.token, !request.headers.contains(name: "Authorization") {
             request.headers.add(name: "Authorization", value: "Bearer \(token)")
         }
-        return try await http.send(request, to: endpoint.origin, tls: credentials.tls)
+        return try await http.send(request, to: origin, tls: credentials.tls)
     }
 
     private static func cause(of error: any Error) -> JoinFailure.Cause {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import HTTPClient
+
 /// Finds the instances behind the names in `PEERS`. This instance can be among them; their answers show which one it
 /// is.
 struct PeerDirectory: Sendable {
@@ -28,13 +30,36 @@ struct PeerDirectory: Sendable {
         return groups
     }
 
-    /// Every instance behind a name, in the resolver's order; empty if the name has no address.
+    /// All instances, each address once. Names are looked up at the same time, so a slow one delays no other.
+    ///
+    /// - Parameter limit: after this time, a name counts as unresolved.
+    func endpoints(waiting limit: Duration) async -> [PeerEndpoint] {
+        let groups = named
+        var found = groups.map(Self.unresolved)
+        await withTaskGroup(of: (Int, [PeerEndpoint]?).self) { lookups in
+            for (index, peers) in groups.enumerated() {
+                lookups.addTask { (index, try? await withTimeLimit(limit) { await endpoints(of: peers) }) }
+            }
+            for await case (let index, let endpoints?) in lookups { found[index] = endpoints }
+        }
+        var urls: Set<String> = []
+        return (numbered + found.joined()).filter { urls.insert($0.url).inserted }
+    }
+
+    private static func unresolved(_ peers: [PeerAddress]) -> [PeerEndpoint] {
+        peers.map { PeerEndpoint(peer: $0, address: nil) }
+    }
+
+    /// Every instance behind a name, in the resolver's order. If the lookup fails, each peer is listed without an
+    /// address.
     ///
     /// - Parameter peers: with the same name, which is looked up once.
     func endpoints(of peers: [PeerAddress]) async -> [PeerEndpoint] {
         guard let name = peers.first?.host else { return [] }
+        let addresses = await resolver.addresses(of: name)
+        guard !addresses.isEmpty else { return Self.unresolved(peers) }
         var endpoints: [PeerEndpoint] = []
-        for address in await resolver.addresses(of: name) {
+        for address in addresses {
             for peer in peers where endpoints.count < Self.addressLimit {
                 let endpoint = PeerEndpoint(peer: peer, address: address)
                 if !endpoints.contains(endpoint) { endpoints.append(endpoint) }

@@ -24,17 +24,20 @@ struct Peers: Sendable {
 
     /// All instances, which may include this one.
     func endpoints() async -> [PeerEndpoint] {
-        var endpoints = directory.numbered
-        for peers in directory.named { endpoints += await directory.endpoints(of: peers) }
-        return endpoints
+        await directory.endpoints(waiting: SystemResolver.patience)
     }
 
     /// Runs work with a client for each instance.
-    func withClients<Value>(requestIdentifier: String, _ work: ([PeerClient]) async -> Value) async -> Value {
+    ///
+    /// - Parameter lookupLimit: how long to wait for the addresses of a name.
+    func withClients<Value>(
+        requestIdentifier: String, lookupLimit: Duration = SystemResolver.patience,
+        _ work: ([PeerClient]) async -> Value
+    ) async -> Value {
         let http = PeerClient.http(on: eventLoopGroup, patience)
         defer { http.closeIdleConnections() }
         return await work(
-            endpoints().map {
+            directory.endpoints(waiting: lookupLimit).map {
                 PeerClient(endpoint: $0, requestIdentifier: requestIdentifier, patience: patience, http: http)
             })
     }

@@ -11,24 +11,42 @@ import Synchronization
 /// is.
 final class SystemResolver: NameResolver {
     /// How long to wait for an answer. The lookup itself continues for as long as the system's settings allow.
-    private static let patience = Duration.seconds(5)
+    static let patience = Duration.seconds(5)
 
     private let queue = DispatchQueue(label: "renclave.resolver", attributes: .concurrent)
-    private let underWay = Mutex<Set<String>>([])
+    /// The tasks that wait for each running lookup, by name.
+    private let waiting = Mutex<[String: [Awaited<[String]>]]>([:])
+    private let lookUp: @Sendable (String) -> [String]
+
+    /// - Parameter lookUp: blocks until it has the addresses of a name.
+    init(lookUp: @escaping @Sendable (String) -> [String] = SystemResolver.lookUp) {
+        self.lookUp = lookUp
+    }
 
     func addresses(of name: String) async -> [String] {
-        guard underWay.withLock({ $0.insert(name).inserted }) else { return [] }
-        let found = Awaited<[String]>()
-        queue.async {
-            let addresses = Self.lookUp(name)
-            _ = self.underWay.withLock { $0.remove(name) }
-            found.settle(.success(addresses))
-        }
+        let found = request(name)
         let addresses = try? await withTimeLimit(Self.patience) { try await found.value() }
         return addresses ?? []
     }
 
-    private static func lookUp(_ name: String) -> [String] {
+    /// Starts a lookup, or joins the one that is running for this name.
+    func request(_ name: String) -> Awaited<[String]> {
+        let found = Awaited<[String]>()
+        let isFirst = waiting.withLock { waiting in
+            waiting[name, default: []].append(found)
+            return waiting[name]?.count == 1
+        }
+        guard isFirst else { return found }
+        queue.async {
+            let addresses = self.lookUp(name)
+            for each in self.waiting.withLock({ $0.removeValue(forKey: name) }) ?? [] {
+                each.settle(.success(addresses))
+            }
+        }
+        return found
+    }
+
+    static func lookUp(_ name: String) -> [String] {
         var hints = unsafe addrinfo()
         unsafe hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
         var list: UnsafeMutablePointer<addrinfo>?

@@ -40,7 +40,7 @@ final class JoinMetrics: Sendable {
 extension JoinMetrics.Outcome {
     init(_ cause: JoinFailure.Cause) {
         switch cause {
-        case .unreachable, .tls, .ownFile, .timedOut: self = .peerLost
+        case .unreachable, .unresolved, .tls, .ownFile, .timedOut: self = .peerLost
         case .badAnswer: self = .badAnswer
         case .refused: self = .peerRefused
         case .ownInstance, .notReady: self = .noReadyPeer

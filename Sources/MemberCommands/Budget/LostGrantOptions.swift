@@ -76,10 +76,11 @@ struct GrantDialogue: GrantQuestions {
         output.remark("If you began to unlock another enclave that is still locked, restart it first.")
     }
 
-    func loss(assuming assumed: GrantTerms.Loss) async throws -> GrantTerms.Loss? {
+    func loss(assuming assumed: GrantTerms.Loss, after last: LastGrant) async throws -> GrantTerms.Loss? {
         let windows = budgets.map(\.identity.window) + situation.windows
-        return try await SpentQuestion(options: logs, windows: windows, exchange: exchange, accepted: accepted)
-            .loss(assuming: assumed)
+        let question = SpentQuestion(
+            options: logs, windows: windows, lastGrant: last, exchange: exchange, accepted: accepted)
+        return try await question.loss(assuming: assumed)
     }
 }
 

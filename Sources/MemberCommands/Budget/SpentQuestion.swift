@@ -41,6 +41,7 @@ struct SpentQuestion {
     let options: SpentOptions
     /// Of the budgets, in milliseconds.
     let windows: [Int64]
+    let lastGrant: LastGrant
     let exchange: GrantExchange
     let accepted: AttestationOptions
 
@@ -71,7 +72,8 @@ struct SpentQuestion {
     }
 
     private func reader() throws -> WindowReader {
-        WindowReader(window: window, try RunAttestation(under: exchange.manifests, accepted, in: session), in: session)
+        let attestation = try RunAttestation(under: exchange.manifests, accepted, in: session)
+        return WindowReader(window: window, after: lastGrant, attestation, in: session)
     }
 
     private func named() async throws -> GrantTerms.Loss {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Dispatch
+import Synchronization
 import Testing
 
 @testable import HostGateway
@@ -49,9 +51,46 @@ struct PeerDirectoryTests {
                 == ["http://10.0.0.1:80", "http://10.0.0.1:81", "http://[::1]:80", "http://[::1]:81"])
     }
 
-    @Test("a name without addresses has no instances")
+    @Test("a name that doesn't resolve is still a peer, without an address to connect to")
     func nowhere() async throws {
-        #expect(try await endpoints("http://other:80", ["10.0.0.1"]).isEmpty)
+        let endpoints = try await endpoints("http://other:80", ["10.0.0.1"])
+        #expect(endpoints.map(\.description) == ["http://other:80"])
+        #expect(endpoints.allSatisfy { $0.origin == nil })
+    }
+
+    @Test("lookups of one name that overlap share one query, and all get its addresses")
+    func overlapping() async throws {
+        let mayFinish = DispatchSemaphore(value: 0)
+        let queries = Atomic(0)
+        let resolver = SystemResolver { _ in
+            mayFinish.wait()
+            return ["10.0.0.\(queries.add(1, ordering: .relaxed).newValue)"]
+        }
+        let requests = (0..<3).map { _ in resolver.request("fleet") }
+        mayFinish.signal()
+        for request in requests { #expect(try await request.value() == ["10.0.0.1"]) }
+        mayFinish.signal()
+        #expect(try await resolver.request("fleet").value() == ["10.0.0.2"])
+    }
+
+    private struct Hanging: NameResolver {
+        func addresses(of name: String) async -> [String] {
+            (try? await Awaited<[String]>().value()) ?? []
+        }
+    }
+
+    @Test("a name whose lookup never ends is unresolved, and hides no other peer")
+    func hanging() async {
+        let peers = ["http://dead:80", "http://10.0.0.1:80"].compactMap { PeerAddress(text: $0) }
+        let endpoints = await PeerDirectory(peers: peers, resolver: Hanging()).endpoints(waiting: .zero)
+        #expect(endpoints.map(\.description) == ["http://10.0.0.1:80", "http://dead:80"])
+    }
+
+    @Test("an instance that PEERS has twice is listed once")
+    func twice() async {
+        let peers = ["http://fleet:80", "http://10.0.0.1:80"].compactMap { PeerAddress(text: $0) }
+        let directory = PeerDirectory(peers: peers, resolver: Fixed(found: ["10.0.0.1", "10.0.0.2"]))
+        #expect(await directory.endpoints(waiting: .seconds(600)).map(\.address) == ["10.0.0.1", "10.0.0.2"])
     }
 
     @Test("only the first 64 addresses of a name are used")

@@ -258,3 +258,8 @@ def test_a_planted_fault_is_found(tmp_path, file, text, fault, expected):
     found = problems({"podMonitor": {"enabled": True}, "developmentRoot": {"existingSecret": "trial-root"}},
                      chart=chart)
     assert any(expected in one for one in found), found
+
+
+def test_another_number_of_replicas_replaces_no_pod():
+    three, five = (Release(render({"replicas": count})).set["spec"]["template"] for count in (3, 5))
+    assert three == five

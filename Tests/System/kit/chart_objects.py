@@ -154,8 +154,9 @@ def rules_of_networks(release, namespace, egress):
     peers = release.set["spec"]["serviceName"]
     port = release.settings["HOST_PORT"]
     is_single_server = "enclave" in release.claims and release.set["spec"]["replicas"] == 1
-    yield "PEERS is the peers' service, and a single server has none", release.settings.get("PEERS") == (
-        None if is_single_server else f"http://{peers}.{namespace}.svc:{port}")
+    pods = [f"{release.set['metadata']['name']}-{each}.{peers}" for each in range(release.set["spec"]["replicas"])]
+    yield "PEERS is the peers' service and each pod, and a single server has none", release.settings.get("PEERS") == (
+        None if is_single_server else ",".join(f"http://{host}.{namespace}.svc:{port}" for host in [peers, *pods]))
     headless = services.pop(peers)
     yield "the peers' service includes instances without a key, which need it to get one", (
         headless.get("clusterIP") == "None" and headless.get("publishNotReadyAddresses") is True)

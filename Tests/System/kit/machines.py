@@ -16,15 +16,15 @@ from rules_trial import information
 
 
 class Relay(socketserver.ThreadingTCPServer):
-    """Passes connections on to a port of 127.0.0.1, unless it is cut."""
+    """Passes connections on to a port of 127.0.0.1, unless it is cut. It can listen on any loopback address."""
 
     daemon_threads = allow_reuse_address = True
     request_queue_size = 128
 
-    def __init__(self, target):
-        super().__init__(("127.0.0.1", free_port()), None)
+    def __init__(self, target, address=None):
+        super().__init__(address or ("127.0.0.1", free_port()), None)
         self.target, self.is_cut = target, False
-        self.url = f"http://127.0.0.1:{self.server_address[1]}"
+        self.url = f"http://{self.server_address[0]}:{self.server_address[1]}"
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
     def finish_request(self, client, _address):

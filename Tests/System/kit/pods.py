@@ -90,9 +90,10 @@ class Pod:
         self.release = Release(render(values))
         self.ordinal = ordinal
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix=f"pod{ordinal}-", dir=cluster.folder))
-        # In a cluster's DNS, the headless service has the addresses of all pods.
+        # In a cluster's DNS, the headless service has the addresses of all pods, and each pod has a name below it.
         service = f"{self.release.set['spec']['serviceName']}.vault.svc"
-        hosts = [f"{address(each)} {service}\n" for each in range(self.release.set["spec"]["replicas"])]
+        hosts = [f"{address(each)} {service} {self.release.set['metadata']['name']}-{each}.{service}\n"
+                 for each in range(self.release.set["spec"]["replicas"])]
         (self.folder / "hosts").write_text("127.0.0.1 localhost\n" + "".join(hosts))
         self._make_volumes()
         for container in self.release.pod["initContainers"]:

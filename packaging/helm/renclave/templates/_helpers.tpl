@@ -101,6 +101,13 @@ seccompProfile:
   type: RuntimeDefault
 {{- end -}}
 
+{{- /* Each pod's own name. A pod that is gone leaves the headless service, but this name then marks it as missing. */ -}}
+{{- define "renclave.podPeers" -}}
+{{- range until (int .Values.replicas) -}}
+,http://{{ include "renclave.fullname" $ }}-{{ . }}.{{ include "renclave.headless" $ }}.{{ $.Release.Namespace }}.svc:{{ $.Values.gateway.port }}
+{{- end -}}
+{{- end -}}
+
 {{- /*
 Settings of both processes, with the names from docs/reference/settings.md. Each process ignores those of the other.
 PEERS names the headless service, which has the addresses of all instances, ready or not. A single server has no peers,
@@ -117,7 +124,7 @@ HOST_ADDRESS: {{ .Values.gateway.address | quote }}
 DRAIN_MS: {{ mul .Values.drainSeconds 1000 | quote }}
 READY_STATE: ApplicationReady
 {{- if or (ne .Values.mode "server") (gt (int .Values.replicas) 1) }}
-PEERS: "http://{{ include "renclave.headless" . }}.{{ .Release.Namespace }}.svc:{{ .Values.gateway.port }}"
+PEERS: "http://{{ include "renclave.headless" . }}.{{ .Release.Namespace }}.svc:{{ .Values.gateway.port }}{{ include "renclave.podPeers" . }}"
 {{- end }}
 {{- if eq .Values.mode "server" }}
 AUTO_UNLOCK: {{ (.Values.server).autoUnlock | quote }}

@@ -36,8 +36,8 @@ spec:
         {{- end }}
       annotations:
         kubectl.kubernetes.io/default-container: gateway
-        # Settings are read only at the start, so a change replaces the pods.
-        checksum/settings: {{ include "renclave.settings" . | sha256sum | quote }}
+        # Settings are read only at the start, so a change replaces the pods. Another number of replicas does not.
+        checksum/settings: {{ include "renclave.settings" . | replace (include "renclave.podPeers" .) "" | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

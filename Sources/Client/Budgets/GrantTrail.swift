@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import AuditLog
+import Rules
+import TextFormats
+
+/// What a member's record says about the grant that a new one replaces. Audit logs must agree with it.
+package struct LastGrant: Sendable {
+    enum Identity: Sendable {
+        /// There is no grant whose holder's log is still required.
+        case none
+        /// There may have been one.
+        case unknown
+        /// Times are milliseconds since 1970. It was taken at `since` or later.
+        case known([UInt8], since: Int64, until: Int64)
+    }
+
+    let identity: Identity
+    /// What the member counted as spent when they last approved a grant.
+    var counted: [SignedCharge] = []
+}
+
+/// Follows the grant through audit logs, to find the holders whose logs are missing.
+///
+/// One name in `PEERS` can stand for many instances, and an instance that is gone leaves the DNS. The gateway then
+/// can't report it as unreachable, so the remaining logs are searched for signs of it.
+struct GrantTrail {
+    /// The enclave's texts. The first two are followed by the short name of a grant or a run.
+    private static let took = "took the grant "
+    private static let gave = "handed the grant over to the run "
+    private static let received = "took the grant over from another run"
+    private static let nameLength = 8
+
+    /// The start of the budgets' window.
+    private let since: Int64
+    /// The runs whose logs were read, and the grants that they took from members.
+    private var knownRuns: Set<String> = []
+    private var takenGrants: Set<String> = []
+    /// How often each run was given the grant, and how often it received it.
+    private var given: [String: Int] = [:]
+    private var receipts: [String: Int] = [:]
+    private var hasSeenHolder = false
+
+    init(since: Int64) {
+        self.since = since
+    }
+
+    /// Records that a log has the attestation of a run.
+    mutating func add(run: [UInt8]) {
+        knownRuns.insert(Self.name(of: run))
+    }
+
+    /// Records an entry about the grant, or one that charges a budget. Each entry must be added only once.
+    mutating func add(_ event: AuditEvent, of run: [UInt8]) {
+        guard event.time >= since else { return }
+        hasSeenHolder = true
+        guard event.kind == .grant else { return }
+        if event.text == Self.received {
+            receipts[Self.name(of: run), default: 0] += 1
+        } else if let recipient = Self.name(after: Self.gave, in: event.text) {
+            given[recipient, default: 0] += 1
+        } else if let grant = Self.name(after: Self.took, in: event.text) {
+            takenGrants.insert(grant)
+        }
+    }
+
+    /// One sentence for each sign that a holder's log is missing.
+    func gaps(after grant: LastGrant.Identity) -> [String] {
+        let missingRecipients = given.keys.filter { !knownRuns.contains($0) }.sorted()
+        let withoutSender = receipts.filter { $0.value > given[$0.key, default: 0] }.keys.sorted()
+        var gaps = missingRecipients.map { "The grant was handed to the run \($0.quoted), whose log is missing." }
+        gaps += withoutSender.map { "The run \($0.quoted) received the grant from a run whose log is missing." }
+        if let gap = missingHolder(of: grant) { gaps.append(gap) }
+        return gaps
+    }
+
+    private func missingHolder(of grant: LastGrant.Identity) -> String? {
+        switch grant {
+        case .none:
+            return nil
+        case .known(_, _, let end) where end <= since:
+            return nil
+        case .known(let identifier, let start, _) where start >= since:
+            guard !takenGrants.contains(Self.name(of: identifier)) else { return nil }
+            return "No log shows which run took the last grant. Either none did, or its instance has left the DNS."
+        case .known, .unknown:
+            guard !hasSeenHolder else { return nil }
+            return "No log shows which run held the grant. Either it paid nothing, or its instance has left the DNS."
+        }
+    }
+
+    private static func name(of identifier: [UInt8]) -> String {
+        String(Hex.encode(identifier).prefix(nameLength))
+    }
+
+    private static func name(after words: String, in text: String) -> String? {
+        text.hasPrefix(words) ? String(text.dropFirst(words.count).prefix(nameLength)) : nil
+    }
+}
