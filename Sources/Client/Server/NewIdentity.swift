@@ -75,7 +75,8 @@ package struct NewIdentity: ~Copyable {
             }
             return credential
         } catch {
-            guard error.cause.contains("lockout") else {
+            // TPM_RC_LOCKOUT. The TPM's library prints this code; systemd's own words differ between versions.
+            guard error.details.contains("0x00000921") || error.details.contains("lockout") else {
                 throw error.explained(hint: "Nothing was changed. It needs systemd 252, and for a TPM tpm2-tools.")
             }
             throw .failed(

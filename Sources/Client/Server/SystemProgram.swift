@@ -11,6 +11,8 @@ struct SystemProgram {
         let program: String
         /// The last line of its standard error.
         let cause: String
+        /// All of its standard error.
+        var details = ""
 
         func explained(hint: String? = nil) -> CommandFailure { .failed("\(program) failed: \(cause)", hint: hint) }
     }
@@ -58,8 +60,9 @@ struct SystemProgram {
         // The pointer to the status is valid during the call.
         while unsafe waitpid(process, &status, 0) < 0, errno == EINTR {}
         guard status == 0 else {
-            let last = String(decoding: remarks, as: UTF8.self).split(whereSeparator: \.isNewline).last
-            throw Failure(program: words[0], cause: String(last ?? "it names no cause"))
+            let details = String(decoding: remarks, as: UTF8.self)
+            let last = details.split(whereSeparator: \.isNewline).last
+            throw Failure(program: words[0], cause: String(last ?? "it names no cause"), details: details)
         }
         return output
     }

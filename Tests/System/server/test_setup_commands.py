@@ -13,6 +13,10 @@ from needs import find_tool, lacks_tool
 
 INIT = "renclave server init one"
 LOCKED = "#!/bin/sh\necho 'Failed to unseal: the TPM is in DA lockout mode' >&2; exit 1"
+# What systemd 257 prints for a locked swtpm.
+LOCKED_257 = """#!/bin/sh
+echo 'ERROR:esys:src/tss2-esys/api/Esys_Load.c:112:Esys_Load() Esys Finish ErrorCode (0x00000921) ' >&2
+echo 'Failed to unseal secret using TPM2: No locks available' >&2; exit 1"""
 
 
 @pytest.fixture
@@ -70,7 +74,8 @@ def test_bad_input_changes_nothing(one, command, words, code):
     ("#!/bin/sh\necho other", "decrypted something else"),
     ('#!/bin/sh\n[ "$1" = encrypt ] || { echo Broken. >&2; exit 1; }', "systemd-creds failed: Broken."),
     (LOCKED, "tpm2_dictionarylockout"),
-], ids=["other bytes", "error", "locked"])
+    (LOCKED_257, "tpm2_dictionarylockout"),
+], ids=["other bytes", "error", "locked", "locked under systemd 257"])
 def test_an_identity_that_cannot_be_decrypted_is_not_installed(one, program, words):
     one.write("opt/bin/systemd-creds", program, 0o755)
     one.refuses(f"touch /dev/tpmrm0; {INIT} --address localhost", words)
@@ -216,10 +221,11 @@ def test_a_rotation_renames_only_the_log_and_only_if_it_has_entries(one):
 
 @pytest.mark.parametrize(("status", "program", "words", "code"), [
     (243, LOCKED, "tpm2_dictionarylockout", 1),
+    (243, LOCKED_257, "tpm2_dictionarylockout", 1),
     (243, "#!/bin/sh\nexit 1", "--replace-identity", 1),
     (243, "#!/bin/sh\necho secret", "has started", 0),
     (77, LOCKED, "", 0),
-], ids=["locked", "foreign", "open again", "another failure"])
+], ids=["locked", "locked under systemd 257", "foreign", "open again", "another failure"])
 def test_a_failed_enclave_is_started_again_only_when_its_identity_opens(one, status, program, words, code):
     one.write("opt/bin/systemctl", f"#!/bin/sh\ncase $1 in show) echo {status};; start) touch started;; esac", 0o755)
     one.write("opt/bin/systemd-creds", program, 0o755)
