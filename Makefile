@@ -12,35 +12,50 @@ DEBUG_DIR = $(shell swift build --show-bin-path)
 PYTEST := .build/python/bin/python -B -m pytest
 PREFIX ?= /usr/local
 
-.PHONY: help setup setup-to-build setup-debian setup-to-test build build-pair build-trial dev-build run trial-key run-vm
-.PHONY: run-enclave run-host docker-build docker-test setup-machine image archive test-nitro
-.PHONY: install uninstall deb test-deb test-server
-.PHONY: demo docs setup-to-release release test-release test-reproducible
-.PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart test-machine
+# A trial uses the debug build, which takes far less time and which the tests reuse.
+ifdef OPTIMIZED
+TRIAL_BUILD := scripts/build.sh
+TRIAL_DIR := $(CURDIR)/.build/release
+else
+TRIAL_BUILD := scripts/build.sh --quick
+TRIAL_DIR := $(CURDIR)/.build/debug
+endif
+
+# Scripts and tests use the distribution's Python, also if another one is first on the PATH. Setup creates the link.
+export PATH := $(CURDIR)/.build/system-python:$(PATH)
+
+.PHONY: help setup setup-to-build setup-debian setup-to-test setup-machine setup-guests setup-to-release
+.PHONY: build build-pair build-trial dev-build run trial-key run-vm run-enclave run-host demo
+.PHONY: docker-build docker-test image archive install uninstall deb docs release test-release test-reproducible
+.PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart
 .PHONY: test-long test-swift test-system test-documents test-openapi
-.PHONY: fuzz fmt lint clippy bench clean
+.PHONY: test-platforms test-debian-12 test-debian-13 test-dockerfile test-deb test-docker test-server test-machine
+.PHONY: test-nitro fuzz fmt lint clippy bench clean
 
 help: ## List the targets (default)
-	@sed -n 's/^\([a-z-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
+	@sed -n 's/^\([a-z0-9-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
 	while IFS='|' read -r name text; do printf '  make %-17s %s\n' "$$name" "$$text"; done
 
-setup: ## Install missing tools and libraries, also those of the tests (Debian 12)
+setup: ## Install missing tools and libraries, also those of the tests (Debian 12 or 13)
 	@scripts/setup.sh
 
 setup-to-build:
-	@scripts/setup.sh --check --build-only || scripts/setup.sh --build-only
+	@scripts/setup.sh --quiet --build-only
 
 setup-machine:
-	@scripts/setup.sh --check --machine || scripts/setup.sh --machine
+	@scripts/setup.sh --quiet --machine
 
 setup-debian:
-	@scripts/setup.sh --check --debian-only || scripts/setup.sh --debian-only
+	@scripts/setup.sh --quiet --debian-only
 
 setup-to-test:
-	@scripts/setup.sh --check || $(MAKE) --no-print-directory setup
+	@scripts/setup.sh --quiet
+
+setup-guests:
+	@scripts/setup.sh --quiet --server
 
 setup-to-release:
-	@scripts/setup.sh --check --release || scripts/setup.sh --release
+	@scripts/setup.sh --quiet --release
 
 build: setup-to-build ## Build the release executables
 	@scripts/build.sh $(PRODUCTS)
@@ -50,31 +65,28 @@ dev-build: setup-to-build ## Build everything in debug mode
 	@scripts/build.sh --debug
 
 build-pair: setup-to-build
-	@scripts/build.sh renclave-enclave-dev renclave-host
+	@$(TRIAL_BUILD) renclave-enclave-dev renclave-host
 
-# The tool is built with the pair, because that keeps all cores busy.
 build-trial: setup-to-build
-	@scripts/build.sh renclave-enclave-dev renclave-host renclave
+	@$(TRIAL_BUILD) renclave-enclave-dev renclave-host renclave
 
 demo: build-trial ## Show a payment, a limit, an approval and a freeze, with real processes
-	@exec "$(RELEASE_DIR)/renclave" demo
+	@exec "$(TRIAL_DIR)/renclave" demo
 
-run: build-trial ## Run the enclave and the gateway together; Ctrl-C stops both
-	@exec scripts/run.sh "$(RELEASE_DIR)"
+run: build-pair ## Run the enclave and the gateway together; Ctrl-C stops both (OPTIMIZED=1: the release build)
+	@exec scripts/run.sh "$(TRIAL_DIR)"
 
-# "make run" has built the tool, and even a build with nothing to do takes ten seconds.
-trial-key: ## Give the instance of "make run" a quorum key, to try wallets
-	@[ -x .build/release/renclave ] || $(MAKE) --no-print-directory build-trial
-	@scripts/trial-key.sh "$(CURDIR)/.build/release/renclave" .build/trial
+trial-key: build-trial ## Build the tool, and give the instance of "make run" a quorum key, to try wallets
+	@scripts/trial-key.sh "$(TRIAL_DIR)/renclave" .build/trial
 
-run-vm: setup-machine build-trial ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both
-	@exec scripts/run.sh --machine "$(RELEASE_DIR)"
+run-vm: setup-machine build-pair ## Run the enclave alone in a virtual machine, and the gateway here; Ctrl-C stops both
+	@exec scripts/run.sh --machine "$(TRIAL_DIR)"
 
 run-enclave: build-pair ## Run the development enclave alone
-	@exec "$(RELEASE_DIR)/renclave-enclave-dev"
+	@exec "$(TRIAL_DIR)/renclave-enclave-dev"
 
 run-host: build-pair ## Run the gateway alone
-	@exec "$(RELEASE_DIR)/renclave-host"
+	@exec "$(TRIAL_DIR)/renclave-host"
 
 test: setup-debian ## Build everything, then run all tests and checks
 	@scripts/test.sh
@@ -108,9 +120,6 @@ test-network: setup-to-test dev-build ## Test the TAP device and the network tes
 test-chart: setup-to-test dev-build ## Test the Helm chart and its pods, without Kubernetes
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_chart*.py
 
-test-machine: setup-to-test dev-build ## Test an enclave that is alone in a virtual machine
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_{image,machine}.py
-
 test-openapi: setup-to-test dev-build ## Check a running instance against its OpenAPI document, with schemathesis
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/openapi.sh
 
@@ -121,23 +130,17 @@ test-documents: setup-to-test dev-build ## Run the commands in the documentation
 docker-build: ## Build the container image (ARGS='--prebuilt .build/release' uses existing executables)
 	@docker/scripts/build-image.sh $(ARGS)
 
-docker-test: setup-to-test dev-build ## Test the container image: contents, API, ceremonies, compose
+docker-test: setup-to-test dev-build ## Test the container image on this machine's engine
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" docker/scripts/test-image.sh
 
 image: setup-to-build ## Build the image for AWS Nitro, and its measurements (ENCLAVE=FILE uses an executable)
-	@scripts/setup.sh --check --image || scripts/setup.sh --image
+	@scripts/setup.sh --quiet --image
 	@$(if $(ENCLAVE),true,scripts/build.sh renclave-enclave)
 	@scripts/machine/build-kernel.sh .build/image/kernel
 	@scripts/machine/image.py .build/image/kernel "$(or $(ENCLAVE),$(RELEASE_DIR)/renclave-enclave)" .build/image $(ARGS)
 
 archive: build ## Pack the gateway, the tools and the units for a Nitro enclave's parent, in .build/archive
 	@scripts/package/build-archive.sh
-
-test-nitro: image archive ## Test image and archive, and production's rules, in QEMU's emulation of a Nitro enclave
-	@scripts/setup.sh --check --nitro || scripts/setup.sh --nitro
-	@scripts/build.sh renclave-enclave-rehearsal
-	@scripts/machine/build-qemu.sh .build/machine/qemu-nitro
-	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) Tests/System/nitro
 
 fuzz: setup-to-build ## Fuzz every decoder (ARGS=60: seconds for each)
 	@scripts/fuzz.sh $(ARGS)
@@ -168,26 +171,51 @@ uninstall: ## Remove what "make install" installed
 	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" scripts/package/install.sh --uninstall
 
 deb: build ## Build the Debian packages renclave-server and renclave in .build/deb
+	@scripts/setup.sh --quiet --packages
 	@scripts/package/build-deb.sh
 
-test-deb: deb ## Test the Debian packages in a booted container (needs root, podman, debootstrap)
-	@scripts/test/deb.sh
+release: setup-to-release build image ## Write all files of a release into .build/release-files (KEY=FILE signs them)
+	@RENCLAVE_SIGNING_KEY="$(KEY)" scripts/package/release.sh
 
-release: setup-to-release build image ## Write all files of a release into .build/release-files
-	@scripts/package/release.sh
-
-test-release: ## Install the packages of "make release" in a fresh Debian 12, and run the demo (needs root, debootstrap)
-	@scripts/test/fresh-debian.sh
+test-release: setup-guests ## Install the packages of "make release" on Debian 12 and 13, and run the demo (needs root)
+	@scripts/platforms/packages.sh bookworm .build/release-files
+	@scripts/platforms/packages.sh trixie .build/release-files
 
 test-reproducible: setup-to-build ## Build the enclaves in two folders, and compare their bytes
 	@scripts/package/reproduce.sh
 
-test-server: build ## Test docs/start/production.md in QEMU with a software TPM: power cuts, an upgrade (needs root)
-	@scripts/setup.sh --check --server || scripts/setup.sh --server
+test-platforms: ## Run the next eight targets, which need root and hours (PARTS='deb docker': only these)
+	@scripts/platforms/run.sh $(PARTS)
+
+test-debian-12: setup-guests ## Run "make run" and "make test" in a Debian 12 that has only make and Swift
+	@scripts/platforms/stock-debian.sh 12
+
+test-debian-13: setup-guests ## Run "make setup" and "make demo" in a Debian 13 that has only make and Swift
+	@scripts/platforms/stock-debian.sh 13
+
+test-dockerfile: setup-guests ## Run the Dockerfile's build stage in a minimal Debian 12
+	@scripts/platforms/dockerfile.py
+
+test-deb: setup-guests deb ## Test the Debian packages on Debian 12 and 13, with their services in QEMU
+	@$(PYTEST) --capture=no Tests/System/platforms/test_packages.py
+
+test-docker: setup-guests build ## Test the image, compose and the members' wrapper on Docker in QEMU
+	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) --capture=no Tests/System/platforms/test_docker.py
+
+test-server: setup-guests build ## Test docs/start/production.md in QEMU with a software TPM: power cuts, an upgrade
 	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) --capture=no Tests/System/production
 
+test-machine: setup-to-test setup-machine build ## Test an enclave that is alone in a virtual machine
+	@RENCLAVE_REQUIRE_TOOLS=1 RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) Tests/System/platforms/test_machine.py
+
+test-nitro: image archive ## Test image and archive, and production's rules, in QEMU's emulation of a Nitro enclave
+	@scripts/setup.sh --quiet --nitro
+	@scripts/build.sh renclave-enclave-rehearsal
+	@scripts/machine/build-qemu.sh .build/machine/qemu-nitro
+	@RENCLAVE_BIN_DIR="$(RELEASE_DIR)" $(PYTEST) Tests/System/nitro
+
 bench: build ## Measure the speed (ARGS=--signing-only: only signatures under rules)
-	@scripts/setup.sh --check --bench || scripts/setup.sh --bench
+	@scripts/setup.sh --quiet --bench
 	@scripts/build.sh curve-floor
 	@.build/python/bin/python scripts/bench/bench.py $(ARGS)
 

@@ -5,6 +5,7 @@
 # Runs SwiftPM with the project's flags. Other flags in the same folder would make it compile everything again.
 #
 #   scripts/build.sh PRODUCT…            builds these in release mode, in one go, and shows only the important output
+#   scripts/build.sh --quick PRODUCT…    the same in debug mode, which the tests then reuse
 #   scripts/build.sh --debug [OPTION…]   "swift build", in debug mode
 #   scripts/build.sh --test [OPTION…]    "swift test", in debug mode
 #
@@ -12,7 +13,7 @@
 #   RENCLAVE_PORTABLE=1      links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
 #   RENCLAVE_INCREMENTAL=1   in debug mode, compiles only changed files, not their modules; the first build is slower
 #
-# A release build uses the Swift packages of scripts/package/swift-packages.txt, and fails with any others.
+# Every build uses the Swift packages of scripts/package/swift-packages.txt, and fails with any others.
 #
 # It hides the linker's warnings about functions of the C library that would load more libraries at run time, even in a
 # static executable. They are linked in but never called: the enclave resolves no host names, and reads the files of
@@ -25,6 +26,7 @@ cd "$(dirname "$0")/.." || exit 1
 # only static ones.
 link_statically() {
     local library
+    rm -f "$1"/*.a
     mkdir -p "$1" || exit 1
     for library in "${@:2}"; do
         ln -sf "$(clang -print-file-name="lib$library.a")" "$1" || exit 1
@@ -33,6 +35,8 @@ link_statically() {
 }
 
 release_flags() {
+    local static
+    mapfile -t static < <(grep -v '^#' scripts/package/static-libraries.txt)
     # By default, Swift's static libraries export every symbol, which keeps unused code in the executable.
     flags=(-c release --static-swift-stdlib -Xlinker --no-export-dynamic)
     [[ -n ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xlinker -s)
@@ -46,13 +50,12 @@ release_flags() {
     flags+=(-Xcc -ffunction-sections -Xcc -fdata-sections -Xswiftc -use-ld=lld)
     if [[ -n ${RENCLAVE_PORTABLE:-} ]]; then
         portable=$PWD/.build/portable
-        link_statically "$portable" crypto secp256k1 sodium sqlite3 stdc++ utf8proc
+        link_statically "$portable" "${static[@]}" crypto sodium sqlite3
         clang -O2 -fPIC -fno-builtin -c packaging/archive/hypot.c -o "$portable/hypot.o" || exit 1
         flags+=(-Xlinker "$portable/hypot.o" -Xlinker --wrap=hypot -Xlinker --wrap=hypotf)
         return
     fi
-    # The gateway calls little of libstdc++, and loading all of it takes 0.8 MB more.
-    link_statically "$PWD/.build/static" stdc++
+    link_statically "$PWD/.build/static" "${static[@]}"
     if printf 'glibc 2.36\n%s\n' "$(getconf GNU_LIBC_VERSION)" | sort --version-sort --check=quiet; then
         # Saves 2 MB in the gateway (DT_RELR). Gateway and tools then need glibc 2.36, which the Debian packages name
         # themselves, because dpkg-shlibdeps does not notice.
@@ -78,7 +81,10 @@ terminal=0
 [[ ! -t 1 ]] || terminal=1
 
 show() {
-    awk -v terminal="$terminal" '
+    local awk=(awk)
+    # Debian's awk otherwise waits until it has read a whole block.
+    [[ $(awk -W version 2>&1) != mawk* ]] || awk+=(-W interactive)
+    "${awk[@]}" -v terminal="$terminal" '
         /in statically linked applications requires|the use of .mktemp. is dangerous/ { next }
         /dependency .* is not used by any target/ { next }
         /found [0-9]+ file\(s\) which are unhandled/ { skip = 1; next }
@@ -97,27 +103,35 @@ show() {
 
 log=$(mktemp) || exit 1
 trap 'rm -f "$log"' EXIT
+build_all() {
+    swift "$action" "${flags[@]}" "$@" "${options[@]}" 2>&1 | tee "$log" | sed -u "$notices"
+}
+
+# "swift build --product" takes only one product, and a core would idle at the end of each. So Package.swift leaves out
+# all targets that the products do not need.
+build_products() {
+    RENCLAVE_PRODUCTS=$products swift build "${flags[@]}" "$@" 2>&1 | tee "$log" | sed -u "$notices" | show
+}
+
+build() { "$builder" "$@" && scripts/package/versions.sh --check; }
+
+notices="/^warning: ignoring '-enable-batch-mode'/d; /^remark: Incremental compilation has been/d"
+scripts/package/versions.sh --pin || exit 1
 case ${1:-} in
     --debug | --test)
-        action=build optimisation=-O0 options=("${@:2}")
+        builder=build_all action=build optimisation=-O0 options=("${@:2}")
         [[ $1 == --debug ]] || action='test'
         debug_flags
-        build() {
-            swift "$action" "${flags[@]}" "$@" "${options[@]}" 2>&1 | tee "$log" |
-                sed -u "/^warning: ignoring '-enable-batch-mode'/d; /^remark: Incremental compilation has been/d"
-        }
+        ;;
+    --quick)
+        printf '%s\n' 'This is the quick debug build, which "make test" reuses. It signs more slowly than a release.' \
+            'For the optimized build, add OPTIMIZED=1, or run "make build".'
+        builder=build_products optimisation=-O0 products=$(IFS=, && echo "${*:2}")
+        debug_flags
         ;;
     *)
-        optimisation=-O2
+        builder=build_products optimisation=-O2 products=$(IFS=, && echo "$*")
         release_flags
-        scripts/package/versions.sh --pin || exit 1
-        # "swift build --product" takes only one product, and a core would idle at the end of each. So Package.swift
-        # leaves out all targets that the products do not need.
-        products=$(IFS=, && echo "$*")
-        build() {
-            RENCLAVE_PRODUCTS=$products swift build "${flags[@]}" "$@" 2>&1 | tee "$log" | show &&
-                scripts/package/versions.sh --check
-        }
         ;;
 esac
 

@@ -4,14 +4,20 @@
 #
 # Downloads packages of any Debian suite without installing them. apt checks their signatures.
 #
-#   scripts/fetch-packages.sh FOLDER SUITE PACKAGE[=VERSION]…
+#   scripts/fetch-packages.sh [--with-libraries] FOLDER SUITE PACKAGE[=VERSION]…
 #
-# With src: before the names, their source packages are downloaded. The mirror is the one that this machine uses. The
-# package lists are kept in .build/machine/apt, so the machine's own lists and sources stay as they are.
+# With src: before the names, their source packages are downloaded. --with-libraries adds every library that they depend
+# on in that suite. The mirror is the one that this machine uses. The package lists are kept in .build/machine/apt, so
+# the machine's own lists and sources stay as they are.
 set -euo pipefail
 
+with_libraries=false
+if [[ ${1:-} == --with-libraries ]]; then
+    with_libraries=true
+    shift
+fi
 if [[ $# -lt 3 ]]; then
-    printf 'usage: scripts/fetch-packages.sh FOLDER SUITE PACKAGE[=VERSION]…\n' >&2
+    printf 'usage: scripts/fetch-packages.sh [--with-libraries] FOLDER SUITE PACKAGE[=VERSION]…\n' >&2
     exit 2
 fi
 folder=$1 suite=$2
@@ -20,28 +26,28 @@ cd "$(dirname "$0")/.."
 state=$PWD/.build/machine/apt/$suite
 mkdir -p "$folder" "$state/lists/partial" "$state/cache"
 
-kind=main type=deb
-[[ $suite != *-security ]] || kind=security
+type=deb
 [[ $* != src:* ]] || type=deb-src
-# shellcheck disable=SC2016 # apt replaces these names
-mirror=$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)' 'Created-By: Packages' |
-    awk -v kind="$kind" '(kind == "security") == ($1 ~ /-security$/) { print $2; exit }')
-if [[ -z $mirror ]]; then
-    printf 'The apt sources of this machine name no mirror for %s.\n' "$suite" >&2
-    exit 1
-fi
+mirror=$(scripts/machine/debian-mirror.sh)
 keys=/usr/share/keyrings/debian-archive-keyring.gpg
+exec 3>"$state/lock"
+flock 3
 printf '%s [signed-by=%s] %s %s main\n' "$type" "$keys" "$mirror" "$suite" >"$state/sources.list"
 
 options=(-qq -o "Dir::Etc::SourceList=$state/sources.list" -o Dir::Etc::SourceParts=/dev/null
     -o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null
-    -o "Dir::State::Lists=$state/lists" -o "Dir::Cache=$state/cache"
-    -o Acquire::Languages=none -o APT::Sandbox::User=root)
+    -o "Dir::State::Lists=$state/lists" -o Dir::State::status=/dev/null -o "Dir::Cache=$state/cache"
+    -o Dir::Cache::pkgcache=pkgcache.bin -o Acquire::Languages=none -o APT::Sandbox::User=root)
 apt-get "${options[@]}" update
 cd "$folder"
-for package in "$@"; do
-    case $package in
-        src:*) apt-get "${options[@]}" source --download-only "${package#src:}" ;;
-        *) apt-get "${options[@]}" download "$package" ;;
-    esac
-done
+if [[ $type == deb-src ]]; then
+    apt-get "${options[@]}" source --download-only "${@#src:}"
+    exit
+fi
+libraries=''
+if $with_libraries; then
+    libraries=$(apt-get "${options[@]}" install --simulate --no-install-recommends "$@" |
+        awk '$1 == "Inst" && $2 ~ /^lib|^zlib/ { print $2 }')
+fi
+# shellcheck disable=SC2086 # a list of names
+apt-get "${options[@]}" download "$@" $libraries

@@ -35,6 +35,7 @@ build=(swift build -c release --scratch-path "$scratch" --sanitize=fuzzer
 export SWIFT_BACKTRACE=enable=no
 export LSAN_OPTIONS=suppressions=$PWD/Fuzz/leaks.txt
 
+scripts/package/versions.sh --pin || exit 1
 for target in "${targets[@]}"; do
     "${build[@]}" --product "$target" || exit 1
 done

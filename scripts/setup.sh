@@ -2,28 +2,36 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Installs the missing tools and libraries to build, run and test renclave on Debian 12, and says why each is needed.
-# The PyPI tools in scripts/python-tools.txt go into .build/python, because Debian's Python does not accept them. The
-# kernel for virtual machines and vhost-device-vsock, which Debian 12 lacks, are only unpacked, into .build/machine. So
-# are promtool, whose package would start a server, and a Bitcoin node, into .build/tools. Debian has neither helm
-# nor actionlint: with micromamba, they go there too.
+# Installs the missing tools and libraries to build, run and test renclave on Debian 12 or 13, and says why each is
+# needed. The PyPI tools in scripts/python-tools.txt go into .build/python, an environment of Debian's own Python.
+# Programs of other Debian releases are only unpacked, into .build/machine and .build/tools. So is promtool, whose
+# package would start a server. Only conda-forge has helm, actionlint, Compose 5 and Vault. They are installed if
+# micromamba is on the PATH; otherwise their tests say that they are skipped.
 #
 #   scripts/setup.sh              installs everything to build, run and test
 #   scripts/setup.sh --bench      installs the additional tools for the benchmark; with micromamba, also Vault
 #   scripts/setup.sh --image      installs the additional tools for enclave images
 #   scripts/setup.sh --nitro      installs the additional tools for their test; with micromamba, also glibc and Python
 #   scripts/setup.sh --machine    installs the additional tools to run an enclave in a virtual machine
+#   scripts/setup.sh --packages   installs the additional tools to build the Debian packages
 #   scripts/setup.sh --release    installs the tools for a release; those from PyPI go into .build/release-tools
-#   scripts/setup.sh --server     installs the additional tools to test a server in a virtual machine
+#   scripts/setup.sh --server     installs the additional tools to test on a fresh Debian, also in a virtual machine
 #   --check                       installs nothing; prints what is missing and exits with 1, or exits with 0
 #   --build-only                  only the tools and libraries to build, run and call renclave
 #   --debian-only                 only the packages that apt installs, which needs root
+#   --quiet                       prints nothing if nothing is missing
+#
+# On another system, it lists the packages. Install their equivalents, and set RENCLAVE_OWN_PACKAGES=1.
 set -euo pipefail
 
 swift_wanted=6.3
 
 # Package, its command (- for a library), and the reason.
 for_building='
+g++|-|has the C and C++ headers and libraries that Swift needs
+libncurses6|-|Swift needs it to start
+libxml2|-|Swift needs it to start
+ca-certificates|-|verifies the servers that have the Swift packages
 git|git|Swift uses it to fetch libraries
 binutils|readelf|links debug builds, and reads executables in the checks
 libsodium-dev|-|locked memory and random numbers in the enclave
@@ -36,11 +44,17 @@ libqrcodegen-dev|-|the QR code of an invitation, in the tool
 curl|curl|sends the first requests of the README
 jq|jq|reads their answers, and the versions of the Swift packages
 '
+for_packages='
+dpkg-dev|dpkg-shlibdeps|builds the Debian packages
+python3|-|writes their manual pages
+'
 for_machine='
-python3|python3|starts virtual machines, and runs the scripts of tests
+python3|-|starts virtual machines
 qemu-system-x86|qemu-system-x86_64|runs an enclave in a virtual machine
 '
 for_testing='
+procps|pgrep|finds the processes that tests have started
+openssh-client|ssh-keygen|signs the checksums of a release in a test
 openssl|openssl|makes certificates for the tests of TLS
 strace|strace|stops a process at each step of a signature, in a test
 valgrind|valgrind|checks that operations on secrets run in constant time
@@ -66,7 +80,6 @@ python3-venv|-|creates the environment for tools from PyPI
 for_bench='
 wrk|wrk|puts load on the servers
 nodejs|node|runs a server to compare with
-python3|python3|runs the benchmark
 python3-venv|-|creates the environment for tools from PyPI
 openssl|openssl|makes a certificate
 haproxy|-|balances the load of a fleet
@@ -78,10 +91,10 @@ flex|flex|builds the kernel
 bison|bison|builds the kernel
 bc|bc|builds the kernel
 libelf-dev|-|builds the kernel
-python3|python3|writes the image
+python3|-|writes the image
 '
 for_release='
-dpkg-dev|dpkg-shlibdeps|builds the Debian packages
+openssh-client|ssh-keygen|signs the checksums
 python3-venv|-|creates the environment for tools from PyPI
 '
 for_nitro='
@@ -98,14 +111,15 @@ socat|socat|answers the heartbeat there, and passes requests to its gateway
 bubblewrap|bwrap|runs the archive with the C library of Amazon Linux 2023
 '
 for_server='
-swtpm|swtpm|is the TPM of the virtual machine
-debootstrap|-|installs its Debian
+debootstrap|-|installs a fresh Debian
+swtpm|swtpm|is the TPM of a virtual machine
 iproute2|ip|creates its network
 e2fsprogs|-|writes its disk
-dpkg-dev|dpkg-shlibdeps|builds the Debian packages
 python3-venv|-|creates the environment for tools from PyPI
 '
 
+# Not the first python3 on the PATH: another version would hide packages that users cannot install.
+python=/usr/bin/python3
 python_tools=.build/python
 python_list=scripts/python-tools.txt
 release_tools=.build/release-tools
@@ -141,6 +155,19 @@ swift_problem() {
     fi
 }
 
+list_missing() {
+    say "Missing:"
+    printf '%s\n' "${reasons[@]}" >&2
+}
+
+# give_up <cause>
+give_up() {
+    say "$1 Setup supports Debian 12 and 13."
+    say "On another system, install the equivalents of these Debian packages, then set RENCLAVE_OWN_PACKAGES=1:"
+    say "    ${missing[*]}"
+    exit 1
+}
+
 install() {
     local sudo=() command
     command="apt-get install -y --no-install-recommends $*"
@@ -152,44 +179,43 @@ install() {
         exit 1
     fi
     say "Running: ${sudo[*]}${sudo:+ }$command"
-    if ! "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"; then
-        say "Refreshing the package lists and trying once more."
-        "${sudo[@]}" apt-get update
-        "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"
-    fi
+    "${sudo[@]}" apt-get -qq update || say "Some package lists could not be refreshed. Trying with those at hand."
+    "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"
 }
 
-# Whether exactly the tools and versions in the list are installed.
-has_python_tools() { cmp -s "$python_list" "$python_tools/installed.txt"; }
+# environment_of <list>: what an environment was made from.
+environment_of() { "$python" --version 2>/dev/null && cat "$1"; }
 
-has_release_tools() { cmp -s "$release_list" "$release_tools/installed.txt"; }
+has_python_tools() { environment_of "$python_list" | cmp -s - "$python_tools/installed.txt"; }
+
+has_release_tools() { environment_of "$release_list" | cmp -s - "$release_tools/installed.txt"; }
 
 # install_python_tools <list> <folder>
 install_python_tools() {
     say "Installing the tools of $1 into $2."
-    python3 -m venv --clear "$2"
+    "$python" -m venv --clear "$2"
     "$2/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps -r "$1"
-    cp "$1" "$2/installed.txt"
+    environment_of "$1" >"$2/installed.txt"
 }
 
 has_machine() { [[ -f $machine/vmlinuz && -x $machine/vhost-device-vsock ]]; }
 
 install_machine() {
-    local kernel packages=$machine/packages
     say "Unpacking a kernel and vhost-device-vsock into $machine."
-    rm -rf "$packages"
-    scripts/fetch-packages.sh "$packages" bookworm-security linux-image-cloud-amd64 &&
-        kernel=$(dpkg-deb --field "$packages"/linux-image-cloud-*.deb Depends) &&
-        scripts/fetch-packages.sh "$packages" bookworm-security "${kernel%% *}" &&
-        scripts/fetch-packages.sh "$packages" forky vhost-device-vsock &&
-        dpkg-deb --extract "$packages/${kernel%% *}"_*.deb "$packages" &&
-        dpkg-deb --extract "$packages"/vhost-device-vsock_*.deb "$packages" &&
+    scripts/machine/unpack-kernel.sh bookworm "$machine/kernel" &&
         mkdir -p "$machine/modules" &&
-        find "$packages/lib" -name 'virtio*.ko' -exec cp -t "$machine/modules" {} + &&
-        find "$packages/lib" -name '*vsock*.ko' -exec cp -t "$machine/modules" {} + &&
-        cp "$packages"/usr/bin/vhost-device-vsock "$machine" &&
-        cp "$packages"/boot/vmlinuz-* "$machine/vmlinuz" &&
-        rm -r "$packages"
+        find "$machine/kernel" \( -name 'virtio*.ko' -o -name '*vsock*.ko' \) -exec cp -t "$machine/modules" {} + &&
+        mv "$machine/kernel/vmlinuz" "$machine" &&
+        rm -r "$machine/kernel" &&
+        scripts/machine/unpack-program.sh "$machine/vhost-device-vsock" forky vhost-device-vsock
+}
+
+has_qemu() { [[ -x $machine/qemu-system-x86_64 ]]; }
+
+# Debian 12's QEMU emulates a whole system far more slowly.
+install_qemu() {
+    say "Unpacking Debian 13's QEMU into $machine."
+    scripts/machine/unpack-program.sh "$machine/qemu-system-x86_64" trixie qemu-system-{x86,common,data} seabios
 }
 
 has_promtool() { command -v promtool >/dev/null || [[ -x $tools/bin/promtool ]]; }
@@ -205,73 +231,52 @@ install_promtool() {
 
 has_bitcoind() { [[ -x $tools/bin/bitcoind ]]; }
 
-# Bitcoin Knots is in a later Debian, so it runs with that one's loader and libraries.
 install_bitcoind() {
-    local root=$PWD/$tools/bitcoind package libraries
-    libraries=$root/usr/lib/$(uname -m)-linux-gnu
     say "Unpacking a Bitcoin node into $tools."
-    rm -rf "$root"
-    scripts/fetch-packages.sh "$root" forky bitcoin-knots libbsd0 libc6 libcom-err2 \
-        libevent-{core,extra,pthreads}-2.1-7t64 libgcc-s1 libgssapi-krb5-2 libk5crypto3 libkeyutils1 libkrb5-3 \
-        libkrb5support0 libmd0 libnorm1t64 libpgm-5.3-0t64 libsodium26 libsqlite3-0 libstdc++6 libzmq5 || return
-    for package in "$root"/*.deb; do dpkg-deb --extract "$package" "$root" && rm "$package" || return; done
-    mkdir -p "$tools/bin"
-    printf '#!/bin/bash\nexec %q --library-path %q %q "$@"\n' "$libraries"/ld-linux-*.so.? "$libraries" \
-        "$root/usr/bin/bitcoind" >"$tools/bin/bitcoind" && chmod +x "$tools/bin/bitcoind"
+    scripts/machine/unpack-program.sh "$tools/bin/bitcoind" forky bitcoin-knots
 }
 
-# Without micromamba there is nothing to install, and the tests of the chart say that they were skipped.
-has_helm() { command -v helm >/dev/null || [[ -x $tools/helm/bin/helm ]] || ! command -v micromamba >/dev/null; }
-
-install_helm() {
-    say "Installing helm into $tools."
-    micromamba create --quiet --yes --prefix "$PWD/$tools/helm" --channel conda-forge kubernetes-helm=4.2.0
+# from_conda <part> <packages…>
+from_conda() {
+    say "Installing ${*:2} into $tools/$1."
+    micromamba create --quiet --yes --prefix "$PWD/$tools/$1" --channel conda-forge "${@:2}"
 }
 
-has_actionlint() {
-    command -v actionlint >/dev/null || [[ -x $tools/actionlint/bin/actionlint ]] || ! command -v micromamba >/dev/null
-}
+# Without micromamba there is nothing to install, and the tests that need such a tool say that they were skipped.
+lacks_conda() { ! command -v micromamba >/dev/null; }
 
-install_actionlint() {
-    say "Installing actionlint into $tools."
-    micromamba create --quiet --yes --prefix "$PWD/$tools/actionlint" --channel conda-forge actionlint=1.7.12
-}
+has_helm() { command -v helm >/dev/null || [[ -x $tools/helm/bin/helm ]] || lacks_conda; }
 
-has_glibc() { [[ -x $tools/glibc/bin/python3.9 ]] || ! command -v micromamba >/dev/null; }
+has_actionlint() { command -v actionlint >/dev/null || [[ -x $tools/actionlint/bin/actionlint ]] || lacks_conda; }
 
-install_glibc() {
-    say "Installing glibc 2.34 and Python 3.9, as Amazon Linux 2023 has them, into $tools."
-    micromamba create --quiet --yes --prefix "$PWD/$tools/glibc" --channel conda-forge sysroot_linux-64=2.34 libgcc \
-        python=3.9
-}
+has_vault() { command -v vault >/dev/null || [[ -x $tools/vault/bin/vault ]] || lacks_conda; }
 
-# Without micromamba, the benchmark says that it leaves Vault out.
-has_vault() { command -v vault >/dev/null || [[ -x $tools/vault/bin/vault ]] || ! command -v micromamba >/dev/null; }
+has_compose() { [[ -x $tools/compose/bin/docker-compose ]] || lacks_conda; }
 
-install_vault() {
-    say "Installing Vault, to compare with, into $tools."
-    micromamba create --quiet --yes --prefix "$PWD/$tools/vault" --channel conda-forge vault=2.0.1
-}
+# glibc 2.34 and Python 3.9, as Amazon Linux 2023 has them.
+has_glibc() { [[ -x $tools/glibc/bin/python3.9 ]] || lacks_conda; }
 
 cd "$(dirname "$0")/.."
-check=false
-wanted=$for_building$for_machine$for_testing
+check=false quiet=false
+wanted=$for_building$for_testing
 # What is not installed as a package.
-parts=(python_tools machine promtool bitcoind helm actionlint)
+parts=(python_tools promtool bitcoind helm actionlint)
 for option in "$@"; do
     case $option in
         --check) check=true ;;
-        --bench) wanted=$for_bench parts=(python_tools vault) ;;
+        --quiet) quiet=true ;;
+        --bench) wanted=$for_machine$for_bench parts=(python_tools machine vault) ;;
         --image) wanted=$for_image parts=() ;;
         --nitro) wanted=$for_machine$for_nitro parts=(python_tools machine glibc) ;;
         --machine) wanted=$for_machine parts=(machine) ;;
-        --release) wanted=$for_building$for_image$for_release parts=(release_tools) ;;
-        --server) wanted=$for_machine$for_server parts=(python_tools) ;;
+        --packages) wanted=$for_packages parts=() ;;
+        --release) wanted=$for_building$for_packages$for_image$for_release parts=(release_tools) ;;
+        --server) wanted=$for_packages$for_server parts=(python_tools qemu compose) ;;
         --build-only) wanted=$for_building parts=() ;;
         --debian-only) parts=() ;;
         *)
-            say "usage: scripts/setup.sh [--check] [--debian-only]"
-            say "           [--bench | --image | --nitro | --machine | --release | --server | --build-only]"
+            say "usage: scripts/setup.sh [--check] [--debian-only] [--quiet]"
+            say "       [--bench | --image | --nitro | --machine | --packages | --release | --server | --build-only]"
             exit 2
             ;;
     esac
@@ -279,47 +284,50 @@ done
 
 missing=()
 reasons=()
+[[ -z ${RENCLAVE_OWN_PACKAGES:-} ]] || wanted=''
 while IFS='|' read -r package command reason; do
-    if [[ -n $package ]] && ! installed "$package" "$command"; then
+    if [[ -n $package && " ${missing[*]} " != *" $package "* ]] && ! installed "$package" "$command"; then
         missing+=("$package")
         reasons+=("$(printf '  %-16s %s' "$package" "$reason")")
     fi
 done <<<"$wanted"
-problem=$(swift_problem)
-
-if [[ ${#missing[@]} -gt 0 ]]; then
-    say "Missing:"
-    printf '%s\n' "${reasons[@]}" >&2
-fi
-[[ -z $problem ]] || say "$problem"
 missing_parts=()
 for part in "${parts[@]}"; do
     "has_$part" || missing_parts+=("$part")
 done
+
+[[ ${#missing[@]} -eq 0 ]] || list_missing
+if ! $check && [[ ${#missing[@]} -gt 0 ]]; then
+    command -v apt-get >/dev/null || give_up "This system has no apt-get."
+    install "${missing[@]}" || give_up "apt-get could not install them."
+    missing=()
+fi
+# Swift can tell its version only once it has its libraries.
+problem=$(swift_problem)
+[[ -z $problem ]] || say "$problem"
 if $check; then
     [[ ${#missing_parts[@]} -eq 0 ]] || say "Missing in .build: ${missing_parts[*]}"
     [[ ${#missing[@]} -eq 0 && ${#missing_parts[@]} -eq 0 && -z $problem ]]
     exit
 fi
-if [[ ${#missing[@]} -gt 0 ]]; then
-    if ! command -v apt-get >/dev/null; then
-        say "apt-get is missing. Install the packages above with this system's package manager."
-        exit 1
-    fi
-    install "${missing[@]}"
-fi
 [[ -z $problem ]] || exit 1
+
+# The Makefile puts this folder first on the PATH.
+mkdir -p .build/system-python
+ln -sf "$python" .build/system-python/python3
 for part in "${missing_parts[@]}"; do
     case $part in
         python_tools) install_python_tools "$python_list" "$python_tools" ;;
         release_tools) install_python_tools "$release_list" "$release_tools" ;;
+        qemu) install_qemu ;;
         machine) install_machine || say "Virtual machines cannot run here: their parts could not be fetched." ;;
         promtool) install_promtool || say "The alerts cannot be tested here: promtool could not be fetched." ;;
         bitcoind) install_bitcoind || say "The signer for Bitcoin cannot be tested here: no node could be fetched." ;;
-        glibc) install_glibc || say "The archive cannot be tested here: glibc 2.34 could not be fetched." ;;
-        vault) install_vault || say "The benchmark cannot compare with Vault here: it could not be fetched." ;;
-        actionlint) install_actionlint || say "The workflows cannot be checked here: actionlint is not fetched." ;;
-        helm) install_helm || say "The Helm chart cannot be tested here: helm could not be fetched." ;;
+        glibc) from_conda glibc sysroot_linux-64=2.34 libgcc python=3.9 || say "The archive cannot be tested here." ;;
+        vault) from_conda vault vault=2.0.1 || say "The benchmark cannot compare with Vault here." ;;
+        actionlint) from_conda actionlint actionlint=1.7.12 || say "The workflows cannot be checked here." ;;
+        helm) from_conda helm kubernetes-helm=4.2.0 || say "The Helm chart cannot be tested here." ;;
+        compose) from_conda compose docker-compose=5.5 || say "Compose 5 cannot be tested here." ;;
     esac
 done
-say "Everything is installed."
+$quiet || say "Everything is installed."

@@ -6,8 +6,9 @@
 #
 #   scripts/machine/build-kernel.sh FILE    puts the kernel there, unless it is the right one already
 #
-# A point release keeps its packages for months, unlike the security suites. If Debian's servers have dropped this one
-# too, get the package from Debian's archive, and set KERNEL_SOURCE to its file.
+# Debian's servers drop each version after some months. Then this builds the suite's current one, and says so in
+# FILE.substitute: that kernel has other measurements, and "make release" refuses it. To get the pinned one, download
+# its package from Debian's snapshot archive, and set KERNEL_SOURCE to the file.
 set -euo pipefail
 
 package=linux-source-6.12
@@ -29,19 +30,29 @@ fail() {
 mkdir -p "$(dirname "$1")"
 kernel=$(realpath "$1")
 recipe=$(cat "$0" "$options" <(gcc --version) <(ld --version) | sha256sum)
+[[ -z ${KERNEL_SOURCE:-} || ! -e $kernel.substitute ]] || rm -f "$kernel"
 if [[ -f $kernel && $(cat "$kernel.recipe" 2>/dev/null) == "$recipe" ]]; then
+    [[ ! -e $kernel.substitute ]] || cat "$kernel.substitute" >&2
     exit 0
 fi
 
 folder=$(mktemp -d "$kernel.XXXXXX")
 trap 'rm -rf "$folder"' EXIT
-source=${KERNEL_SOURCE:-}
-if [[ -z $source ]]; then
-    "$here/../fetch-packages.sh" "$folder" trixie "$package=$version" ||
-        fail "Debian's servers do not have $package $version. Get it from Debian's archive, and set KERNEL_SOURCE."
-    source=$(echo "$folder"/*.deb)
+rm -f "$kernel" "$kernel.substitute"
+[[ -n ${KERNEL_SOURCE:-} ]] || "$here/../fetch-packages.sh" "$folder" trixie "$package=$version" ||
+    "$here/../fetch-packages.sh" "$folder" trixie "$package"
+source=${KERNEL_SOURCE:-$(echo "$folder"/*.deb)}
+found=$(dpkg-deb --field "$source" Version)
+if [[ -n ${KERNEL_SOURCE:-} || $found == "$version" ]]; then
+    sha256sum --quiet --check <<<"$checksum  $source" 2>/dev/null || fail "$source is not $package $version"
+else
+    tee "$kernel.substitute" >&2 <<END
+Debian no longer has $package $version, so this kernel is $found, and the image has other measurements.
+To reproduce a release, set KERNEL_SOURCE. To make a new one, put these lines into scripts/machine/build-kernel.sh:
+version=$found
+checksum=$(sha256sum <"$source" | cut -d ' ' -f 1)
+END
 fi
-sha256sum --quiet --check <<<"$checksum  $source" 2>/dev/null || fail "$source is not $package $version"
 
 printf 'Building the kernel. This takes about ten minutes; the log is %s.log\n' "$kernel"
 dpkg-deb --fsys-tarfile "$source" | tar -xO "./usr/src/$package.tar.xz" | tar -xJ -C "$folder" --strip-components=1
@@ -57,7 +68,7 @@ edit() {
 build() {
     cd "$folder"
     # This version compiles a file of TCP even without IP, and then cannot link it.
-    edit net/core/Makefile ' request_sock.o' ''
+    sed -i 's/ request_sock.o//' net/core/Makefile
     # The driver stops receiving while its replies wait. On Nitro the other end is the same driver, so both can stop.
     edit net/vmw_vsock/virtio_transport.c 'if (!virtio_transport_more_replies(vsock)) {' \
         'if (false && !virtio_transport_more_replies(vsock)) {'

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Holds the Swift packages to the versions in swift-packages.txt. scripts/build.sh runs it around each release build.
+# Holds the Swift packages to the versions in swift-packages.txt. scripts/build.sh runs it around each build.
 #
 #   scripts/package/versions.sh --pin     writes Package.resolved from the list and fetches the packages, if it differs
 #   scripts/package/versions.sh --check   fails unless SwiftPM's checkouts are exactly these, and unchanged
@@ -42,7 +42,7 @@ pin() {
     printf '%s' "$pins" | jq -nR '{version: 2, pins: [inputs | split(" ") | {
         identity: (.[0] | split("/")[-1] | rtrimstr(".git") | ascii_downcase), kind: "remoteSourceControl",
         location: .[0], state: {version: .[1], revision: .[2]}}]}' >Package.resolved
-    swift package resolve
+    swift package resolve --force-resolved-versions
     check
 }
 

@@ -9,6 +9,8 @@ import subprocess
 from instances import ENVIRONMENT, ROOT, Quorum, Server, ask, find_executables
 from wallet_trial import Wallet, marked_commands
 
+TRIAL_KEY = "make --assume-old=build-trial trial-key"
+
 
 def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_another_key(folder):
     clone, empty = folder / "clone", folder / "empty"
@@ -16,8 +18,8 @@ def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_ano
     shutil.copy(ROOT / "Makefile", clone)
     for each in clone / ".build", empty:
         each.mkdir()
-    (clone / ".build/release").symlink_to(find_executables())
-    make = ["make", "-C", clone, "--assume-old=build-trial", "RELEASE_DIR=.build/release", "run"]
+    (clone / ".build/debug").symlink_to(find_executables())
+    make = ["make", "-C", clone, "--assume-old=build-pair", "run"]
     server = Server("run", folder, {"make": make}, {"ENCLAVE_SOCKET": str(folder / "enclave.sock")})
     server.is_ready = lambda: ask(server.port, "GET", "/readyz")[0] == 200
 
@@ -31,11 +33,11 @@ def test_the_tutorial_runs_after_a_plain_make_run_even_if_an_earlier_one_had_ano
     with server.running():
         Quorum("earlier", folder, find_executables()).create_key(server.url)
     with server.running():
-        export, = re.findall(r"export .*\n", type_in(clone, "make trial-key"))
+        export, = re.findall(r"export .*\n", type_in(clone, TRIAL_KEY))
         type_in(clone, marked_commands("docs/start/trial.md", server.url))
         shown = type_in(empty, export + marked_commands("docs/start/first-rules.md", server.url))
         assert shown.count("payouts: signed the transaction") == 2 and "permitted with 2 approvals" in shown, shown
         Wallet(server).refuses("sealed_seed_required", "/generate-seed", seed_type="hot", seed_data="1")
     with server.running():
-        type_in(clone, "make trial-key")
+        type_in(clone, TRIAL_KEY)
         assert "0.98937 ETH left" in type_in(empty, export + "renclave budget show")

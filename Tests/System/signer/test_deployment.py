@@ -98,7 +98,7 @@ def test_the_program_of_the_trial_signs_after_one_command(share, development_cer
     shared, port = share(development_ceremony, has_audit_log=False), str(free_port())
     section = (ROOT / "docs/start/trial.md").read_text().split("## Connect a program")[1]
     command, program = re.findall(r"```(?:sh|python)\n(.*?)```", section, re.DOTALL)[:2]
-    command = command.replace(".build/release", str(find_executables())).replace(".build/trial", str(shared.folder))
+    command = command.replace(".build/debug", str(find_executables())).replace(".build/trial", str(shared.folder))
     server = Server("readme", shared.folder, {"signer": [*shlex.split(command), "--listen", f"127.0.0.1:{port}"]},
                     {"RENCLAVE_URL": shared.instance.url})
     server.port = int(port)
