@@ -32,4 +32,13 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      # It saves building the Swift packages and installing the tools. A new checkout's own modules are compiled again.
+      - uses: actions/cache@v4
+        with:
+          path: .build
+          key: debug-${{ hashFiles('.github/workflows/ci.yml', 'Package.swift', 'scripts/*.*', 'scripts/package/*.txt') }}
+      - name: Download the published test vectors
+        run: |
+          scripts/test/fetch-vectors.sh .build/vectors
+          echo "RENCLAVE_VECTORS=$PWD/.build/vectors" >>"$GITHUB_ENV"
       - run: .ci/run

@@ -5,6 +5,8 @@ name: Release
 on:
   push:
     tags: ['v*']
+  # A trial run, which publishes nothing.
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -22,17 +24,21 @@ jobs:
       # The test of the packages creates namespaces.
       options: --privileged --init
     steps:
-      - name: Install what the checkout, make and the test of the packages need
-        run: >-
-          apt-get update &&
-          apt-get install -y --no-install-recommends ca-certificates debootstrap git iproute2 make
+      - name: Install what the checkout and make need
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Check that the tag names the product's version
+        if: github.event_name == 'push'
         run: grep -F "static let product = \"${GITHUB_REF_NAME#v}\"" Sources/Protocol/Version.swift
+      # A tag finds the cache of a trial run on main. "make test-reproducible" builds the enclaves again without it.
+      - uses: actions/cache@v4
+        with:
+          path: .build
+          key: release-${{ hashFiles('.github/workflows/release.yml', 'Package.swift', 'scripts/**', 'packaging/machine/*') }}
       - run: make release
       - run: make test-release
       - run: make test-reproducible
@@ -46,6 +52,7 @@ jobs:
 
   publish:
     needs: [test, build]
+    if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

@@ -52,7 +52,7 @@ struct OwnDocumentTests {
     }
 }
 
-@Suite("published documents from AWS", .enabled(if: Vectors.areAvailable, Vectors.need))
+@Suite("published documents from AWS", .needsConvertedVectors)
 struct PublishedDocumentTests {
     @Test("there are two published documents")
     func count() throws {

@@ -18,7 +18,7 @@ import VectorKit
 
 @Suite("published vectors of wallets", .enabled(if: Vectors.areAvailable, Vectors.need))
 struct PublishedTests {
-    @Test("BIP32: every extended public key is the published one")
+    @Test("BIP32: every extended public key is the published one", .needsConvertedVectors)
     func bip32() throws {
         for sample in try Vector("bip32/bip32.json").valid.list {
             let wallet = try Wallet.of(seed: sample.seed.hex)
@@ -28,7 +28,7 @@ struct PublishedTests {
         }
     }
 
-    @Test("SLIP-10: every key is the published one", arguments: Curve.allCases)
+    @Test("SLIP-10: every key is the published one", .needsConvertedVectors, arguments: Curve.allCases)
     func slip10(curve: Curve) throws {
         let samples = try Vector("bip32/slip10.json").vectors.list.filter { $0.curve.string == curve.rawValue }
         #expect(samples.count == 2)
@@ -41,7 +41,7 @@ struct PublishedTests {
         }
     }
 
-    @Test("BIP49, 84 and 86: the purpose decides the address and the form of the account's key")
+    @Test("BIP49, 84 and 86: the purpose decides the address and the form of the account's key", .needsConvertedVectors)
     func purposes() throws {
         for scheme in try Vector("bitcoin/addresses.json").schemes.list {
             let wallet = try Wallet.of(scheme.mnemonic.string)
@@ -57,7 +57,7 @@ struct PublishedTests {
         }
     }
 
-    @Test("BIP143: digests and signatures of the type ALL are the published ones")
+    @Test("BIP143: digests and signatures of the type ALL are the published ones", .needsConvertedVectors)
     func segwit() throws {
         for example in try Vector("bitcoin/bip143.json").examples.list {
             let hashes = SignatureHashes(try BitcoinTransaction(example.unsigned_transaction.hex), spent: [])
@@ -73,7 +73,7 @@ struct PublishedTests {
     }
 
     @Test(
-        "BIP174 and 371: valid PSBTs are written back unchanged, and invalid ones refused",
+        "BIP174 and 371: valid PSBTs are written back unchanged, and invalid ones refused", .needsConvertedVectors,
         arguments: ["psbt", "psbt_taproot"])
     func psbts(name: String) throws {
         let file = try Vector("bitcoin/\(name).json")
@@ -131,7 +131,7 @@ struct PublishedTests {
         }
     }
 
-    @Test("EIP-55, 155 and 712: checksums and the worked examples are the published ones")
+    @Test("EIP-55, 155 and 712: checksums and the worked examples are the published ones", .needsConvertedVectors)
     func ethereum() throws {
         for row in try Vector("ethereum/addresses.json").addresses.list {
             #expect(try EthereumAddress(row.lower_case.hex).description == row.address.string)
@@ -147,7 +147,7 @@ struct PublishedTests {
                 == mail.signing_hash.hex)
     }
 
-    @Test("RFC 8032: keys and signatures are the published ones")
+    @Test("RFC 8032: keys and signatures are the published ones", .needsConvertedVectors)
     func ed25519() throws {
         for row in try Vector("ed25519/rfc8032.json").vectors.list {
             let key = row.secret_key.hex

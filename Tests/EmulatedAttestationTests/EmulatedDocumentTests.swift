@@ -31,7 +31,7 @@ struct EmulatedDocumentTests {
 
     @Test(
         "a real document from AWS has the expected encoding",
-        .enabled(if: Vectors.areAvailable, Vectors.need)
+        .needsConvertedVectors
     )
     func hardware() throws {
         let url = try Vectors.url("nitro/dstack_2025-12-25_indefinite-map.cbor")

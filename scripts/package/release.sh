@@ -7,12 +7,14 @@
 #
 #   RENCLAVE_BIN_DIR    executables to pack instead, in the packages and in the archive; then nothing is built
 #   SOURCE_DATE_EPOCH   the date of all files, by default the last commit's
+#   RENCLAVE_SIGNING_KEY   an SSH key that signs the checksums; see sign.sh
 set -euo pipefail
 umask 022
 export LC_ALL=C
 
 cd "$(dirname "$0")/../.."
 files=.build/release-files
+key=${RENCLAVE_SIGNING_KEY:-}
 tools=$PWD/.build/release-tools/bin
 executables=${RENCLAVE_BIN_DIR:-.build/release}
 version=$(sed -n 's/.*static let product = "\(.*\)"/\1/p' Sources/Protocol/Version.swift)
@@ -28,6 +30,8 @@ check_inputs() {
     local name hash root
     root=$(pwd -P)
     scripts/package/versions.sh --check
+    [[ -z $key || -r $key ]] || fail "the key $key cannot be read; name an SSH key in KEY"
+    [[ ! -e .build/image/kernel.substitute ]] || fail "$(<.build/image/kernel.substitute)"
     grep -qxF "version = \"$version\"" clients/python/pyproject.toml ||
         fail "clients/python/pyproject.toml does not have the version $version"
     for name in renclave{,-host,-enclave,-enclave-dev,-enclave-server} genesis_key_generator; do
@@ -70,5 +74,7 @@ scripts/package/bill-of-materials.py "$version" "$made" "$made/renclave-$version
 "$tools/pyspdxtools" --infile "$made/renclave-$version.spdx.json" || fail 'the bill of materials is not valid SPDX'
 sums=$(cd "$made" && sha256sum -- *)
 printf '%s\n' "$sums" >"$made/SHA256SUMS"
+[[ -z $key ]] || scripts/package/sign.sh "$key" "$made"
 mv "$made" "$files"
 printf 'The release %s is in %s:\n%s\n' "$version" "$files" "$sums"
+[[ -n $key ]] || printf 'The checksums are not signed. To sign them: scripts/package/sign.sh KEY %s\n' "$files"

@@ -21,7 +21,7 @@ struct RootFingerprintTests {
         #expect(RootFingerprint(bytes: RootFingerprint.awsNitro.bytes) == .awsNitro)
     }
 
-    @Test("the built-in fingerprint matches AWS's root certificate", .enabled(if: Vectors.areAvailable, Vectors.need))
+    @Test("the built-in fingerprint matches AWS's root certificate", .needsConvertedVectors)
     func certificate() throws {
         let pem = try Data(contentsOf: try Vectors.url("nitro/AWS_NitroEnclaves_Root-G1.pem"))
         #expect(RootFingerprint(ofCertificate: try RootCertificateFile.parse([UInt8](pem))) == .awsNitro)

@@ -20,6 +20,12 @@ package enum Vectors {
     /// Whether the folder is set. If it lacks a file, the test that reads this file fails.
     package static var areAvailable: Bool { folder != nil }
 
+    /// Whether the folder is set, and is not one that `scripts/test/fetch-vectors.sh` has filled.
+    fileprivate static var areConvertedAvailable: Bool {
+        guard let folder else { return false }
+        return !FileManager.default.fileExists(atPath: folder.appending(path: "unmodified-only").path)
+    }
+
     /// A file of the folder, such as `bip39/trezor_vectors.json`.
     ///
     /// - Throws: ``Missing`` if no folder is set.
@@ -54,5 +60,12 @@ package enum Vectors {
     private static var folder: URL? {
         guard let path = ProcessInfo.processInfo.environment[variable], !path.isEmpty else { return nil }
         return URL(filePath: path, directoryHint: .isDirectory)
+    }
+}
+
+extension Trait where Self == ConditionTrait {
+    /// For vectors that were converted from the text of a specification, or copied out of another project's files.
+    package static var needsConvertedVectors: Self {
+        .enabled(if: Vectors.areConvertedAvailable, "set RENCLAVE_VECTORS to a folder that has the converted vectors")
     }
 }

@@ -10,7 +10,7 @@ import VectorKit
 @testable import Client
 @testable import MemberCommands
 
-@Suite("renclave attestation verify with real Nitro documents", .enabled(if: Vectors.areAvailable, Vectors.need))
+@Suite("renclave attestation verify with real Nitro documents", .needsConvertedVectors)
 struct RealDocumentTests {
     private struct File: Decodable {
         let cases: [Case]
