@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# The image of an instance: gateway, enclaves, the renclave tool, and the scripts that run them.
+# The image of an instance: gateway, the enclaves for trials and servers, the tool, and the scripts that run them.
 #
 #   docker build -f docker/Dockerfile -t renclave-v2:latest .     build from the sources, in a container
 #   docker/scripts/build-image.sh                                 the same, with labels and a check of the size
@@ -10,7 +10,7 @@
 # (name@sha256:…) to pin the base images. Targets: runtime (the last one, so the default), prebuilt, balancer,
 # responder.
 
-ARG SWIFT_IMAGE=swift:6.3-bookworm
+ARG SWIFT_IMAGE=swift:6.3.1-bookworm
 ARG RUNTIME_IMAGE=debian:bookworm-slim
 
 # --- the common part of all instance images, without executables ------------------------------------------------------
@@ -19,7 +19,7 @@ FROM ${RUNTIME_IMAGE} AS system
 
 # The renclave tool needs the libraries; nodes and webhooks behind https need the certificate authorities. If the base
 # image has them all, this step needs no network.
-RUN needed='ca-certificates libsecp256k1-1 libsodium23 libsqlite3-0 libssl3'; dpkg --status $needed >/dev/null 2>&1 \
+RUN needed='ca-certificates libsodium23 libsqlite3-0 libssl3'; dpkg --status $needed >/dev/null 2>&1 \
     || { apt-get update && apt-get install -y --no-install-recommends $needed; }
 
 # Fixed user ids, so that compose files, charts and volumes can use them.
@@ -57,7 +57,9 @@ RUN install -d -o renclave-enclave -g renclave -m 0750 /run/renclave && touch /r
 COPY LICENSE THIRD-PARTY-NOTICES.md /app/
 COPY docs /app/docs
 COPY docker/scripts/ask.sh docker/scripts/check-network.sh docker/scripts/healthcheck.sh \
-    docker/scripts/start-gateway.sh docker/scripts/start-server.sh docker/scripts/start-services.sh /app/scripts/
+    docker/scripts/start-gateway.sh docker/scripts/start-server.sh docker/scripts/start-services.sh \
+    docker/scripts/supervise.sh /app/scripts/
+COPY docker/scripts/no-nitro.sh /app/bin/renclave-enclave
 
 # A gateway on loopback cannot be reached from outside the container. The documentation maps either port.
 # A signer's journal would vanish with its container, so it has no place until a deployment gives it a volume.
@@ -68,7 +70,7 @@ ENV PATH=/app/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     HOST_PORT=3000,8080
 EXPOSE 3000 8080
 HEALTHCHECK --interval=10s --timeout=3s --start-period=5s --retries=3 CMD ["/app/scripts/healthcheck.sh"]
-CMD ["/app/scripts/start-services.sh"]
+CMD ["/app/scripts/supervise.sh", "/app/scripts/start-services.sh"]
 
 ARG VERSION=0.2.0
 ARG REVISION=""
@@ -122,8 +124,8 @@ COPY docker/prebuilt/ /app/
 
 FROM ${SWIFT_IMAGE} AS toolchain
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        binutils git jq libp11-kit-dev libqrcodegen-dev libsecp256k1-dev libsodium-dev libsqlite3-dev libssl-dev \
-        libutf8proc-dev python3 \
+        binutils ca-certificates curl g++ git jq libncurses6 libp11-kit-dev libqrcodegen-dev libsecp256k1-dev \
+        libsodium-dev libsqlite3-dev libssl-dev libutf8proc-dev libxml2 python3 \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 
@@ -142,11 +144,10 @@ RUN if [ -n "$RESOLVED" ]; then \
 FROM resolve AS build
 ARG SOURCE_DATE_EPOCH=0
 COPY scripts/build.sh scripts/
+COPY scripts/package/static-libraries.txt scripts/package/
 COPY Sources Sources
-COPY Tests Tests
-COPY Benchmarks Benchmarks
 RUN cp Package.resolved /resolved.json \
-    && scripts/build.sh renclave-enclave renclave-enclave-dev renclave-enclave-server renclave-host renclave \
+    && scripts/build.sh renclave-enclave-dev renclave-enclave-server renclave-host renclave \
     && if ! cmp Package.resolved /resolved.json; then \
         echo "The build used other versions than the resolved ones." >&2; exit 1; \
     fi
@@ -154,8 +155,8 @@ COPY docker/scripts/sbom.py /tools/
 COPY --from=image /var/lib/dpkg/status /runtime-status
 RUN folder=$(swift build -c release --show-bin-path) \
     && install -d /out/bin \
-    && install -m 0755 "$folder/renclave-enclave" "$folder/renclave-enclave-dev" "$folder/renclave-enclave-server" \
-        "$folder/renclave-host" "$folder/renclave" /out/bin/ \
+    && install -m 0755 "$folder/renclave-enclave-dev" "$folder/renclave-enclave-server" "$folder/renclave-host" \
+        "$folder/renclave" /out/bin/ \
     && install -m 0644 Package.resolved /out/ \
     && SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH python3 /tools/sbom.py /out/bin Package.resolved /runtime-status \
         >/out/sbom.spdx.json

@@ -23,15 +23,11 @@
 # If you raise MAX_BODY_BYTES, raise both limits. pids_limit counts threads: an enclave has at most 17 and three more
 # for each core, a gateway a few more than there are cores.
 
+# Only renclave-v2-enclave builds the image, because two builds of one tag can collide. It starts with every profile.
 x-image: &image
   image: docker-renclave-v2
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
-    target: runtime
-    args:
-      SWIFT_IMAGE: ${SWIFT_IMAGE:-swift:6.3-bookworm}
-      RUNTIME_IMAGE: ${RUNTIME_IMAGE:-debian:bookworm-slim}
+  pull_policy: never
+  entrypoint: ["/app/scripts/supervise.sh"]
 
 x-confined: &confined
   read_only: true
@@ -57,6 +53,7 @@ x-gateway: &gateway
 # An instance in one container, run by start-services.sh. It needs these capabilities to run each process as its own
 # user.
 x-tee: &tee
+  command: ["/app/scripts/start-services.sh"]
   stop_grace_period: 20s
   cap_add:
     - CHOWN
@@ -106,6 +103,13 @@ services:
   # 8 MiB in total with 255 members and a full queue.
   renclave-v2-enclave:
     <<: [*image, *confined]
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
+      target: runtime
+      args:
+        SWIFT_IMAGE: ${SWIFT_IMAGE:-swift:6.3.1-bookworm}
+        RUNTIME_IMAGE: ${RUNTIME_IMAGE:-debian:bookworm-slim}
     container_name: renclave-v2-enclave
     command: ["/app/bin/renclave-enclave-dev"]
     stop_grace_period: 20s
@@ -220,6 +224,7 @@ services:
     profiles:
       - network-test
     image: renclave-v2-responder
+    pull_policy: never
     build:
       context: ..
       dockerfile: docker/Dockerfile
@@ -291,6 +296,7 @@ services:
     profiles:
       - fleet
     image: renclave-v2-balancer
+    pull_policy: never
     build:
       context: ..
       dockerfile: docker/Dockerfile

@@ -62,7 +62,7 @@ lay_out_prebuilt() {
     context=$folder/context
     local to=$context/docker/prebuilt
     mkdir -p "$to/bin" "$context/packaging"
-    install -m 0755 "$prebuilt"/renclave{,-enclave,-enclave-dev,-enclave-server,-host} "$to/bin/" ||
+    install -m 0755 "$prebuilt"/renclave{,-enclave-dev,-enclave-server,-host} "$to/bin/" ||
         stop "$prebuilt lacks an executable"
     install -m 0644 "$resolved" "$to/Package.resolved"
     cp -r LICENSE THIRD-PARTY-NOTICES.md docs "$context/"
@@ -97,7 +97,7 @@ revision=$(git rev-parse HEAD 2>/dev/null)
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || echo 0)
 export SOURCE_DATE_EPOCH
 options+=(--build-arg "RUNTIME_IMAGE=${RUNTIME_IMAGE:-debian:bookworm-slim}"
-    --build-arg "SWIFT_IMAGE=${SWIFT_IMAGE:-swift:6.3-bookworm}" --build-arg "VERSION=$version"
+    --build-arg "SWIFT_IMAGE=${SWIFT_IMAGE:-swift:6.3.1-bookworm}" --build-arg "VERSION=$version"
     --build-arg "REVISION=$revision" --build-arg "SOURCE_DATE_EPOCH=$SOURCE_DATE_EPOCH"
     --build-arg "CREATED=$(date --utc --date "@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)")
 

@@ -11,10 +11,12 @@ Debian's docker-compose 1.29 refuses everything that only compose 2 knows.
 import os
 import subprocess
 import sys
+from collections.abc import Collection
 
 import yaml
 
 ENCLAVE = ["/app/bin/renclave-enclave-dev"]
+INSTANCE = ["/app/scripts/start-services.sh"]
 
 
 def main():
@@ -28,6 +30,7 @@ def main():
     with open(path, encoding="utf-8") as file:
         made = yaml.safe_load(file)
     promises = promises_of_server(made) if "enclave" in made["services"] else promises_of_names(made)
+    promises |= promises_of_images(made["services"].values())
     for name, service in made["services"].items():
         promises |= {f"{name} {promise}": kept for promise, kept in promises_of_service(service, made).items()}
     broken = [promise for promise, kept in promises.items() if not kept]
@@ -66,8 +69,15 @@ def promises_of_server(made: dict) -> dict[str, bool]:
         "the gateway demands a token": "API_TOKENS_FILE" in gateway["environment"],
         "the enclave has no network": enclave.get("network_mode") == "none",
         "the enclave may lock memory": "memlock" in enclave["ulimits"],
+        "the enclave has the memory for its first start": int(enclave["mem_limit"].removesuffix("m")) >= 320,
         "each project has volumes of its own": not any(made["volumes"].values()),
     }
+
+
+def promises_of_images(services: Collection[dict]) -> dict[str, bool]:
+    built = [service["image"] for service in services if "build" in service]
+    return {f"exactly one service builds {service['image']}": built.count(service["image"]) == 1
+            for service in services}
 
 
 def promises_of_service(service, made):
@@ -75,7 +85,7 @@ def promises_of_service(service, made):
     needed = [made["services"][name] for name in service.get("depends_on", [])]
     ports = service.get("ports", [])
     promises = {
-        "has an image that compose can build": {"image", "build"} <= service.keys(),
+        "never pulls its image": service.get("pull_policy") == "never",
         "starts together with the services that it needs": all(
             set(other.get("profiles", [])) <= profiles for other in needed
         ),
@@ -91,7 +101,7 @@ def promises_of_service(service, made):
     }
     if "network-test" in profiles:
         promises["is only in the isolated network"] = networks == {"network-test"} and not ports
-    if service.get("image") == "docker-renclave-v2" and service.get("command") in (None, ENCLAVE):
+    if service.get("image") == "docker-renclave-v2" and service["command"] in (ENCLAVE, INSTANCE):
         promises["may lock memory"] = "memlock" in service.get("ulimits", {})
         promises["has the time that gateway and enclave need to stop"] = service.get("stop_grace_period") == "20s"
         # If a setting changes, "up" recreates the container, and its enclave loses the key.

@@ -61,7 +61,8 @@ inside() { "$engine" exec "$container" "$@"; }
 
 # serves <check>: waits until the instance at $base is healthy.
 serves() {
-    if curl -fsS --noproxy '*' --retry 30 --retry-delay 1 --retry-all-errors "$base/health" >"$folder/said" 2>&1; then
+    if curl -fsS --noproxy '*' --retry $((ready_seconds + 10)) --retry-delay 1 --retry-all-errors "$base/health" \
+        >"$folder/said" 2>&1; then
         pass "$1"
     else
         fail "$1" "200 from $base/health" "$(tail -n 1 "$folder/said") $("$engine" logs "$container" 2>&1 | tail -n 5)"
@@ -71,7 +72,7 @@ serves() {
 # ended <check> <exit code> <words in its log>: waits until the container ends.
 ended() {
     local code
-    code=$(timeout 30 "$engine" wait "$container")
+    code=$(timeout $((ready_seconds + 10)) "$engine" wait "$container")
     "$engine" logs "$container" >"$folder/log" 2>&1
     if [[ $code == "$2" ]] && grep -qF -- "$3" "$folder/log"; then
         pass "$1"
@@ -87,6 +88,31 @@ works() {
     else
         fail "$*" "exit code 0" "see above"
     fi
+}
+
+# compose_with <file> <arguments…>: as a project of its own in the folder $project, so that it touches none of the
+# user's volumes and files. Without the setting, docker-compose reports each use to Docker Desktop.
+compose_with() {
+    METRICS_SOCKET_FILE=/dev/null "${RENCLAVE_COMPOSE:-docker-compose}" --project-name renclave-test \
+        --project-directory "$project" --file "$root/$1" "${@:2}"
+}
+
+# Compose reaches podman through its API service.
+serve_podman() {
+    [[ $engine == podman ]] || return 0
+    export DOCKER_HOST=unix://$folder/engine.sock
+    podman system service --time 0 "$DOCKER_HOST" &
+    running[podman]=$!
+    until [[ -S $folder/engine.sock ]] || ! kill -0 "${running[podman]}"; do sleep 0.1; done
+}
+
+# paste_from_log: runs the lines that the log of $container tells the user to paste. They set RENCLAVE_TOKEN.
+paste_from_log() {
+    "$engine" logs "$container" 2>&1 | grep -A 2 -m 1 'paste these lines' | tail -n 2 |
+        sed "s/(docker /($engine /" >"$folder/lines"
+    # shellcheck disable=SC1091 # the lines of the log
+    . "$folder/lines" >"$folder/body" 2>/dev/null
+    equal "the lines in the gateway's log get a phrase" 24 "$(jq .word_count "$folder/body")"
 }
 
 # Name, user, permitted and bounding capabilities, and no_new_privs of each process of renclave.

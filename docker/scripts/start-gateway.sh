@@ -4,7 +4,7 @@
 #
 # Runs the gateway of docker-compose.yml, with tokens and an audit log if FOLDER has a file of tokens.
 #
-#   start-gateway.sh FOLDER
+#   start-gateway.sh FOLDER [the URL at which the machine reaches it, by default http://localhost:3000]
 #
 # A first installation gets a token. Its sign is a file beside the socket, which only a new volume takes from the image.
 set -euo pipefail
@@ -14,4 +14,13 @@ if [[ ! -e $1/tokens && -e ${ENCLAVE_SOCKET%/*}/new-installation ]]; then
     renclave token create first --role operator --file "$1/tokens" >"$1/token"
 fi
 [[ ! -e $1/tokens ]] || export API_TOKENS_FILE=${API_TOKENS_FILE:-$1/tokens} AUDIT_FILE=${AUDIT_FILE:-$1/account.jsonl}
+
+# The token itself stays out of the log. By default, a container's host name is its ID.
+if [[ -s $1/token ]]; then
+    cat >&2 <<END
+This gateway requires a token. To try it, paste these lines into another terminal:
+  export RENCLAVE_TOKEN=\$(docker exec $HOSTNAME cat /etc/renclave/token)
+  curl --oauth2-bearer "\$RENCLAVE_TOKEN" ${2:-http://localhost:3000}/generate-seed --json '{"strength":256}'
+END
+fi
 exec renclave-host

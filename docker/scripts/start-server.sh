@@ -15,9 +15,22 @@ folder=${1:?usage: start-server.sh FOLDER}
 machine=$folder/machine
 export MACHINE_IDENTITY_FILE=$machine/identity STATE_DIRECTORY=$folder/state
 
+# Argon2id needs 285 MB for the machine's eight words. Kubernetes kills a whole container that exceeds its limit, so no
+# process would be left to log the cause.
+require_memory() {
+    local limit needed=$((320 << 20))
+    limit=$(grep -hsx '[0-9]*' /sys/fs/cgroup/{memory.max,memory/memory.limit_in_bytes}) || true
+    [[ -n $limit ]] && ((limit < needed)) || return 0
+    printf 'start-server: the first start requires %d MiB of memory, but the limit is %d MiB. Raise %s\n' \
+        $((needed >> 20)) $((limit >> 20)) \
+        "mem_limit and memswap_limit in the compose file, or enclave.resources.limits.memory in the chart." >&2
+    exit 71
+}
+
 # The folder gets its name last, so that a crash leaves no half of a machine.
 create_machine() {
     local name=${MACHINE_NAME:?set it to the name that members will see} new=$machine.new said
+    require_memory
     rm -rf "$new"
     mkdir "$new"
     if ! said=$(renclave server init "$name" --no-tpm --directory "$new" 2>&1); then

@@ -95,7 +95,8 @@ prepare_socket_as_root() {
     local directory=${ENCLAVE_SOCKET%/*}
     # A directory that was just mounted belongs to root.
     if [[ ! -d $directory || $directory == "$socket_directory" && $(stat -c %u "$directory") == 0 ]]; then
-        install -d -m 0750 -o "$enclave_uid" -g "$group" "$directory" ||
+        # The mode comes first: without the capability FOWNER, root cannot change that of another user's directory.
+        { install -d -m 0750 "$directory" && chown "$enclave_uid:$group" "$directory"; } ||
             refuse 73 "cannot create the socket's directory $directory; read-only containers need --tmpfs /run"
     fi
 }

@@ -7,19 +7,29 @@
 #
 #   docker/scripts/test-compose.sh
 #
-# Needs docker-compose; for podman it starts an API service. The ports and containers in the file must be free.
+# Needs docker-compose, or the program in RENCLAVE_COMPOSE. The ports and containers in the file must be free.
 set -uo pipefail
 
 # shellcheck source=docker/scripts/containers.sh
 . "$(dirname "$0")/containers.sh"
 
-unset PUBLISH_ADDRESS EXPECTED_QUORUM_KEY FLEET_PORT RUST_LOG
+# shellcheck source=docker/scripts/members.sh
+. docker/scripts/members.sh
 
-# Without the setting, docker-compose reports each use to Docker Desktop.
-compose() { METRICS_SOCKET_FILE=/dev/null docker-compose -f docker/docker-compose.yml "$@"; }
+unset PUBLISH_ADDRESS EXPECTED_QUORUM_KEY FLEET_PORT RUST_LOG SIGNER_ARGUMENTS SIGNER_CALLER "${!RENCLAVE_NODE@}"
+
+project=$folder/source/docker
+mkdir -p "$project"/signer "$folder/source/packaging"
+cp -r docker/{Dockerfile,scripts} "$project"
+cp -r packaging/haproxy "$folder/source/packaging"
+cp -r LICENSE THIRD-PARTY-NOTICES.md docs "$folder/source"
+export SIGNER_USER=$EUID:$EUID
+
+compose() { compose_with docker/docker-compose.yml "$@"; }
 
 leave() {
-    compose --profile host-only --profile network-test --profile fleet down --volumes --timeout 20 >/dev/null 2>&1
+    compose --profile host-only --profile network-test --profile fleet --profile signer down --volumes \
+        --timeout 20 >/dev/null 2>&1
     clean_up
 }
 
@@ -28,15 +38,16 @@ test_instance() {
     container=renclave-v2-testing
     serves "… starts gateway and enclave"
     ask GET /info
-    expect "a call needs a token" 401 '.reason == "token_required"'
+    expect "a call needs a token, and the hint says where it is" 401 '.hint | contains("/etc/renclave/token")'
     local -x RENCLAVE_TOKEN
-    RENCLAVE_TOKEN=$(inside cat /etc/renclave/token)
+    paste_from_log
     works env HOST_ADDRESS=0.0.0.0 docker/scripts/test-api.sh
     equal "the gateway has no capabilities" "renclave-host 10002 $powerless" "$(processes)"
     container=renclave-v2-enclave
     equal "… and neither has the enclave" "renclave-enclav 10001 $powerless" "$(processes)"
     equal "the enclave has no network except loopback" lo "$(inside ls /sys/class/net)"
     test_restart
+    test_signer
 }
 
 test_restart() {
@@ -51,10 +62,33 @@ test_restart() {
     expect "a killed enclave is restarted" 200 '.enclave_id != $before' --arg before "$before"
 }
 
+# rpc <method> <parameters>: calls the signer.
+rpc() {
+    curl -sS --noproxy '*' "http://localhost:8550/$(<"$project/signer/token")/" \
+        --json '{"jsonrpc":"2.0","id":1,"method":"'"$1"'","params":['"$2"']}'
+}
+
+test_signer() {
+    become_members
+    hold_ceremony --trial
+    load_rules
+    cp hot.wallet payouts.pem "$project/signer"
+    cp treasury.quorum "$project/signer/quorum"
+    printf '%s\n' "$RENCLAVE_TOKEN" >"$project/signer/gateway-token"
+    cd "$root" || exit 1
+    run "--profile signer up" compose --profile signer up -d
+    run "… starts a signer" docker/scripts/ask.sh --wait "$ready_seconds" GET http://localhost:8550/upcheck
+    rpc eth_signTransaction "$(payment 1 | jq -c --argjson accounts "$(rpc eth_accounts '')" \
+        '.from = $accounts.result[0]')" >"$folder/body"
+    equal "… which signs" 0x "$(jq -r '.result // .error.message' "$folder/body" | sed 's/^0x.*/0x/')"
+    run "… and keeps its journal beside its files" test -d "$project/signer/journal"
+    compose --profile signer stop renclave-v2-signer >/dev/null 2>&1
+}
+
 test_gateway_alone() {
     run "--profile host-only up" compose --profile host-only up -d
     base=http://localhost:3001
-    run "… starts a gateway" docker/scripts/ask.sh --wait 20 GET "$base/livez"
+    run "… starts a gateway" docker/scripts/ask.sh --wait "$ready_seconds" GET "$base/livez"
     ask GET /readyz
     expect "… that is not ready, because there is no enclave" 503 '.ready == false'
 }
@@ -74,17 +108,12 @@ test_fleet() {
         same "the instance on port $port gets the key by itself" "$first" "$(phrase)"
     done
     base=http://localhost:3080
-    run "the load balancer finds the instances" docker/scripts/ask.sh --wait 20 GET "$base/readyz"
+    run "the load balancer finds the instances" docker/scripts/ask.sh --wait "$ready_seconds" GET "$base/readyz"
     same "… and passes requests on" "$first" "$(phrase)"
 }
 
 require_new renclave-v2-testing renclave-v2-enclave renclave-v2-tee1 renclave-v2-tee2 renclave-v2-tee3
-if [[ $engine == podman ]]; then
-    export DOCKER_HOST=unix://$folder/engine.sock
-    podman system service --time 0 "$DOCKER_HOST" &
-    running[podman]=$!
-    until [[ -S $folder/engine.sock ]] || ! kill -0 "${running[podman]}"; do sleep 0.1; done
-fi
+serve_podman
 trap leave EXIT
 test_instance
 test_gateway_alone

@@ -3,8 +3,8 @@
 # Copyright (c) the renclave authors
 #
 # Tests the image from docker/scripts/build-image.sh in containers: its contents, users and privileges, and that an
-# instance works; then compose, and the commands in docs/operating/containers.md. Prints one line per check and a
-# summary. The exit code is 0 if all passed.
+# instance works; then the commands in docs/operating/containers.md, the members' wrapper, and both compose files.
+# Prints one line per check and a summary. The exit code is 0 if all passed.
 #
 #   docker/scripts/test-image.sh
 #
@@ -25,7 +25,7 @@ test_contents() {
         "$(label io.renclave.resolved | jq -cS .)"
     once cat /app/sbom.spdx.json >"$folder/sbom.json"
     equal "the bill of materials has the digests of the executables" \
-        "$(once bash -c 'cd /app/bin && sha256sum renclave{,-enclave,-enclave-dev,-enclave-server,-host}')" \
+        "$(once bash -c 'cd /app/bin && sha256sum renclave{,-enclave-dev,-enclave-server,-host}')" \
         "$(jq -r '.files[] | .checksums[1].checksumValue + "  " + (.fileName | split("/")[-1])' "$folder/sbom.json")"
     equal "… and every Debian package" "$(once dpkg-query -W -f '${Package} ${Version}\n' | sort)" \
         "$(jq -r '.packages[] | select(.SPDXID | startswith("SPDXRef-Image-")) | .name + " " + .versionInfo' \
@@ -61,6 +61,7 @@ test_options() {
     while read -r -a options; do
         launch "${options[@]}"
         serves "it works with ${options[*]}"
+        "$engine" rm -f "$container" >/dev/null
     done <<OPTIONS
 --read-only $strict --tmpfs /run --cap-drop ALL --cap-add CHOWN --cap-add KILL --cap-add SETGID --cap-add SETUID
 --read-only $strict --tmpfs /tmp --cap-drop ALL --security-opt no-new-privileges --user 10001
@@ -72,7 +73,21 @@ OPTIONS
     launch --read-only $strict
     ended "without a writable directory it refuses to start" 77 'Read-only file system'
     launch -e RENCLAVE_ENCLAVE=production
-    ended "the production enclave refuses to start" 71 'renclave-enclave:'
+    ended "the production enclave refuses to start" 71 'a container has no Nitro Security Module'
+}
+
+test_explanations() {
+    launch --memory 32m --memory-swap 32m -- /app/scripts/supervise.sh tail /dev/zero
+    ended "a container that runs out of memory logs the cure" 137 'Raise mem_limit and memswap_limit'
+    launch -- /app/scripts/supervise.sh renclave-missing
+    ended "… and so does one that lacks a program" 127 'build the image again'
+    launch --memory 128m --user 10001:10000 -e MACHINE_NAME=vault1 -- \
+        /app/scripts/start-server.sh /var/lib/renclave-enclave
+    ended "a server says how much memory its first start requires" 71 'requires 320 MiB of memory'
+    launch --user 10001:10000 -e MACHINE_NAME=a/b -- /app/scripts/start-server.sh /var/lib/renclave-enclave
+    ended "… and refuses an invalid name" 2 'The name'
+    equal "… without leaving a machine" '' \
+        "$("$engine" cp "$container:/var/lib/renclave-enclave" - | tar -t | grep '/machine/')"
 }
 
 # In the container's own network namespace. Older documents have these options and this command.
@@ -90,7 +105,11 @@ test_network_device() {
 test_contents
 test_instance
 test_options
+test_explanations
 test_network_device
+remove_started
 works docker/scripts/test-lines.sh
+works docker/scripts/test-member.sh
 works docker/scripts/test-compose.sh
+works docker/scripts/test-server.sh
 finish

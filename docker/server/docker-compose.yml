@@ -15,10 +15,8 @@
 
 x-confined: &confined
   image: docker-renclave-v2
-  build:
-    context: ../..
-    dockerfile: docker/Dockerfile
-    target: runtime
+  pull_policy: never
+  entrypoint: ["/app/scripts/supervise.sh"]
   read_only: true
   cap_drop:
     - ALL
@@ -31,7 +29,7 @@ x-confined: &confined
 services:
   gateway:
     <<: *confined
-    command: ["/app/scripts/start-gateway.sh", "/var/lib/renclave"]
+    command: ["/app/scripts/start-gateway.sh", "/var/lib/renclave", "http://localhost:${PUBLISH_PORT:-3000}"]
     user: "10002:10000"
     environment:
       HOST_PORT: "3000"
@@ -56,6 +54,11 @@ services:
 
   enclave:
     <<: *confined
+    # Only this service builds the image, because two builds of one tag can collide.
+    build:
+      context: ../..
+      dockerfile: docker/Dockerfile
+      target: runtime
     command: ["/app/scripts/start-server.sh", "/var/lib/renclave-enclave"]
     user: "10001:10000"
     network_mode: none
@@ -73,8 +76,9 @@ services:
       interval: 10s
       timeout: 3s
       retries: 3
-    mem_limit: 128m
-    memswap_limit: 128m
+    # The first start needs 285 MB to compute the machine's eight words.
+    mem_limit: 384m
+    memswap_limit: 384m
     pids_limit: 512
     ulimits:
       core: 0

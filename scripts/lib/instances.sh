@@ -16,7 +16,7 @@ declare -A running=() # the identifiers of all processes, by instance and name
 ports=()
 current=1 base=${BASE_URL:-}
 base=${base%/}
-ready_seconds=20
+ready_seconds=${RENCLAVE_READY_SECONDS:-20}
 # shellcheck source=docker/scripts/http-checks.sh
 . "$root/docker/scripts/http-checks.sh"
 

@@ -2,9 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Tests parts of the image without a container engine: start-services.sh, the compose file, and how the image is built.
-# Prints one line per check and a summary. The exit code is 0 if all passed. (docker/scripts/test-image.sh tests the
-# image itself.)
+# Tests parts of the image without a container engine: its scripts, the compose files, and its bill of materials.
+# Prints one line per check and a summary. The exit code is 0 if all passed. "make test-docker" tests the image itself.
 #
 #   scripts/test/containers.sh
 #
@@ -111,8 +110,9 @@ test_as_user() {
 test_as_root() {
     local name uid none=0000000000000000
     export ENCLAVE_SOCKET=$folder/run/enclave.sock
-    launch "$start"
-    equal "as root it creates the socket's directory" '10001:10000 750' "$(stat -c '%u:%g %a' "$folder/run")"
+    launch setpriv --bounding-set=-all,+chown,+kill,+setgid,+setpcap,+setuid --inh-caps=-all "$start"
+    equal "as root with compose's capabilities, it creates the socket's directory" '10001:10000 750' \
+        "$(stat -c '%u:%g %a' "$folder/run")"
     while read -r name uid; do
         equal "$name has user $uid and no capabilities" "$uid 10000 $none $none" \
             "$(awk '/^(Uid|Gid|CapPrm|CapBnd):/ { print $2 }' "/proc/$(child "$name")/status" | xargs)"
@@ -173,9 +173,11 @@ memory that can be swapped|/^    memswap_limit: 64m$/d
 a signer without a journal|/RENCLAVE_SIGNER_STATE/d
 a journal that cannot be written|s,./signer:/signer,&:ro,
 another name of the network|s/docker_renclave-net/renclave-net/
+two builds of one image|s/^  image: docker-renclave-v2/&\n  build: ../
 CHANGES
     check_compose_file docker/server/docker-compose.yml <<'CHANGES'
 a gateway that mounts the identity|s/- gateway-files:/- enclave-files:/
+too little memory for the first start|s/384m/128m/
 a volume that all instances share|s/^  enclave-files:/& {name: shared}/
 CHANGES
 }
@@ -185,25 +187,18 @@ test_dockerfile() {
         "$(sed -n 's/.*static let product = "\(.*\)"/\1/p' Sources/Protocol/Version.swift)" \
         "$(sed -n 's/^ARG VERSION=//p' docker/Dockerfile)"
     run "the image gives a signer's journal no place" grep -q '^    RENCLAVE_SIGNER_STATE=none ' docker/Dockerfile
-    equal "the image has SQLite, to run and to build" 'libsqlite3-0 libsqlite3-dev' \
-        "$(grep -o 'libsqlite3-\w*' docker/Dockerfile | xargs)"
+    equal "all builds name one exact version of Swift" "$(sed -n 's/^ARG SWIFT_IMAGE=//p' docker/Dockerfile)" \
+        "$(grep -rhoE 'swift:[0-9.]+-[a-z]+' docker .github | sort -u)"
+    run "… with its patch number" grep -qE '^ARG SWIFT_IMAGE=swift:[0-9]+\.[0-9]+\.[0-9]+-' docker/Dockerfile
     grep -oE ' (docker|packaging|scripts)/[^ ]+' docker/Dockerfile >"$folder/names"
     ends "the Dockerfile names existing files" 0 docker/scripts/start-services.sh xargs -a "$folder/names" ls -d
 }
 
-# With a stand-in for the engine. Its image has two layers of 1.5 MB, one of them compressed.
-test_build() {
+test_bill_of_materials() {
     local files=$folder/build name
-    mkdir -p "$files"/{bin,layers}
-    touch "$files"/bin/renclave{,-host,-enclave,-enclave-dev,-enclave-server}
-    head -c 1500000 /dev/urandom | tee "$files/layers/one" | gzip >"$files/layers/two"
-    printf '%s\n' '#!/bin/sh' 'case $1 in' 'build) echo image >"$5" ;;' 'cp) cp /var/lib/dpkg/status "$3" ;;' \
-        'save) tar -c -C "${0%/*}/layers" one two ;;' 'esac' >"$files/engine"
-    chmod +x "$files/engine"
+    mkdir -p "$files/bin"
+    touch "$files"/bin/renclave{,-host,-enclave-dev,-enclave-server}
     echo '{"pins":[{"identity":"a","location":"https://a.test/a.git","state":{"revision":"1"}}]}' >"$files/resolved"
-    ends "the image is built from executables, and has a size" 0 '3 MB compressed (limit 120), 3 MB unpacked' \
-        env RENCLAVE_ENGINE="$files/engine" docker/scripts/build-image.sh --prebuilt "$files/bin" \
-        --resolved "$files/resolved"
     for name in one two; do
         docker/scripts/sbom.py "$files/bin" "$files/resolved" /var/lib/dpkg/status >"$files/$name.json"
     done
@@ -225,5 +220,5 @@ else
 fi
 test_compose_files
 test_dockerfile
-test_build
+test_bill_of_materials
 finish

@@ -131,5 +131,6 @@ final class GatewayLock: ServiceLifecycle.Service {
 extension RequestError {
     static let tokenRequired = RequestError(
         .tokenRequired, message: "This call needs a token.",
-        hint: "send Authorization: Bearer TOKEN; the tool reads it from RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN")
+        hint: "send Authorization: Bearer TOKEN; the tool reads it from RENCLAVE_TOKEN_FILE or RENCLAVE_TOKEN. "
+            + "A new installation keeps its first token in /etc/renclave/token on the gateway's machine or container")
 }

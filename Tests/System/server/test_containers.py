@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Compose and the chart run the server level. No engine runs them, so this tests no seccomp profile, limit or image."""
+"""The chart runs the server level. No cluster runs its pods, so this tests no seccomp profile, limit or image."""
 
 import json
 import signal
@@ -8,8 +8,7 @@ import subprocess
 
 import pytest
 from budget_trial import ASSETS, DAILY, PAYOUTS, ether
-from compose import Project
-from instances import ENVIRONMENT, PATIENCE, find_executables, wait_until
+from instances import ENVIRONMENT, find_executables, wait_until
 from pods import Cluster, Pod, address, end
 
 PRIVATE = "/var/lib/renclave-enclave"
@@ -81,28 +80,6 @@ def cluster(folder, stack):
 
 def machine_of(pod):
     return pod.folder / "enclave/private/machine"
-
-
-def test_after_a_restart_of_compose_members_unlock_and_the_budget_keeps_its_count(cluster):
-    project, token = Project(cluster, MACHINE_NAME="vault1"), cluster.folder / "gateway-files/token"
-    enclave, gateway = project.launch("enclave"), project.launch("gateway")
-    wait_until("the gateway has a token", lambda: token.exists() and token.read_text(), 0.1)
-    people = People(cluster, token.read_text().strip())
-    people.spend_6_of_10(cluster.folder / "enclave-files/machine")
-    assert [project.launch(name, FINDS_SECRETS).wait() for name in ("enclave", "gateway")] == [0, 1]
-
-    assert [end(gateway, signal.SIGTERM), end(enclave, signal.SIGTERM)] == [0, 0]
-    for name in project.services:
-        project.launch(name)
-    people.wait_for("WaitingForBootInstruction")
-    people.each("unlock", "treasury.quorum")
-    assert people.pay(5, 4) == ["over_budget", "signed"]
-
-
-def test_a_wrong_name_ends_the_enclaves_container_and_leaves_no_machine(cluster):
-    assert Project(cluster, MACHINE_NAME="a/b").launch("enclave").wait(PATIENCE) == 2
-    assert "The name" in (cluster.folder / "enclave.log").read_text()
-    assert not (cluster.folder / "enclave-files/machine").exists()
 
 
 def test_a_killed_pod_unlocks_itself_and_the_budget_keeps_its_count(cluster):

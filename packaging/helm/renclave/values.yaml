@@ -61,7 +61,8 @@ enclave:
       cpu: 100m
       memory: 48Mi
     limits:
-      memory: 128Mi
+      # In the mode server, the first start needs 285 MB. Otherwise 128Mi is enough.
+      memory: 384Mi
 
 logLevel: info
 logFormat: json
