@@ -9,9 +9,11 @@ A ceremony takes ten times as long as the start of an instance, so each is held 
 import contextlib
 import fcntl
 import functools
+import gc
 import pathlib
 import shutil
 import signal
+import subprocess
 import tempfile
 
 import pytest
@@ -19,6 +21,7 @@ import pytest
 pytest.register_assert_rewrite(
     "audit_chain", "chain_company", "chain_trial", "imported_keys", "people", "rules_trial", "wallet_chains",
     "wallet_trial", "world", *(f"{family}_account" for family in ("tron", "xrp", "stellar", "cosmos", "aptos", "sui")))
+from instances import MEMBER_ENVIRONMENT, ROOT
 from needs import lacks_tool
 from people import Company, Person
 from rules_trial import Members
@@ -26,7 +29,7 @@ from server_company import MACHINES, ServerCompany
 from servers import can_run
 from wallet_trial import PRODUCTION, Trial
 
-SLOWEST = "test_simulation.py", "test_members.py", "test_machine.py"
+SLOWEST = "test_simulation.py", "test_members.py"
 
 
 def pytest_configure():
@@ -36,6 +39,7 @@ def pytest_configure():
 def pytest_collection_modifyitems(items):
     """The slowest files begin, so that no worker is left alone with one at the end."""
     items.sort(key=lambda item: item.path.name not in SLOWEST)
+    gc.freeze()  # or each collection of garbage would walk through all the chains' libraries
 
 
 @contextlib.contextmanager
@@ -80,6 +84,17 @@ def once(tmp_path_factory, worker_id):
         return common / name
 
     return once
+
+
+@pytest.fixture(scope="session", autouse=True)
+def shared_words(once):
+    """Members' tools compute the eight words of a key or a manifest once in a run; see kit/shared_words.c."""
+    def build(folder):
+        subprocess.run(["cc", "-shared", "-fPIC", "-Wall", "-Werror", "-o", folder / "shared_words.so",
+                        ROOT / "Tests/System/kit/shared_words.c"], check=True)
+
+    folder = once("words", build)
+    MEMBER_ENVIRONMENT.update(LD_PRELOAD=str(folder / "shared_words.so"), RENCLAVE_SHARED_WORDS=str(folder))
 
 
 def trial_after_ceremony(once, name, settings):

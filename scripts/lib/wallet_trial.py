@@ -10,7 +10,7 @@ import shutil
 import subprocess
 
 from embit import bip32, bip39
-from instances import ENVIRONMENT, ROOT, Instance, ask, find_executables
+from instances import ENVIRONMENT, MEMBER_ENVIRONMENT, ROOT, Instance, ask, find_executables
 
 PRODUCTION = {"ENCLAVE_REHEARSE_PRODUCTION": "true"}
 
@@ -38,9 +38,10 @@ class Trial:
         return Instance(name, self.folder, find_executables(), self._settings | settings)
 
     def environment(self, url):
-        return {"PATH": f"{find_executables()}:{ROOT}/.build/python/bin:{ENVIRONMENT['PATH']}", "RENCLAVE_URL": url,
-                "RENCLAVE_QUORUM": str(self.folder / "trial.quorum"), "HOME": str(self.folder),
-                "XDG_DATA_HOME": str(self.folder / "keys"), "XDG_STATE_HOME": str(self.folder / "state")}
+        return MEMBER_ENVIRONMENT | {
+            "PATH": f"{find_executables()}:{ROOT}/.build/python/bin:{ENVIRONMENT['PATH']}", "RENCLAVE_URL": url,
+            "RENCLAVE_QUORUM": str(self.folder / "trial.quorum"), "HOME": str(self.folder),
+            "XDG_DATA_HOME": str(self.folder / "keys"), "XDG_STATE_HOME": str(self.folder / "state")}
 
     def unlock(self, instance):
         subprocess.run([ROOT / "scripts/trial-key.sh", find_executables() / "renclave", self.folder],

@@ -3,6 +3,7 @@
 """HAProxy with packaging/haproxy/haproxy.cfg can be reloaded and stopped. Small servers stand in for instances."""
 
 import concurrent.futures
+import contextlib
 import http.server
 import re
 import signal
@@ -65,16 +66,24 @@ def wait_for_answer(server, wanted, number=0):
     wait_until(f"HAProxy answers {wanted or 'no more'}", is_answered, interval=0.5)
 
 
+@contextlib.contextmanager
 def balancer(folder, option, instance, **settings):
     file, settings = folder / "haproxy.cfg", settings | {"FLEET_UNPRIVILEGED": "1"}
     server = Server("haproxy", folder, {"haproxy": ["haproxy", option, "-f", file]}, settings)
     configure(file, server.port, instance.port)
-    return server
+
+    def has_ended():
+        server.processes["haproxy"].terminate()  # again and again, because it can miss a signal while it reloads
+        return server.processes["haproxy"].poll() is not None
+
+    with server.running():
+        yield server
+        wait_until("HAProxy ends", has_ended)
 
 
 def test_it_uses_the_addresses_in_its_file_and_new_ones_after_a_reload(folder, stack):
     old, new = StandIn(stack), StandIn(stack)
-    with balancer(folder, "-W", old).running() as server:  # with a master process, as Debian's unit runs it
+    with balancer(folder, "-W", old) as server:  # with a master process, as Debian's unit runs it
         wait_for_answer(server, old.port)
         configure(folder / "haproxy.cfg", server.port, new.port)
         wait_for_answer(server, new.port, signal.SIGUSR2)
@@ -84,7 +93,7 @@ def test_with_a_file_of_certificates_it_calls_only_their_gateways(folder, stack)
     for name in "known", "unknown":
         make_certificate(folder / name)
     known, unknown = StandIn(stack, folder / "known"), StandIn(stack, folder / "unknown")
-    with balancer(folder, "-W", known, FLEET_CA_FILE=str(folder / "known.crt")).running() as server:
+    with balancer(folder, "-W", known, FLEET_CA_FILE=str(folder / "known.crt")) as server:
         wait_for_answer(server, known.port)
         configure(folder / "haproxy.cfg", server.port, unknown.port)
 
@@ -99,7 +108,7 @@ def test_it_answers_an_open_request_when_its_container_stops_and_then_exits(fold
     dockerfile = (ROOT / "docker/Dockerfile").read_text("utf-8")
     stop_signal = signal.Signals[re.search(r"AS balancer\n(?:.+\n)*?STOPSIGNAL (\w+)", dockerfile)[1]]
     instance, clients = StandIn(stack), stack.enter_context(concurrent.futures.ThreadPoolExecutor())
-    with balancer(folder, "-db", instance).running() as server:  # without a master process, as in the image
+    with balancer(folder, "-db", instance) as server:  # without a master process, as in the image
         wait_for_answer(server, instance.port)
         answer = clients.submit(ask, server.port, "GET", "/slow")
         assert instance.was_asked.wait(PATIENCE)

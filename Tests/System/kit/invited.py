@@ -7,7 +7,7 @@ import json
 import pathlib
 import subprocess
 
-from instances import ENVIRONMENT, find_executables
+from instances import MEMBER_ENVIRONMENT, find_executables
 
 
 def invitation(url, token="rt1_unused", **fields):
@@ -35,7 +35,7 @@ class Invited:
     def run(self, *arguments, code=0, given="", **variables):
         """Run the tool, which must end with this code; with any if it is None."""
         ran = subprocess.run([*self.launcher, find_executables() / "renclave", *map(str, arguments)], cwd=self.home,
-                             env=ENVIRONMENT | {"HOME": self.home} | variables, input=given, capture_output=True,
+                             env=MEMBER_ENVIRONMENT | {"HOME": self.home} | variables, input=given, capture_output=True,
                              text=True, check=False)
         assert code in (None, ran.returncode), f"{arguments}: {ran.returncode}\n{ran.stdout}{ran.stderr}"
         return ran

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import time
 
-from instances import ENVIRONMENT, Instance, ask, find_executables, wait_until
+from instances import MEMBER_ENVIRONMENT, Instance, ask, find_executables, wait_until
 from rules_trial import LARGE, information, payment
 from wallet_trial import Wallet
 
@@ -33,7 +33,7 @@ class Person:
         """Run the tool, which must end with this code; with any if it is None."""
         url = instance.url if instance else "http://127.0.0.1:1"
         ran = subprocess.run([find_executables() / "renclave", *map(str, arguments)], cwd=self.home, text=True,
-                             env=ENVIRONMENT | {"HOME": str(self.home), "RENCLAVE_URL": url, **self.environment},
+                             env=MEMBER_ENVIRONMENT | {"HOME": str(self.home), "RENCLAVE_URL": url, **self.environment},
                              capture_output=True, stdin=subprocess.DEVNULL, check=False)
         assert code in (None, ran.returncode), f"{self.name}: {arguments}: {ran.returncode}\n{ran.stdout}{ran.stderr}"
         return ran

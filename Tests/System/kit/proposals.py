@@ -5,7 +5,7 @@
 import json
 import re
 
-from instances import ENVIRONMENT, ask, find_executables
+from instances import MEMBER_ENVIRONMENT, ask, find_executables
 from people import FILE
 from rules_trial import information, payment
 from terminal import run_at_terminal
@@ -49,7 +49,8 @@ class Board:
         return ran.stderr + ran.stdout
 
     def at_terminal(self, person, *arguments, answers):
-        environment = ENVIRONMENT | person.environment | {"HOME": str(person.home), "RENCLAVE_URL": self.gateway.url}
+        environment = MEMBER_ENVIRONMENT | person.environment | {
+            "HOME": str(person.home), "RENCLAVE_URL": self.gateway.url}
         code, shown = run_at_terminal([find_executables() / "renclave", *arguments], environment, person.home, answers)
         assert code == 0, shown
         return shown

@@ -6,7 +6,7 @@ import pathlib
 import shutil
 import subprocess
 
-from instances import ENVIRONMENT
+from instances import MEMBER_ENVIRONMENT
 from needs import lacks_tool
 from people import Person
 
@@ -31,7 +31,7 @@ class TokenHolder(Person):
         self.plug_in(name)
 
     def _tool(self, *command):
-        return subprocess.run(command, env=ENVIRONMENT | self.environment, text=True, capture_output=True,
+        return subprocess.run(command, env=MEMBER_ENVIRONMENT | self.environment, text=True, capture_output=True,
                               check=True).stdout
 
     def plug_in(self, label):

@@ -10,7 +10,7 @@ import re
 import time
 
 from budget_trial import ASSETS, DAILY, ETHER, PAYOUTS, SUBJECTS, TOKEN
-from instances import ENVIRONMENT, PATIENCE, find_executables, wait_until
+from instances import MEMBER_ENVIRONMENT, PATIENCE, find_executables, wait_until
 from machines import Machine
 from people import FILE, Company, Person, has_key
 from rules_trial import information, payment
@@ -123,7 +123,8 @@ class World(Company):
             has_named_files |= "/" in typed
             return typed
 
-        environment = ENVIRONMENT | {"HOME": str(person.home), "RENCLAVE_URL": machine.url, "RENCLAVE_QUORUM": FILE}
+        environment = MEMBER_ENVIRONMENT | {
+            "HOME": str(person.home), "RENCLAVE_URL": machine.url, "RENCLAVE_QUORUM": FILE}
         code, shown = converse([find_executables() / "renclave", *arguments], environment, person.home, answer)
         print(f"  {person.name} at {machine}:", *arguments, "\n" + re.sub(r"renclave:\S+", "", shown)[-2500:])
         assert code in (0, 1), shown

@@ -201,13 +201,6 @@ def test_an_instance_with_the_key_logs_a_peer_that_it_cannot_follow(homes, stack
     wait_until("it is logged", lambda: re.search("cannot follow.*token_required", log.read_text()), 0.05)
 
 
-def test_the_old_file_fails_at_an_enclave_that_knows_the_new_members_and_has_not_restarted(company):
-    alice, bob, carol = company.people
-    company.replace(carol, "dave", alice, bob)
-    for command in ["status", "--quorum", FILE], ["unlock", FILE]:
-        assert "other members than your quorum file" in carol.run(company.first, *command, code=1).stderr
-
-
 @pytest.mark.parametrize("missed", ["giver", "taker"])
 def test_unlock_from_another_enclave_tells_both_of_the_change(company, missed):
     alice, bob, carol, first = *company.people, company.first
@@ -223,9 +216,11 @@ def test_unlock_from_another_enclave_tells_both_of_the_change(company, missed):
     assert "before the last change" in ran.stderr
 
 
-def test_the_new_file_proves_answers_before_the_restart_and_a_second_change_must_wait(company):
+def test_before_the_restart_the_old_file_fails_the_new_one_proves_answers_and_a_second_change_must_wait(company):
     alice, bob, carol, first = *company.people, company.first
     dave = company.replace(carol, "dave", alice, bob)
+    for command in ["status", "--quorum", FILE], ["unlock", FILE]:
+        assert "other members than your quorum file" in carol.run(first, *command, code=1).stderr
     wallet = "--type", "hot", "--data", 1
     alice.run(first, "wallet", "address", *wallet, "--chain", "tron", "--quorum", FILE)
     alice.run(first, "seed", "derive", *wallet, "--manifest", FILE, "--yes", "--member-key", alice.key, dave.key)
