@@ -2,47 +2,67 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Builds the disk of a fresh Debian 12 for "make test-server", unless this script has built it already. It needs root.
+# Builds the disk of a fresh Debian for a guest of "make test-platforms", unless this script has built it already. It
+# needs root.
 #
-#   scripts/machine/build-debian.sh FOLDER
+#   scripts/machine/build-debian.sh FOLDER SUITE [PACKAGE to install…]
 #
-# The guest reaches no mirror, so its only source of packages is /mirror. That has what renclave's packages may depend
-# on. None of it is installed in advance, so a dependency that they do not name is missing.
+# The guest reaches no mirror, so its only source of packages is /mirror. That has what renclave's packages and images
+# may depend on. With docker.io, /srv/base.tar is a minimal Debian whose containers use that source too.
 set -euo pipefail
 umask 022
 
-folder=$(realpath -m "${1:?usage: scripts/machine/build-debian.sh FOLDER}")
+if [[ $# -lt 2 ]]; then
+    printf 'usage: scripts/machine/build-debian.sh FOLDER SUITE [PACKAGE…]\n' >&2
+    exit 2
+fi
+here=$(dirname "$0")
+folder=$(realpath -m "$1")
+suite=$2
 tree=$folder/tree
-installed=systemd,systemd-sysv,systemd-timesyncd,udev,kmod,dbus,sudo
-offered=(ca-certificates libsodium23 libutf8proc2 libsecp256k1-1 libsqlite3-0 openssl tpm2-tools)
+installed=(systemd systemd-sysv systemd-timesyncd udev kmod dbus sudo "${@:3}")
+offered=(ca-certificates libsodium23 libsqlite3-0 libssl3 openssl tpm2-tools)
+recipe=$(cat "$0" && echo "${@:2}")
 
-! cmp -s "$0" "$folder/recipe" || exit 0
-printf 'Building the disk of a Debian 12 in %s.\n' "$folder" >&2
-rm -rf --one-file-system "$folder"
-mkdir -p "$folder"
-# shellcheck disable=SC2016 # apt replaces these names
-mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Codename: bookworm' | sed -n 1p)
-unshare --mount debootstrap --variant=minbase --include="$installed" bookworm "$tree" "$mirror" >/dev/null
+inside() { unshare --mount --pid --fork --mount-proc --root "$tree" env DEBIAN_FRONTEND=noninteractive "$@"; }
 
-chroot "$tree" apt-get clean
-chroot "$tree" apt-get -qq install --download-only --no-install-recommends "${offered[@]}"
-mkdir "$tree/mirror"
-mv "$tree"/var/cache/apt/archives/*.deb "$tree/mirror"
-(cd "$tree/mirror" && dpkg-scanpackages . >Packages 2>/dev/null)
-echo 'deb [trusted=yes] file:/mirror ./' >"$tree/etc/apt/sources.list"
-chroot "$tree" apt-get -qq update
+# Before anything is installed, so that the mirror has all that a minimal Debian lacks.
+fill_mirror() {
+    inside apt-get -qq install --download-only --no-install-recommends "${offered[@]}"
+    mkdir "$folder/mirror"
+    mv "$tree"/var/cache/apt/archives/*.deb "$folder/mirror"
+    (cd "$folder/mirror" && dpkg-scanpackages . >Packages 2>/dev/null)
+}
 
-echo vault1 >"$tree/etc/hostname"
-echo '127.0.0.1 localhost vault1' >"$tree/etc/hosts"
-: >"$tree/etc/resolv.conf"
-printf '[Time]\nFallbackNTP=\n' >"$tree/etc/systemd/timesyncd.conf"
-printf '[Match]\nType=ether\n[Network]\nAddress=10.0.2.15/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n' \
-    >"$tree/etc/systemd/network/guest.network"
-chroot "$tree" useradd --create-home --shell /bin/bash admin
-echo 'admin ALL=(ALL) NOPASSWD: ALL' >"$tree/etc/sudoers.d/admin"
+# Like Debian's slim image, it has no documentation.
+pack_base_image() {
+    local base=$folder/base
+    "$here/bootstrap.sh" "$suite" "$base"
+    echo 'deb [trusted=yes] http://172.17.0.1:8000 ./' >"$base/etc/apt/sources.list"
+    printf 'path-exclude /usr/share/%s/*\n' doc info locale man >"$base/etc/dpkg/dpkg.cfg.d/slim"
+    rm -r "$base"/usr/share/{doc,info,locale,man}/* "$base"/var/{cache/apt/*.bin,lib/apt/lists/*_*}
+    tar -C "$base" -cf "$tree/srv/base.tar" --exclude './dev/*' .
+    rm -rf --one-file-system "$base"
+    printf '[Service]\nExecStart=python3 -m http.server -d /mirror 8000\n[Install]\nWantedBy=multi-user.target\n' \
+        >"$tree/etc/systemd/system/mirror.service"
+    systemctl --quiet --root="$tree" enable mirror
+}
 
-# The administrator's shell is on the second serial port.
-cat >"$tree/etc/systemd/system/administrator.service" <<'END'
+configure() {
+    mv "$folder/mirror" "$tree"
+    echo 'deb [trusted=yes] file:/mirror ./' >"$tree/etc/apt/sources.list"
+    inside apt-get -qq update
+    inside apt-get clean
+    echo vault1 >"$tree/etc/hostname"
+    echo '127.0.0.1 localhost vault1' >"$tree/etc/hosts"
+    : >"$tree/etc/resolv.conf"
+    printf '[Time]\nFallbackNTP=\n' >"$tree/etc/systemd/timesyncd.conf"
+    printf '[Match]\nDriver=virtio_net\n[Network]\nAddress=10.0.2.15/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n' \
+        >"$tree/etc/systemd/network/guest.network"
+    inside useradd --create-home --shell /bin/bash admin
+    echo 'admin ALL=(ALL) NOPASSWD: ALL' >"$tree/etc/sudoers.d/admin"
+    # The administrator's shell is on the second serial port.
+    cat >"$tree/etc/systemd/system/administrator.service" <<'END'
 [Service]
 User=admin
 WorkingDirectory=~
@@ -52,19 +72,27 @@ TTYPath=/dev/ttyS1
 [Install]
 WantedBy=multi-user.target
 END
-systemctl --quiet --root="$tree" enable administrator systemd-networkd
-systemctl --quiet --root="$tree" mask getty.target {apt-daily,apt-daily-upgrade,e2scrub_all,fstrim}.timer
+    systemctl --quiet --root="$tree" enable administrator systemd-networkd
+    systemctl --quiet --root="$tree" mask getty.target systemd-networkd-wait-online.service \
+        {apt-daily,apt-daily-upgrade,e2scrub_all,fstrim}.timer
+}
 
-# The kernel has the driver of the disk, but not that of the network.
-scripts=$(dirname "$0")/..
-"$scripts/fetch-packages.sh" "$folder/kernel" bookworm-security linux-image-cloud-amd64
-kernel=$(dpkg-deb --field "$folder"/kernel/*.deb Depends)
-"$scripts/fetch-packages.sh" "$folder/kernel" bookworm-security "${kernel%% *}"
-dpkg-deb --extract "$folder/kernel/${kernel%% *}"_*.deb "$folder/kernel"
-mv "$folder"/kernel/boot/vmlinuz-* "$folder/vmlinuz"
-mv "$folder/kernel/lib/modules" "$tree/usr/lib"
-chroot "$tree" depmod "$(ls "$tree/usr/lib/modules")"
+[[ $(cat "$folder/recipe" 2>/dev/null) != "$recipe" ]] || exit 0
+printf 'Building the disk of a Debian %s in %s.\n' "$suite" "$folder" >&2
+rm -rf --one-file-system "$folder"
+"$here/bootstrap.sh" "$suite" "$tree"
+[[ $* != *docker.io* ]] || offered+=(haproxy dnsmasq-base)
+fill_mirror
+inside apt-get -qq install --no-install-recommends -o Dpkg::Options::=--force-unsafe-io "${installed[@]}" >/dev/null
+[[ $* != *docker.io* ]] || pack_base_image
+configure
 
-mkfs.ext4 -q -d "$tree" "$folder/disk" 3G >/dev/null
-rm -rf --one-file-system "$tree" "$folder/kernel"
-cp "$0" "$folder/recipe"
+# The kernel has the driver of the disk built in, so it needs no initrd.
+"$here/unpack-kernel.sh" "$suite" "$folder"
+mv "$folder/modules" "$tree/usr/lib"
+inside depmod "$(ls "$tree/usr/lib/modules")"
+size=3G
+[[ $* != *docker.io* ]] || size=12G
+mkfs.ext4 -q -d "$tree" "$folder/disk" "$size" >/dev/null
+rm -rf --one-file-system "$tree"
+printf '%s\n' "$recipe" >"$folder/recipe"

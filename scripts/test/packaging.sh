@@ -6,7 +6,7 @@
 # processes under the system call filters of their units.
 #
 # It replaces the release build with small programs that call the executables that instances.sh finds, so it takes only
-# seconds. scripts/test/deb.sh installs real packages on a booted system.
+# seconds. "make test-deb" installs real packages on a booted system.
 #
 # shellcheck disable=SC2154 # instances.sh sets the variables
 set -uo pipefail

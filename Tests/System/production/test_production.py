@@ -16,7 +16,7 @@ import threading
 import time
 
 import pytest
-from debian_guest import DEBIAN, PATIENCE, PORT, Guest, leave_network, run
+from debian_guest import PATIENCE, PORT, Guest, fresh_system, leave_network, run
 from instances import ROOT, ask, find_executables, wait_until
 from rules_trial import authorization, payment
 from terminal import HIDDEN, converse
@@ -142,10 +142,11 @@ class Program:
 
 @pytest.fixture
 def guest(folder):
-    assert os.geteuid() == 0, "only root can build the disk and the network"
-    run(ROOT / "scripts/machine/build-debian.sh", DEBIAN)
+    guest = Guest(folder, fresh_system("server", "bookworm"))
     leave_network(folder)
-    guest = Guest(folder, build_release(folder / "first", ""), build_release(folder / "next", "+next"))
+    guest.add_network()
+    for release in build_release(folder / "first", ""), build_release(folder / "next", "+next"):
+        guest.add_release(release)
     try:
         guest.boot()
         yield guest
