@@ -143,7 +143,7 @@ let package = Package(
         .target(
             name: "DevelopmentAttestation",
             dependencies: [
-                "EmulatedAttestation", "TextFormats", .product(name: "Crypto", package: "swift-crypto"),
+                "CFileAccess", "EmulatedAttestation", "TextFormats", .product(name: "Crypto", package: "swift-crypto"),
                 .product(name: "SwiftASN1", package: "swift-asn1"),
             ]
         ),

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CFileAccess
 import EmulatedAttestation
 import Glibc
 
 /// The file of a private development root: two blocks of PEM, the certificate and its private key.
 ///
 /// Anyone who can read the file can attest as any instance of the trial, and anyone who can replace it chooses the
-/// root. So it must be a regular file that belongs to this process's user or root, and only its owner may read it.
+/// root. So it must be a regular file that belongs to this process's user or root, and no other user may read it.
 enum RootFile {
     /// The maximum size of such a file in bytes; one created here has about 1,200.
     static let limit = 8192
@@ -55,7 +56,9 @@ enum RootFile {
         guard unsafe fstat(number, &status) == 0 else { throw .unreadable(errno) }
         guard status.st_mode & S_IFMT == S_IFREG else { throw .notAFile }
         guard status.st_uid == geteuid() || status.st_uid == 0 else { throw .foreignOwner }
-        guard status.st_mode & 0o077 == 0 else { throw .openToOthers }
+        // systemd 257 gives a credential to root, and admits the service's user through an access control list.
+        let isCredential = status.st_uid == 0 && renclave_acl_admits_only_this_user(number)
+        guard status.st_mode & 0o077 == 0 || isCredential else { throw .openToOthers }
         guard status.st_size <= limit else { throw .tooLarge }
     }
 

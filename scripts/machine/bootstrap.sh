@@ -41,6 +41,7 @@ flock 3
 [[ -f $kept ]] || create
 mkdir "$folder"
 tar -C "$folder" -xf "$kept"
-# The mirror's name may be known only to this machine.
+# It reaches the mirror as this machine does.
 cp /etc/hosts /etc/resolv.conf "$folder/etc"
+apt-config dump | sed -nE '/^Acquire::(https?::Proxy|Check-)/p' >"$folder/etc/apt/apt.conf.d/mirror"
 chroot "$folder" apt-get -qq update

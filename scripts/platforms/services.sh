@@ -131,8 +131,9 @@ test_settings() {
 }
 
 uses_private_root() {
-    clean "$1" "$(journalctl -u renclave-enclave --no-pager -o cat "_PID=$(property enclave MainPID)" |
-        grep 'attested by the development root')"
+    local log
+    log=$(journalctl -u renclave-enclave --no-pager -o cat "_PID=$(property enclave MainPID)")
+    equal "$1" '1 0' "$(grep -c listening <<<"$log") $(grep -c 'uses the development root' <<<"$log")"
 }
 
 # Uses only loopback and the TAP network, because the guest has no other network.
