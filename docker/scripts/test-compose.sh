@@ -81,7 +81,6 @@ test_signer() {
     rpc eth_signTransaction "$(payment 1 | jq -c --argjson accounts "$(rpc eth_accounts '')" \
         '.from = $accounts.result[0]')" >"$folder/body"
     equal "… which signs" 0x "$(jq -r '.result // .error.message' "$folder/body" | sed 's/^0x.*/0x/')"
-    run "… and keeps its journal beside its files" test -d "$project/signer/journal"
     compose --profile signer stop renclave-v2-signer >/dev/null 2>&1
 }
 

@@ -59,8 +59,8 @@ test_other_folder() {
     run "a profile is added" "$wrapper" profile add treasury ann.invitation --quorum treasury.quorum
     mkdir ../Downloads && cd ../Downloads || exit 1
     equal "from another folder, its quorum file is missing" 1 \
-        "$("$wrapper" status 2>&1 </dev/null | grep -c 'is missing')"
-    run "… unless RENCLAVE_FOLDER shares it" env RENCLAVE_FOLDER="$documents" "$wrapper" status
+        "$("$wrapper" wallet new hot.wallet 2>&1 </dev/null | grep -c 'is missing')"
+    run "… unless RENCLAVE_FOLDER shares it" env RENCLAVE_FOLDER="$documents" "$wrapper" wallet new hot.wallet
     cd "$documents" || exit 1
 }
 
