@@ -26,6 +26,8 @@ trap 'remove_started; clean_up' EXIT
 without_health=()
 # Podman runs health checks through systemd, and without systemd it complains each time.
 [[ $engine != podman || -d /run/systemd/system ]] || without_health=(--no-healthcheck)
+# Under emulation, the health checks of a few containers take all of the processor.
+[[ -z ${RENCLAVE_EMULATED:-} ]] || without_health=(--no-healthcheck)
 if ! "$engine" image inspect "$image" >/dev/null 2>&1; then
     printf 'FAIL there is no image %s; run "make docker-build"\n' "$image"
     exit 1
@@ -93,8 +95,14 @@ works() {
 # compose_with <file> <arguments…>: as a project of its own in the folder $project, so that it touches none of the
 # user's volumes and files. Without the setting, docker-compose reports each use to Docker Desktop.
 compose_with() {
+    local files=(--file "$root/$1")
+    if [[ -n ${RENCLAVE_EMULATED:-} ]]; then
+        sed -nE '/^(networks|volumes):/q; /^services:/,$!d; /^services:/p
+            s/^  [a-z0-9-]+:$/& {healthcheck: {test: [NONE]}}/p' "$root/$1" >"$folder/without-health.yml"
+        files+=(--file "$folder/without-health.yml")
+    fi
     METRICS_SOCKET_FILE=/dev/null "${RENCLAVE_COMPOSE:-docker-compose}" --project-name renclave-test \
-        --project-directory "$project" --file "$root/$1" "${@:2}"
+        --project-directory "$project" "${files[@]}" "${@:2}"
 }
 
 # Compose reaches podman through its API service.

@@ -41,7 +41,7 @@ case ${1:-} in
     12)
         prepare bookworm
         inside bash -c "$(declare -f follow_make_run); follow_make_run"
-        inside make test
+        time inside make test
         ;;
     13)
         prepare trixie

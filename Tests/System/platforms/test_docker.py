@@ -19,7 +19,7 @@ PROGRAMS = "renclave", "renclave-host", "renclave-enclave-dev", "renclave-enclav
 COMPOSE_5 = ROOT / ".build/tools/compose/bin/docker-compose"
 # The limits on time are for emulation.
 SETTINGS = ("PATH=/srv/work/bin:/usr/sbin:/usr/bin RENCLAVE_BIN_DIR=/srv/work/bin RENCLAVE_READY_SECONDS=300 "
-            "COMPOSE_HTTP_TIMEOUT=300")
+            "RENCLAVE_EMULATED=1 COMPOSE_HTTP_TIMEOUT=300")
 # No registry can be reached, so a minimal Debian takes the place of the base image.
 PREPARE = """
     systemctl start docker
