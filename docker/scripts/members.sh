@@ -12,19 +12,22 @@ become_members() {
     export XDG_DATA_HOME=$PWD/data XDG_STATE_HOME=$PWD/state RENCLAVE_URL=$base RENCLAVE_QUORUM=treasury.quorum
 }
 
-# each_member <check> <arguments of the tool…>
+# each_member <check> <arguments of the tool…>: each one's output goes to $folder/NAME.
 each_member() {
     local name
-    for name in alice bob; do run "$name $1" renclave "${@:2}" --as "$name"; done
+    for name in alice bob; do
+        run "$name $1" renclave "${@:2}" --as "$name"
+        cp "$folder/output" "$folder/$name"
+    done
 }
 
-# hold_ceremony <options of "ceremony start"…>: the output of Bob's approval is in $folder/approval.
+# hold_ceremony <options of "ceremony start"…>: the output of Alice's approval is in $folder/approval.
 hold_ceremony() {
     local name
     for name in alice bob; do run "$name joins" renclave join treasury --name "$name" --no-passphrase; done
     run "the ceremony starts" renclave ceremony start treasury alice.pub bob.pub --need 2 --json "$@"
     each_member approves approve treasury.quorum --words "$(jq -r .words "$folder/output")"
-    cp "$folder/output" "$folder/approval"
+    cp "$folder/alice" "$folder/approval"
     each_member unlocks unlock treasury.quorum
 }
 
