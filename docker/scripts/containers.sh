@@ -98,7 +98,7 @@ compose_with() {
     local files=(--file "$root/$1")
     if [[ -n ${RENCLAVE_EMULATED:-} ]]; then
         sed -nE '/^(networks|volumes):/q; /^services:/,$!d; /^services:/p
-            s/^  [a-z0-9-]+:$/& {healthcheck: {test: [NONE]}}/p' "$root/$1" >"$folder/without-health.yml"
+            s/^  [a-z0-9-]+:$/& {healthcheck: {interval: 24h}}/p' "$root/$1" >"$folder/without-health.yml"
         files+=(--file "$folder/without-health.yml")
     fi
     METRICS_SOCKET_FILE=/dev/null "${RENCLAVE_COMPOSE:-docker-compose}" --project-name renclave-test \
@@ -114,13 +114,14 @@ serve_podman() {
     until [[ -S $folder/engine.sock ]] || ! kill -0 "${running[podman]}"; do sleep 0.1; done
 }
 
-# paste_from_log: runs the lines that the log of $container tells the user to paste. They set RENCLAVE_TOKEN.
+# paste_from_log <a field of the response> <its value>: runs the lines that the log of $container tells the user to
+# paste. They set RENCLAVE_TOKEN.
 paste_from_log() {
     "$engine" logs "$container" 2>&1 | grep -A 2 -m 1 'paste these lines' | tail -n 2 |
         sed "s/(docker /($engine /" >"$folder/lines"
     # shellcheck disable=SC1091 # the lines of the log
     . "$folder/lines" >"$folder/body" 2>/dev/null
-    equal "the lines in the gateway's log get a phrase" 24 "$(jq .word_count "$folder/body")"
+    equal "the lines in the gateway's log work when pasted" "$2" "$(jq -r ".$1" "$folder/body")"
 }
 
 # Name, user, permitted and bounding capabilities, and no_new_privs of each process of renclave.

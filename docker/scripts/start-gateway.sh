@@ -4,7 +4,7 @@
 #
 # Runs the gateway of docker-compose.yml, with tokens and an audit log if FOLDER has a file of tokens.
 #
-#   start-gateway.sh FOLDER [the URL at which the machine reaches it, by default http://localhost:3000]
+#   start-gateway.sh FOLDER [the URL of a first request for the log, in place of the one for a phrase]
 #
 # A first installation gets a token. Its sign is a file beside the socket, which only a new volume takes from the image.
 set -euo pipefail
@@ -17,10 +17,11 @@ fi
 
 # The token itself stays out of the log. By default, a container's host name is its ID.
 if [[ -s $1/token ]]; then
+    phrase="http://localhost:3000/generate-seed --json '{\"strength\":256}'"
     cat >&2 <<END
 This gateway requires a token. To try it, paste these lines into another terminal:
   export RENCLAVE_TOKEN=\$(docker exec $HOSTNAME cat /etc/renclave/token)
-  curl --oauth2-bearer "\$RENCLAVE_TOKEN" ${2:-http://localhost:3000}/generate-seed --json '{"strength":256}'
+  curl --oauth2-bearer "\$RENCLAVE_TOKEN" ${2:-$phrase}
 END
 fi
 exec renclave-host

@@ -35,12 +35,13 @@ leave() {
 
 test_instance() {
     run "docker-compose up" compose up -d
+    ((failed == 0)) || finish
     container=renclave-v2-testing
     serves "… starts gateway and enclave"
     ask GET /info
     expect "a call needs a token, and the hint says where it is" 401 '.hint | contains("/etc/renclave/token")'
     local -x RENCLAVE_TOKEN
-    paste_from_log
+    paste_from_log word_count 24
     works env HOST_ADDRESS=0.0.0.0 docker/scripts/test-api.sh
     equal "the gateway has no capabilities" "renclave-host 10002 $powerless" "$(processes)"
     container=renclave-v2-enclave

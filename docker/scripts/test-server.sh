@@ -41,7 +41,7 @@ test_first_start() {
     run "docker-compose up" compose up -d
     container=$(compose ps -q gateway)
     serves "… starts a new machine"
-    paste_from_log
+    paste_from_log state WaitingForBootInstruction
     says "the enclave's container has the identity" "$machine/identity" "$(secrets_in enclave)"
     equal "… and the gateway's has neither identity nor state" '' "$(secrets_in gateway)"
 }

@@ -29,7 +29,7 @@ x-confined: &confined
 services:
   gateway:
     <<: *confined
-    command: ["/app/scripts/start-gateway.sh", "/var/lib/renclave", "http://localhost:${PUBLISH_PORT:-3000}"]
+    command: /app/scripts/start-gateway.sh /var/lib/renclave http://localhost:${PUBLISH_PORT:-3000}/enclave/info
     user: "10002:10000"
     environment:
       HOST_PORT: "3000"
