@@ -13,6 +13,38 @@
 ARG SWIFT_IMAGE=swift:6.3.1-bookworm
 ARG RUNTIME_IMAGE=debian:bookworm-slim
 
+# --- other images, for the profiles of docker-compose.yml -------------------------------------------------------------
+#
+# They come first, because without BuildKit, Docker builds every stage above its target.
+
+FROM ${RUNTIME_IMAGE} AS balancer
+RUN apt-get update && apt-get install -y --no-install-recommends haproxy \
+    && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
+COPY docker/scripts/ask.sh /app/scripts/
+COPY packaging/haproxy/haproxy.cfg /etc/haproxy/haproxy.cfg
+ENV FLEET_UNPRIVILEGED=1 \
+    FLEET_NAMES=1 \
+    FLEET_BIND=:3080 \
+    FLEET_SOCKET=/tmp/admin.sock \
+    FLEET_TEE1=renclave-v2-tee1:3000 \
+    FLEET_TEE2=renclave-v2-tee2:3000 \
+    FLEET_TEE3=renclave-v2-tee3:3000
+USER haproxy
+EXPOSE 3080
+# HAProxy finishes its requests on this signal, but aborts them on SIGTERM.
+STOPSIGNAL SIGUSR1
+HEALTHCHECK --interval=10s --timeout=3s --start-period=5s --retries=3 \
+    CMD ["/app/scripts/ask.sh", "GET", "http://127.0.0.1:8404/metrics"]
+CMD ["haproxy", "-db", "-f", "/etc/haproxy/haproxy.cfg"]
+
+# A DNS server that knows one name, for the network test.
+FROM ${RUNTIME_IMAGE} AS responder
+RUN apt-get update && apt-get install -y --no-install-recommends dnsmasq-base \
+    && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
+USER nobody
+CMD ["dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file", "--log-facility=-", "--user=", \
+    "--group=", "--no-resolv", "--no-hosts", "--port=5353", "--address=/renclave.test/203.0.113.1"]
+
 # --- the common part of all instance images, without executables ------------------------------------------------------
 
 FROM ${RUNTIME_IMAGE} AS system
@@ -84,36 +116,6 @@ LABEL org.opencontainers.image.title="renclave" \
     org.opencontainers.image.created="${CREATED}" \
     org.opencontainers.image.base.name="${RUNTIME_IMAGE}" \
     io.renclave.resolved="${RESOLVED}"
-
-# --- other images, for the profiles of docker-compose.yml -------------------------------------------------------------
-
-FROM ${RUNTIME_IMAGE} AS balancer
-RUN apt-get update && apt-get install -y --no-install-recommends haproxy \
-    && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
-COPY docker/scripts/ask.sh /app/scripts/
-COPY packaging/haproxy/haproxy.cfg /etc/haproxy/haproxy.cfg
-ENV FLEET_UNPRIVILEGED=1 \
-    FLEET_NAMES=1 \
-    FLEET_BIND=:3080 \
-    FLEET_SOCKET=/tmp/admin.sock \
-    FLEET_TEE1=renclave-v2-tee1:3000 \
-    FLEET_TEE2=renclave-v2-tee2:3000 \
-    FLEET_TEE3=renclave-v2-tee3:3000
-USER haproxy
-EXPOSE 3080
-# HAProxy finishes its requests on this signal, but aborts them on SIGTERM.
-STOPSIGNAL SIGUSR1
-HEALTHCHECK --interval=10s --timeout=3s --start-period=5s --retries=3 \
-    CMD ["/app/scripts/ask.sh", "GET", "http://127.0.0.1:8404/metrics"]
-CMD ["haproxy", "-db", "-f", "/etc/haproxy/haproxy.cfg"]
-
-# A DNS server that knows one name, for the network test.
-FROM ${RUNTIME_IMAGE} AS responder
-RUN apt-get update && apt-get install -y --no-install-recommends dnsmasq-base \
-    && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
-USER nobody
-CMD ["dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file", "--log-facility=-", "--user=", \
-    "--group=", "--no-resolv", "--no-hosts", "--port=5353", "--address=/renclave.test/203.0.113.1"]
 
 # --- executables from elsewhere ---------------------------------------------------------------------------------------
 

@@ -100,6 +100,8 @@ python3-venv|-|creates the environment for tools from PyPI
 for_nitro='
 ninja-build|ninja|builds QEMU
 pkg-config|pkg-config|builds QEMU
+dpkg-dev|dpkg-source|unpacks its source
+python3-pip|-|downloads its build system
 python3-venv|-|builds QEMU, and creates the environment for tools from PyPI
 libglib2.0-dev|-|QEMU needs it
 libfdt-dev|-|QEMU needs it

@@ -15,7 +15,8 @@ final class GrantHandover: Sendable {
     /// waits fit into the five seconds that a gateway has to stop.
     private static let patience = Duration.milliseconds(2200)
     private static let pause = Duration.milliseconds(100)
-    /// The name of a dead peer can take longer to fail than the gateway has to stop.
+    /// The name of a dead peer can take longer to fail than the gateway has to stop. This wait comes before the
+    /// other two, and shortens the time that is left for them.
     private static let lookupLimit = Duration.seconds(2)
     private static let identifier = "handover"
 

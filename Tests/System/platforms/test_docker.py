@@ -27,7 +27,7 @@ PREPARE = """
     docker system prune --force --volumes --filter label=com.docker.compose.project >/dev/null
     docker image inspect debian:bookworm-slim >/dev/null 2>&1 || docker import /srv/base.tar debian:bookworm-slim
     docker/scripts/build-image.sh --prebuilt /srv/work/bin --resolved /srv/work/Package.resolved
-    docker image prune --force >/dev/null"""
+    docker image prune --force --filter until=720h >/dev/null"""
 
 
 def as_root(guest, commands):
