@@ -34,6 +34,7 @@ SLOWEST = "test_simulation.py", "test_members.py"
 
 def pytest_configure():
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # the fixtures must still stop their processes
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job would pass on that it ignores Ctrl-C
 
 
 def pytest_collection_modifyitems(items):
