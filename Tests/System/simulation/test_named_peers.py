@@ -49,17 +49,20 @@ class NamedWorld(World):
         self._publish()
 
 
-def has_rules(machine):
-    return "rules_valid_until_ms" in machine.status
+def wait_for_rules(world):
+    wait_until("all enclaves have the rules",
+               lambda: all("rules_valid_until_ms" in each.status for each in world.machines))
 
 
 @pytest.fixture
 def named(homes, stack):
     def named(*names):
         world = NamedWorld(homes, stack, names)
-        world.mend()  # a log that begins after the first grant would cause a warning of its own
+        world.mend()
+        # A log that begins after the first grant would cause a warning of its own.
+        wait_until("all logs have begun", lambda: all(each.log.stat().st_size for each in world.machines))
         world.open()
-        wait_until("all enclaves have the rules", lambda: all(map(has_rules, world.machines)))
+        wait_for_rules(world)
         assert "reason" not in world.pay(world.first, 8 * ETHER)
         return world
 
@@ -99,6 +102,7 @@ def test_the_log_of_the_run_that_received_the_grant_is_required(named):
     first.end(is_planned=True)
     wait_until("the peer has the grant", lambda: world.holder is second)
     world.mend()
+    wait_for_rules(world)
     assert "reason" not in world.pay(second, ETHER)
     world.remove(second)
     assert "whose log is missing" in world.alice.run(first, *GRANT, code=1).stderr
@@ -113,10 +117,10 @@ def test_complete_logs_behind_one_name_give_figures_and_no_concurrent_report_lac
     second.end("enclave")
     world.mend()
     for person in world.alice, world.bob:
-        person.run(first, "unlock", FILE, "--machines-gone", "--spent-from-gateway")
-    world.settle()
-    if not world.holder:  # the peer joined while Bob's command ran
-        world.bob.run(first, *GRANT)
+        person.run(first, "unlock", FILE)
+    wait_for_rules(world)
+    for person in world.alice, world.bob:
+        person.run(first, *GRANT)
     assert left(first)[0] == "1 ETH"
     with concurrent.futures.ThreadPoolExecutor(10) as pool:
         reports = pool.map(lambda _: json.loads(ask(first.port, "GET", "/audit/files")[2]), range(100))
