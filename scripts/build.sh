@@ -9,7 +9,7 @@
 #   scripts/build.sh --debug [OPTION…]   "swift build", in debug mode
 #   scripts/build.sh --test [OPTION…]    "swift test", in debug mode
 #
-#   RENCLAVE_SYMBOLS=1       keeps the names of functions, for profilers
+#   RENCLAVE_SYMBOLS=1       keeps the names of functions in release mode, and adds line numbers in debug mode
 #   RENCLAVE_PORTABLE=1      links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
 #   RENCLAVE_INCREMENTAL=1   in debug mode, compiles only changed files, not their modules; the first build is slower
 #
@@ -68,8 +68,9 @@ debug_flags() {
     # SwiftPM looks for tests in the index, so Package.swift has the test targets alone write it.
     RENCLAVE_TEST_INDEX=$(swift build --show-bin-path)/index/store || exit 1
     export RENCLAVE_TEST_INDEX
-    # A backtrace needs only line numbers. For a debugger, use "swift build --scratch-path" with another folder.
-    flags+=(-debug-info-format none -Xswiftc -gline-tables-only)
+    # A backtrace still names its functions. For a debugger, use "swift build --scratch-path" with another folder.
+    flags+=(-debug-info-format none)
+    [[ -z ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xswiftc -gline-tables-only)
     [[ -z ${RENCLAVE_INCREMENTAL:-} ]] || return 0
     # Otherwise several compilers share a module, and each reads all its declarations and expands their macros. That
     # doubles the work. With threads, the one compiler still writes an object for each file, as SwiftPM expects.
