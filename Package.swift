@@ -281,7 +281,7 @@ let package = Package(
                 "ABI", "Attestation", "AuditLog", "AuditReader", "CClock", "CLinux", "Chains", "Contract", "GatewayAPI",
                 "HTTPClient", "Intent", "MachineCreation", "MachineIdentity", "MemberFormats", "Networks", "Primitives",
                 "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
-                "Wallets", "CPKCS11",
+                "Wallets", "CFileAccess", "CPKCS11",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CFileAccess
 import Glibc
 import Protocol
 package import SecretMemory
@@ -101,7 +102,15 @@ package enum MemberFiles {
 
     /// Whether it is a regular file on which the group or other users have any permission.
     static func isOpenToOthers(_ path: String) -> Bool {
-        status(of: path).map { $0.st_mode & S_IFMT == S_IFREG && $0.st_mode & 0o077 != 0 } ?? false
+        guard let status = status(of: path), status.st_mode & S_IFMT == S_IFREG else { return false }
+        guard status.st_mode & 0o077 != 0 else { return false }
+        // systemd 257 gives a credential to root, and admits the service's user through an access control list.
+        guard status.st_uid == 0 else { return true }
+        // The path is copied for the call.
+        let file = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard file >= 0 else { return true }
+        defer { close(file) }
+        return !renclave_acl_admits_only_this_user(file)
     }
 
     /// Creates a directory that only its owner can enter, unless it exists.

@@ -19,8 +19,9 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.serialization import Encoding
 from instances import ENVIRONMENT, PATIENCE, ROOT, Instance, Quorum, ask, find_executables
 from needs import lacks_tool
+from people import Person
 from rules_trial import information
-from servers import ServerInstance, make_identity
+from servers import ServerInstance, can_run, make_identity
 
 SAMPLES = ROOT / "Tests/Vectors/files/10"
 OPEN = "is accessible to other users"
@@ -147,6 +148,15 @@ def test_a_credential_of_systemd_is_read_if_it_admits_no_one_else(server):
     refuses(server, 77, OPEN)
     let_read(server.identity_file, [server.uid], group=4)
     refuses(server, 77, OPEN)
+
+
+def test_the_tool_warns_about_a_credential_of_systemd_only_if_it_admits_someone_else(folder):
+    if not can_run():
+        lacks_tool("root")
+    person = Person("alice", folder)
+    for users, is_open in ([0], False), ([0, 29999], True):
+        let_read(person.key, users)
+        assert ("Other users may have access" in person.run(None, "key", "show", person.key).stderr) == is_open
 
 
 def test_a_group_may_read_an_identity_only_on_a_secret_volume(server, folder):
