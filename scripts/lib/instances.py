@@ -56,8 +56,10 @@ def another_build(folder: pathlib.Path, enclave: str = "renclave-enclave-dev") -
 
 def free_port():
     for port in itertools.islice(PORTS, len(OWN_PORTS)):
-        with contextlib.suppress(OSError):
-            socket.create_server(("127.0.0.1", port)).close()
+        # It doesn't listen. Otherwise a child that another thread is starting would block the port until its exec.
+        with contextlib.suppress(OSError), socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            probe.bind(("127.0.0.1", port))
             return port
     raise Failure("no port is free")
 
