@@ -2,6 +2,7 @@
 # Copyright (c) the renclave authors
 """Run a program at a terminal, answer its questions, and read what it writes."""
 
+import codecs
 import os
 import pty
 import select
@@ -41,6 +42,7 @@ def converse(command, environment, folder, answer):
         os.close(theirs)
     shown, asked, name = "", 0, " ".join(map(str, command[1:3]))
     deadline = time.monotonic() + LONG_PATIENCE
+    decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")  # A read can end inside a character.
     try:
         while True:
             if time.monotonic() > deadline or not select.select([ours], [], [], PATIENCE)[0]:
@@ -51,7 +53,7 @@ def converse(command, environment, folder, answer):
                 part = b""
             if not part:
                 break
-            shown += part.decode(errors="replace").replace("\r\n", "\n")
+            shown = (shown + decoder.decode(part)).replace("\r\n", "\n")
             if (typed := answer(shown[asked:])) is not None:
                 asked = len(shown)
                 if shown.endswith(HIDDEN):  # What is typed before the program hides it is discarded.
