@@ -6,7 +6,7 @@
 #include <node_api.h>
 #include <secp256k1_recovery.h>
 
-#include "../Sources/CPrimitives/Keccak.c"
+#include "../Sources/Keys/CPrimitives/Keccak.c"
 
 static secp256k1_context *context;
 

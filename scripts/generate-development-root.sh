@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Creates a new root for development attestation, and writes it to Sources/DevelopmentAttestation/DevelopmentRoot.swift.
+# Creates a new root for development attestation, and writes it to Sources/Levels/DevelopmentAttestation/DevelopmentRoot.swift.
 #
 # Each run creates a different key. Instances with different roots do not trust each other, and the tests contain the
 # digests of the current root. Needs openssl 3.
@@ -26,4 +26,4 @@ scalar=$(openssl ec -in "$key" -outform DER 2>/dev/null | tail -c +9 | head -c 4
 certificate=$certificate scalar=$scalar perl -0 -i -pe '
     s/(let certificate:.*?"""\n).*?(\n +""")/$1$ENV{certificate}$2/s;
     s/(let privateKeyScalar:.*?"""\n).*?(\n +""")/$1$ENV{scalar}$2/s;
-' Sources/DevelopmentAttestation/DevelopmentRoot.swift
+' Sources/Levels/DevelopmentAttestation/DevelopmentRoot.swift

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Generate Sources/SeedWords/Wordlists from the official BIP39 word lists.
+"""Generate Sources/Keys/SeedWords/Wordlists from the official BIP39 word lists.
 
 These are the ten lists of BIP-0039 (https://github.com/bitcoin/bips, folder bip-0039). The package `mnemonic` 0.21
 (https://github.com/trezor/python-mnemonic) contains identical copies under the MIT licence, Copyright (c) 2013-2016
@@ -15,7 +15,7 @@ import sys
 import tempfile
 import zipfile
 
-DESTINATION = pathlib.Path(__file__).resolve().parent.parent / "Sources/SeedWords/Wordlists"
+DESTINATION = pathlib.Path(__file__).resolve().parent.parent / "Sources/Keys/SeedWords/Wordlists"
 DIGESTS = {
     "english": "2f5eed53a4727b4bf8880d8f3f199efc90e58503646d9ff8eff3a2ed3b24dbda",
     "japanese": "2eed0aef492291e061633d7ad8117f1a2b03eb80a29d0e4e3117ac2528d05ffd",

@@ -64,7 +64,7 @@ def node_server(folder: pathlib.Path) -> Server:
     if not (headers / "node_api.h").exists():
         raise Failure("Node.js or its headers are missing; Debian has the headers in libnode-dev")
     addon, clang = folder / "sign.node", pathlib.Path(shutil.which("swift")).resolve().with_name("clang")
-    subprocess.run([clang, "-O2", "-shared", "-fPIC", f"-I{headers}", f"-I{ROOT}/Sources/CPrimitives/include",
+    subprocess.run([clang, "-O2", "-shared", "-fPIC", f"-I{headers}", f"-I{ROOT}/Sources/Keys/CPrimitives/include",
                     ROOT / "Benchmarks/node-sign.c", "-lsecp256k1", "-o", addon], check=True)
     return Server("node", folder, {"node": ["node", ROOT / "Benchmarks/node-sign.mjs", addon]}, {})
 

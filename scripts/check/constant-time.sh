@@ -14,8 +14,8 @@ trap 'rm -rf "$work"' EXIT
 # The product's C code is compiled by the clang that comes with Swift.
 compiler=$(dirname "$(readlink -f "$(command -v swift)")")/clang
 for level in -O0 -O2; do
-    "$compiler" "$level" -Wall -Wextra -Werror -ISources/CConstantTime/include \
-        Tests/ConstantTime/check.c Sources/CConstantTime/*.c -o "$work/check"
+    "$compiler" "$level" -Wall -Wextra -Werror -ISources/Keys/CConstantTime/include \
+        Tests/ConstantTime/check.c Sources/Keys/CConstantTime/*.c -o "$work/check"
     for leak in '' comparison product; do
         [[ -z $leak ]] && wanted=0 || wanted=9
         code=0

@@ -166,7 +166,7 @@ check_loading() {
 }
 
 # The lines of hexadecimal digits of the development root.
-root_digits() { sed -nE 's/^ +([0-9a-f]{64,96})\\?$/\1/p' Sources/DevelopmentAttestation/DevelopmentRoot.swift; }
+root_digits() { sed -nE 's/^ +([0-9a-f]{64,96})\\?$/\1/p' Sources/Levels/DevelopmentAttestation/DevelopmentRoot.swift; }
 
 # Prints the parts of the development root in an executable: the words of its subject, or its certificate or key, as
 # hexadecimal digits or as bytes. Line feeds are replaced on both sides, because grep matches within lines.

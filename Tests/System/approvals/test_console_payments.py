@@ -225,6 +225,6 @@ def test_without_rules_the_page_does_not_say_that_no_wallet_has_a_name(browser, 
 
 
 def test_the_page_names_each_evm_chain_as_the_tool_does():
-    tool = re.findall(r'EVMChain\(([\d_]+), "(.+?)"', (ROOT / "Sources/Networks/EVMChain.swift").read_text())
-    page = re.findall(r'"ethereum (\d+)": \["(.+?)"', (ROOT / "Sources/CConsolePage/Page/chains.js").read_text())
+    tool = re.findall(r'EVMChain\(([\d_]+), "(.+?)"', (ROOT / "Sources/Base/Networks/EVMChain.swift").read_text())
+    page = re.findall(r'"ethereum (\d+)": \["(.+?)"', (ROOT / "Sources/Tool/CConsolePage/Page/chains.js").read_text())
     assert page == [(str(int(number)), name) for number, name in tool]

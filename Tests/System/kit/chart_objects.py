@@ -18,7 +18,7 @@ from needs import find_tool, lacks_tool
 
 CHART = ROOT / "packaging/helm/renclave"
 KINDS = json.loads((ROOT / "packaging/helm/kinds.schema.json").read_text())
-SETTINGS = set(re.findall(r'"([A-Z_]+)"', (ROOT / "Sources/Settings/SettingNames.swift").read_text()))
+SETTINGS = set(re.findall(r'"([A-Z_]+)"', (ROOT / "Sources/Base/Settings/SettingNames.swift").read_text()))
 JOB = re.search(r'up\{job="(.*?)"', (ROOT / "packaging/monitoring/alerts.yml").read_text())[1]
 PROBES = {"startupProbe", "livenessProbe", "readinessProbe"}
 # The longest time in seconds that either process takes to stop.

@@ -90,7 +90,7 @@ def kinds(intent):
 
 
 def test_the_addresses_and_chains_are_those_of_safes_deployments():
-    source = (ROOT / "Sources/Chains/EVM/TypedData/MultiSend.swift").read_text()
+    source = (ROOT / "Sources/Signing/Chains/EVM/TypedData/MultiSend.swift").read_text()
     chains = re.findall(r"[0-9_]+", re.search(r"chains: \[UInt64\] = \[(.*?)\]", source, re.DOTALL)[1])
     known = re.findall(r'"([0-9a-f]{40})": MultiSend\(version: "(.*?)"', source)
     assert len(known) == 4 and chains
