@@ -4,7 +4,7 @@
 
 import PackageDescription
 
-/// The same for every target; each feature with its proposal.
+/// The settings of every target, each feature with its proposal.
 let settings: [SwiftSetting] = [
     // https://github.com/swiftlang/swift-evolution/blob/main/proposals/0335-existential-any.md
     .enableUpcomingFeature("ExistentialAny"),
@@ -21,17 +21,331 @@ let settings: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
-/// The shipped enclaves load no library at run time: nothing but their own file decides what they are, and they take a
-/// third less memory.
-let standalone: [LinkerSetting] = [
-    .unsafeFlags(["-static-executable"], .when(platforms: [.linux], configuration: .release))
+// Each target is named after the last part of its path, and lists the modules that it imports. docs/architecture.md
+// describes the folders, and scripts/check/boundary.py checks what each executable links.
+
+// MARK: - Above the line: what an enclave may link
+
+/// What the processes agree on.
+let agreements: [Target] = [
+    .module("Protocol", ["TextFormats"]),
+    .module("Contract", ["Networks", "Protocol", "TextFormats"]),
 ]
 
-/// The modules from a request to a signature, for their tests and fuzz targets.
-let signing: [Target.Dependency] = [
-    "ABI", "AuditLog", "Chains", "Contract", "Intent", "Networks", "Primitives",
-    "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "TextFormats", "Wallets",
+/// Text, settings and system calls. None of it handles a key.
+let base: [Target] = [
+    .module("Base/TextFormats", optimized: .always),
+    .module("Base/Networks"),
+    .module("Base/Settings", ["TextFormats"]),
+    .module("Base/StructuredLog", ["TextFormats", .logging]),
+    .module("Base/ProcessStart", [.argumentParser]),
+    .module("Base/CLinux"),
+    .module("Base/CFileAccess"),
 ]
+
+/// Secrets and cryptography, for the enclave and the members.
+let keys: [Target] = [
+    .module("Keys/SecretMemory", ["CConstantTime", "CLinux", "CSodium"]),
+    .module("Keys/CConstantTime"),
+    .system("Keys/CSodium"),
+    .module("Keys/Primitives", ["CPrimitives", "CSodium", "CUTF8Proc", "SecretMemory"]),
+    .module("Keys/CPrimitives", libraries: ["crypto", "secp256k1"]),
+    .system("Keys/CUTF8Proc"),
+    .module("Keys/Quorum", ["CConstantTime", "Primitives", "SecretMemory", "TextFormats"]),
+    .module("Keys/SeedWords", ["Primitives", "Protocol", "SecretMemory"], optimized: .always),
+    .module("Keys/Attestation", ["TextFormats", .crypto, .asn1, .x509]),
+]
+
+/// From a request to a signature. Chains state facts and rules judge facts, so neither imports the other.
+let signing: [Target] = [
+    .module("Signing/Intent", ["Contract", "Networks", "TextFormats"]),
+    .module("Signing/ABI", ["Intent", "Primitives"]),
+    .module(
+        "Signing/Wallets", ["Contract", "Networks", "Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"]),
+    .module(
+        "Signing/Chains",
+        ["ABI", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats", "Wallets"]),
+    .module(
+        "Signing/Rules", ["ABI", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats"]),
+    .module("Signing/AuditLog", ["Primitives", "Protocol", "Quorum", "TextFormats"]),
+]
+
+/// The enclave, and its executable for each level: Nitro, a server and a trial.
+let enclaves: [Target] = [
+    .module(
+        "EnclaveCore",
+        [
+            "Attestation", "AuditLog", "CLinux", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol",
+            "Quorum", "Rules", "SecretMemory", "SeedWords", "TextFormats", "Wallets", .logging,
+        ]),
+    .module(
+        "Levels/EnclaveCommand",
+        [
+            "Attestation", "CLinux", "EnclaveCore", "Primitives", "ProcessStart", "Protocol", "Quorum", "SecretMemory",
+            "SeedWords", "Settings", "StructuredLog", "TextFormats", "Wallets", .argumentParser, .logging,
+        ]),
+    .module("Levels/CMachine"),
+    .module("Levels/NitroAttestation", ["Attestation", "CLinux", "Primitives"]),
+    .module(
+        "Levels/EmulatedAttestation", ["Attestation", "CSodium", "Primitives", "SecretMemory", .crypto, .asn1, .x509]),
+    .module("Levels/DevelopmentAttestation", ["CFileAccess", "EmulatedAttestation", "TextFormats", .crypto, .asn1]),
+    .module(
+        "Levels/MachineIdentity",
+        ["Attestation", "CFileAccess", "CSodium", "EmulatedAttestation", "Primitives", "ProcessStart", "SecretMemory"]),
+    .module(
+        "Levels/StoredState",
+        [
+            "Attestation", "AuditLog", "Contract", "EnclaveCore", "Intent", "Primitives", "ProcessStart", "Protocol",
+            "Quorum", "Rules", "SecretMemory", "TextFormats", "Wallets", .logging,
+        ]),
+    .program(
+        "Levels/renclave-enclave",
+        ["Attestation", "EnclaveCommand", "EnclaveCore", "NitroAttestation", "ProcessStart"], isStandalone: true),
+    .program(
+        "Levels/renclave-enclave-server",
+        [
+            "Attestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore", "MachineIdentity", "ProcessStart",
+            "Protocol", "Quorum", "SecretMemory", "StoredState", .logging,
+        ], isStandalone: true),
+    .program(
+        "Levels/renclave-enclave-dev",
+        [
+            "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore",
+            "ProcessStart", "Protocol",
+        ], isStandalone: true),
+]
+
+// MARK: - Below the line: what no enclave links
+
+/// HTTP, metrics and networks, for the gateway and the tool.
+let web: [Target] = [
+    .module("Web/GatewayAPI", ["Contract", "Protocol", "TextFormats"]),
+    .module("Web/HTTPClient", [.nioCore, .nioHTTP1, .nioPosix, .nioSSL]),
+    .module("Web/LocalServer", ["Contract", .nioCore, .nioHTTP1, .nioPosix, .serviceLifecycle]),
+    .module("Web/Prometheus", ["TextFormats", .coreMetrics], optimized: .always),
+    .module("Web/TAPNetwork", ["CNetwork"]),
+    .module("Web/CNetwork"),
+    .module("Web/CTokenHash"),
+]
+
+/// The gateway. It links nothing from Keys or Signing.
+let gateway: [Target] = [
+    .module(
+        "HostGateway",
+        [
+            "CLinux", "CTokenHash", "Contract", "GatewayAPI", "HTTPClient", "Networks", "ProcessStart", "Prometheus",
+            "Protocol", "Settings", "StructuredLog", "TAPNetwork", "TextFormats", .httpTypes, .logging, .metrics,
+            .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle,
+        ]),
+    .program(
+        "Programs/renclave-host",
+        [
+            "HostGateway", "ProcessStart", "Protocol", "Settings", "StructuredLog", .argumentParser, .logging, .nioCore,
+            .nioPosix, .serviceLifecycle, .unixSignals,
+        ]),
+]
+
+/// The command-line tool, with the signer and the console.
+let tool: [Target] = [
+    .module("Tool/MemberFormats", ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+    .module(
+        "Tool/MachineCreation",
+        ["Attestation", "CSodium", "EmulatedAttestation", "MachineIdentity", "Primitives", "SecretMemory"]),
+    .module("Tool/AuditReader", ["AuditLog", "Contract", "GatewayAPI", "Protocol", "Quorum"]),
+    .module(
+        "Tool/RuleAnalysis",
+        ["ABI", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Rules", "TextFormats"],
+        optimized: .never),
+    .module(
+        "Tool/KeyImport",
+        [
+            "CKeystore", "CSodium", "Chains", "Intent", "Networks", "Primitives", "SecretMemory", "TextFormats",
+            "Wallets",
+        ]),
+    .module("Tool/CKeystore", ["CPrimitives"]),
+    .module(
+        "Tool/Client",
+        [
+            "ABI", "Attestation", "AuditLog", "AuditReader", "CClock", "CFileAccess", "CLinux", "CPKCS11", "Chains",
+            "Contract", "GatewayAPI", "HTTPClient", "Intent", "MachineCreation", "MachineIdentity", "MemberFormats",
+            "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords",
+            "TAPNetwork", "TextFormats", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1, .x509,
+        ], optimized: .never),
+    .module("Tool/CPKCS11"),
+    .module("Tool/CClock"),
+    .module(
+        "Tool/Signer",
+        [
+            "CMalloc", "CRecovery", "CSQLite", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent",
+            "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum", "Rules", "SecretMemory",
+            "TextFormats", "Wallets", .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioPosix, .serviceLifecycle,
+            .unixSignals,
+        ]),
+    .module("Tool/CRecovery", libraries: ["secp256k1"]),
+    .system("Tool/CSQLite"),
+    .system("Tool/CMalloc"),
+    .module(
+        "Tool/Console",
+        [
+            "CConsolePage", "CQRCode", "Client", "Contract", "GatewayAPI", "LocalServer", "Primitives", "SecretMemory",
+            "TextFormats", .logging, .nioCore, .nioHTTP1, .serviceLifecycle, .unixSignals,
+        ]),
+    .module("Tool/CConsolePage", exclude: ["Page"]),
+    .system("Tool/CQRCode"),
+    .module(
+        "Tool/MemberCommands",
+        [
+            "Attestation", "AuditLog", "AuditReader", "CLinux", "Chains", "Client", "Console", "Contract", "GatewayAPI",
+            "Intent", "KeyImport", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
+            "Rules", "SecretMemory", "SeedWords", "Settings", "Signer", "StructuredLog", "TAPNetwork", "TextFormats",
+            "Wallets", .argumentParser, .logging, .asn1, .x509,
+        ], optimized: .never),
+    .program("Programs/renclave", ["Client", "MemberCommands"]),
+    .program("Programs/genesis_key_generator", ["Client", "MemberCommands"]),
+]
+
+// MARK: - Tests and benchmarks
+
+let tests: [Target] = [
+    .testKit("Kits/CReference", ["CPrimitives"]),
+    .testKit("Kits/VectorKit"),
+    .testKit("Kits/ProcessKit", ["CLinux", "Protocol"]),
+    .testProgram("Executables/abi-probe", ["ABI", "Chains", "Intent", "Networks", "TextFormats"]),
+    .testProgram("Executables/sandbox-probe", ["CLinux"]),
+    .testProgram(
+        "Executables/renclave-enclave-rehearsal",
+        [
+            "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore",
+            "NitroAttestation", "Primitives", "ProcessStart", "Protocol", "TextFormats",
+        ], isStandalone: true),
+    .tests("ContractTests", ["Contract", "GatewayAPI", "Protocol", "TextFormats"]),
+    .tests(
+        "EnclaveCoreTests",
+        [
+            "Attestation", "AuditLog", "Chains", "Contract", "DevelopmentAttestation", "EmulatedAttestation",
+            "EnclaveCore", "Intent", "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords",
+            "StoredState", "TextFormats", "VectorKit", .logging,
+        ]),
+    .tests(
+        "EndToEndTests",
+        [
+            "Attestation", "CLinux", "DevelopmentAttestation", "EmulatedAttestation", "Primitives", "ProcessKit",
+            "Protocol", "Quorum", "SecretMemory", "TextFormats", "VectorKit",
+        ]),
+    .tests(
+        "HostGatewayTests",
+        [
+            "Contract", "GatewayAPI", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings", "TAPNetwork",
+            .httpTypes, .logging, .metrics, .nioCore, .nioEmbedded, .nioHTTP1, .nioPosix,
+        ]),
+    .tests("ProtocolTests", ["ProcessKit", "Protocol", "TextFormats", "VectorKit"]),
+    .tests("Base/SettingsTests", ["Settings", "TextFormats"]),
+    .tests("Base/StructuredLogTests", ["StructuredLog", "TextFormats", .logging]),
+    .tests("Base/TextFormatsTests", ["TextFormats", "VectorKit"]),
+    .tests("Keys/AttestationTests", ["Attestation", "TextFormats", "VectorKit", .crypto, .asn1, .x509]),
+    .tests(
+        "Keys/PrimitivesTests",
+        ["CReference", "MemberFormats", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
+    .tests("Keys/QuorumTests", ["MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
+    .tests("Keys/SecretMemoryTests", ["SecretMemory"]),
+    .tests(
+        "Signing/ChainsTests",
+        [
+            "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
+            "SecretMemory", "TextFormats", "VectorKit", "Wallets",
+        ]),
+    .tests("Signing/IntentTests", ["Intent", "Networks", "VectorKit"]),
+    .tests(
+        "Signing/RulesTests",
+        [
+            "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
+            "TextFormats", "VectorKit",
+        ]),
+    .tests(
+        "Levels/EmulatedAttestationTests",
+        [
+            "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "Primitives", "TextFormats", "VectorKit",
+            .crypto, .asn1, .x509,
+        ]),
+    .tests(
+        "Levels/EnclaveCommandTests",
+        [
+            "Attestation", "EnclaveCommand", "EnclaveCore", "MemberFormats", "Primitives", "ProcessStart", "Protocol",
+            "Quorum", "SecretMemory", "Settings",
+        ]),
+    .tests("Levels/NitroAttestationTests", ["Attestation", "NitroAttestation", "Primitives", "TextFormats"]),
+    .tests("Web/HTTPClientTests", ["HTTPClient", .nioCore, .nioHTTP1, .nioPosix]),
+    .tests("Web/TAPNetworkTests", ["TAPNetwork", "VectorKit"]),
+    .tests(
+        "Tool/MemberCommandsTests",
+        [
+            "Attestation", "AuditLog", "AuditReader", "Client", "Contract", "DevelopmentAttestation",
+            "EmulatedAttestation", "GatewayAPI", "MemberCommands", "MemberFormats", "Primitives", "Protocol", "Quorum",
+            "Rules", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore, .nioPosix,
+        ]),
+    .tests("Tool/SignerTests", ["Client", "Signer"]),
+    .executableTarget(
+        name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),
+]
+
+/// One for each decoder of untrusted bytes. They get their `main` from the fuzzer and can't be linked without it, so
+/// they are part of the package only for `scripts/fuzz.sh`.
+let fuzzers: [Target] = [
+    .fuzzKit("Kits/FuzzKit"),
+    .fuzzKit("Kits/FuzzAccountKit", ["Chains", "Contract", "Intent", "Networks", "TextFormats"]),
+    .fuzz("Protocol/FuzzJSONBody", ["Contract", "FuzzKit", "GatewayAPI", "Protocol", "TextFormats"]),
+    .fuzz("Protocol/FuzzMessage", ["FuzzKit", "ProcessKit", "Protocol"]),
+    .fuzz("Base/FuzzSettings", ["FuzzKit", "Settings"]),
+    .fuzz("Keys/FuzzAttestation", ["Attestation", "FuzzKit"]),
+    .fuzz("Keys/FuzzCanonicalJSON", ["FuzzKit", "Quorum", "TextFormats"]),
+    .fuzz("Keys/FuzzEnvelope", ["FuzzKit", "MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
+    .fuzz("Keys/FuzzGenesisOutput", ["FuzzKit", "Primitives", "Quorum", "TextFormats"]),
+    .fuzz("Keys/FuzzManifest", ["FuzzKit", "MemberFormats", "Quorum", "TextFormats"]),
+    .fuzz("Keys/FuzzPhrase", ["EnclaveCore", "FuzzKit", "Primitives", "Protocol", "SecretMemory", "SeedWords"]),
+    .fuzz("Keys/FuzzShares", ["FuzzKit", "Quorum", "SecretMemory"]),
+    .fuzz("Signing/FuzzABI", ["ABI", "Chains", "FuzzKit", "Intent", "RuleAnalysis"]),
+    .fuzz("Signing/FuzzApprovals", ["Contract", "FuzzKit", "GatewayAPI", "Protocol", "Rules"]),
+    .fuzz("Signing/FuzzAptos", ["FuzzAccountKit", "FuzzKit"]),
+    .fuzz("Signing/FuzzCosmos", ["FuzzAccountKit", "FuzzKit"]),
+    .fuzz("Signing/FuzzEthereum", ["Chains", "Contract", "FuzzKit"]),
+    .fuzz(
+        "Signing/FuzzPSBT",
+        ["Chains", "Contract", "FuzzKit", "Intent", "Networks", "Primitives", "SecretMemory", "TextFormats", "Wallets"]),
+    .fuzz("Signing/FuzzPath", ["FuzzKit", "Networks", "Wallets"]),
+    .fuzz(
+        "Signing/FuzzRules",
+        ["AuditLog", "Chains", "Contract", "FuzzKit", "GatewayAPI", "Intent", "RuleAnalysis", "Rules"]),
+    .fuzz("Signing/FuzzSealedWallet", ["FuzzKit", "Quorum", "SecretMemory", "Wallets"]),
+    .fuzz("Signing/FuzzSolana", ["Chains", "FuzzKit", "Intent"]),
+    .fuzz("Signing/FuzzStellar", ["FuzzAccountKit", "FuzzKit"]),
+    .fuzz("Signing/FuzzSui", ["FuzzAccountKit", "FuzzKit"]),
+    .fuzz("Signing/FuzzTron", ["FuzzAccountKit", "FuzzKit"]),
+    .fuzz("Signing/FuzzTypedData", ["Chains", "Contract", "FuzzKit", "Intent"]),
+    .fuzz("Signing/FuzzXRP", ["FuzzAccountKit", "FuzzKit"]),
+    .fuzz(
+        "EnclaveCore/FuzzFrameReader", ["EnclaveCore", "FuzzKit", "HostGateway", "Protocol", "SecretMemory", .nioCore]),
+    .fuzz("EnclaveCore/FuzzSealedSeed", ["Contract", "EnclaveCore", "FuzzKit", "Intent", "Protocol", "SecretMemory"]),
+    .fuzz("Levels/FuzzIdentity", ["FuzzKit", "MachineIdentity"]),
+    .fuzz("Levels/FuzzNSM", ["Attestation", "FuzzKit", "NitroAttestation"]),
+    .fuzz("Web/FuzzNetwork", ["FuzzKit", "TAPNetwork"]),
+    .fuzz(
+        "HostGateway/FuzzQuorumRequests",
+        ["Contract", "FuzzKit", "GatewayAPI", "HostGateway", "Protocol", "TextFormats"]),
+    .fuzz("Tool/FuzzKeyImport", ["FuzzKit", "Intent", "KeyImport", "Networks", "Quorum", "SecretMemory", "Wallets"]),
+    .fuzz(
+        "Tool/FuzzMemberAnswers",
+        [
+            "Attestation", "Client", "Contract", "FuzzKit", "GatewayAPI", "MemberCommands", "Protocol", "Quorum",
+            "TextFormats",
+        ]),
+    .fuzz("Tool/FuzzPaymentList", ["FuzzKit", "Signer"]),
+    .fuzz("Tool/FuzzProfile", ["Client", "FuzzKit"]),
+    .fuzz("Tool/FuzzRPC", ["Chains", "Contract", "FuzzKit", "Signer"]),
+]
+
+// MARK: - The package
+
+let sources = [agreements, base, keys, signing, enclaves, web, gateway, tool].flatMap { $0 }
 
 let package = Package(
     name: "renclave",
@@ -56,555 +370,98 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: [
-        // MARK: System libraries and C
-
-        .systemLibrary(name: "CQRCode"),
-        .systemLibrary(name: "CSodium"),
-        .systemLibrary(name: "CSQLite"),
-        .systemLibrary(name: "CUTF8Proc"),
-        .target(name: "CLinux"),
-        .target(name: "CMachine"),
-        .target(name: "CFileAccess"),
-        .target(name: "CConstantTime"),
-        .target(name: "CPrimitives", linkerSettings: [.linkedLibrary("crypto"), .linkedLibrary("secp256k1")]),
-        .target(name: "CClock"),
-        .target(name: "CNetwork"),
-        .systemLibrary(name: "CMalloc"),
-        .target(name: "CTokenHash"),
-        .target(name: "CRecovery", linkerSettings: [.linkedLibrary("secp256k1")]),
-        .target(name: "CKeystore", dependencies: ["CPrimitives"]),
-        .target(name: "CPKCS11"),
-        .target(name: "CConsolePage", exclude: ["Page"]),
-
-        // MARK: What both processes share
-
-        .target(name: "TextFormats"),
-        .target(name: "Networks"),
-        .target(name: "Protocol", dependencies: ["TextFormats"]),
-        .target(name: "Settings", dependencies: ["TextFormats"]),
-        .target(
-            name: "ProcessStart",
-            dependencies: [.product(name: "ArgumentParser", package: "swift-argument-parser")]
-        ),
-        .target(name: "StructuredLog", dependencies: ["TextFormats", .product(name: "Logging", package: "swift-log")]),
-
-        // MARK: Keys, for the enclave and the members
-
-        .target(name: "SecretMemory", dependencies: ["CConstantTime", "CLinux", "CSodium"]),
-        .target(
-            name: "Primitives", dependencies: ["CPrimitives", "CSodium", "CUTF8Proc", "SecretMemory"]
-        ),
-        .target(name: "Quorum", dependencies: ["CConstantTime", "Primitives", "SecretMemory", "TextFormats"]),
-
-        .target(name: "SeedWords", dependencies: ["Primitives", "Protocol", "SecretMemory"]),
-
-        // From a request to a signature. Chains state facts, and rules judge facts, so neither imports the other.
-        .target(
-            name: "Wallets",
-            dependencies: ["Contract", "Networks", "Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"]),
-        .target(name: "Intent", dependencies: ["Contract", "Networks", "TextFormats"]),
-        .target(name: "ABI", dependencies: ["Intent", "Primitives"]),
-        .target(
-            name: "Chains",
-            dependencies: [
-                "ABI", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats", "Wallets",
-            ]),
-        .target(
-            name: "Rules",
-            dependencies: ["ABI", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Quorum", "TextFormats"]),
-        .target(name: "AuditLog", dependencies: ["Primitives", "Protocol", "Quorum", "TextFormats"]),
-        .target(
-            name: "RuleAnalysis",
-            dependencies: [
-                "ABI", "Chains", "Contract", "Intent", "Networks", "Primitives", "Protocol", "Rules", "TextFormats",
-            ]),
-
-        // MARK: Attestation, for enclaves, members and other people's clients
-
-        .target(
-            name: "Attestation",
-            dependencies: [
-                "TextFormats", .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "X509", package: "swift-certificates"),
-            ]
-        ),
-        .target(name: "NitroAttestation", dependencies: ["Attestation", "CLinux", "Primitives"]),
-        .target(
-            name: "EmulatedAttestation",
-            dependencies: [
-                "Attestation", "CSodium", "Primitives", "SecretMemory",
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "X509", package: "swift-certificates"),
-            ]
-        ),
-        .target(
-            name: "DevelopmentAttestation",
-            dependencies: [
-                "CFileAccess", "EmulatedAttestation", "TextFormats", .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-            ]
-        ),
-        .target(
-            name: "MachineIdentity",
-            dependencies: [
-                "Attestation", "CFileAccess", "CSodium", "EmulatedAttestation", "Primitives", "ProcessStart",
-                "SecretMemory",
-            ]
-        ),
-        .target(
-            name: "MachineCreation",
-            dependencies: [
-                "Attestation", "CSodium", "EmulatedAttestation", "MachineIdentity", "Primitives", "SecretMemory",
-            ]
-        ),
-
-        // MARK: The enclave
-
-        .target(
-            name: "EnclaveCore",
-            dependencies: [
-                "Attestation", "CLinux", "Primitives", "Protocol", "Quorum", "SecretMemory", "SeedWords", "TextFormats",
-                "AuditLog", "Chains", "Contract", "Intent", "Networks", "Rules", "Wallets",
-                .product(name: "Logging", package: "swift-log"),
-            ]
-        ),
-        .target(
-            name: "StoredState",
-            dependencies: [
-                "Attestation", "AuditLog", "Contract", "EnclaveCore", "Intent", "Primitives", "ProcessStart",
-                "Protocol", "Quorum", "Rules", "SecretMemory", "TextFormats", "Wallets",
-                .product(name: "Logging", package: "swift-log"),
-            ]
-        ),
-        .target(
-            name: "EnclaveCommand",
-            dependencies: [
-                "Attestation", "EnclaveCore", "CLinux", "CMachine", "Primitives", "ProcessStart", "Protocol", "Quorum",
-                "SecretMemory", "SeedWords", "Settings", "StructuredLog", "TextFormats", "Wallets",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "Logging", package: "swift-log"),
-            ]
-        ),
-        .executableTarget(
-            name: "renclave-enclave",
-            dependencies: ["Attestation", "EnclaveCommand", "EnclaveCore", "NitroAttestation", "ProcessStart"],
-            linkerSettings: standalone
-        ),
-        .executableTarget(
-            name: "renclave-enclave-dev",
-            dependencies: [
-                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore",
-                "ProcessStart", "Protocol",
-            ],
-            linkerSettings: standalone
-        ),
-        .executableTarget(
-            name: "renclave-enclave-server",
-            dependencies: [
-                "Attestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore", "MachineIdentity",
-                "ProcessStart", "Protocol", "Quorum", "SecretMemory", "StoredState",
-                .product(name: "Logging", package: "swift-log"),
-            ],
-            linkerSettings: standalone
-        ),
-
-        // MARK: The REST contract and HTTP, for the gateway and its clients
-
-        .target(name: "Contract", dependencies: ["Networks", "Protocol", "TextFormats"]),
-        .target(name: "GatewayAPI", dependencies: ["Contract", "Protocol", "TextFormats"]),
-
-        .target(
-            name: "HTTPClient",
-            dependencies: [
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-            ]
-        ),
-
-        .target(
-            name: "Prometheus", dependencies: ["TextFormats", .product(name: "CoreMetrics", package: "swift-metrics")]),
-
-        // MARK: The TAP network, for the gateway and the operator's tool
-
-        .target(name: "TAPNetwork", dependencies: ["CNetwork"]),
-
-        // MARK: The host gateway
-
-        .target(
-            name: "HostGateway",
-            dependencies: [
-                "CLinux", "CTokenHash", "Contract", "GatewayAPI", "Networks", "ProcessStart", "Protocol", "Settings",
-                "StructuredLog", "HTTPClient", "Prometheus", "TAPNetwork", "TextFormats",
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "CoreMetrics", package: "swift-metrics"),
-                .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            ]
-        ),
-        .executableTarget(
-            name: "renclave-host",
-            dependencies: [
-                "HostGateway", "ProcessStart", "Protocol", "Settings", "StructuredLog",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "UnixSignals", package: "swift-service-lifecycle"),
-            ]
-        ),
-
-        // MARK: The operator's tool
-
-        .target(name: "AuditReader", dependencies: ["AuditLog", "Contract", "GatewayAPI", "Protocol", "Quorum"]),
-        .target(
-            name: "MemberFormats", dependencies: ["CSodium", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
-        .target(
-            name: "KeyImport",
-            dependencies: [
-                "CKeystore", "CSodium", "Chains", "Intent", "Networks", "Primitives", "SecretMemory", "TextFormats",
-                "Wallets",
-            ]),
-        .target(
-            name: "Client",
-            dependencies: [
-                "ABI", "Attestation", "AuditLog", "AuditReader", "CClock", "CLinux", "Chains", "Contract", "GatewayAPI",
-                "HTTPClient", "Intent", "MachineCreation", "MachineIdentity", "MemberFormats", "Networks", "Primitives",
-                "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "TAPNetwork", "TextFormats",
-                "Wallets", "CFileAccess", "CPKCS11",
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "X509", package: "swift-certificates"),
-            ]
-        ),
-        .target(
-            name: "LocalServer",
-            dependencies: [
-                "Contract", .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            ]
-        ),
-        .target(
-            name: "Console",
-            dependencies: [
-                "CConsolePage", "CQRCode", "Client", "Contract", "GatewayAPI", "LocalServer", "Primitives",
-                "SecretMemory", "TextFormats",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "UnixSignals", package: "swift-service-lifecycle"),
-            ]
-        ),
-        .target(
-            name: "Signer",
-            dependencies: [
-                "CRecovery", "CSQLite", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent",
-                "Networks", "Primitives", "LocalServer", "Prometheus", "Protocol", "Quorum", "Rules", "SecretMemory",
-                "TextFormats", "Wallets", "CMalloc",
-                .product(name: "CoreMetrics", package: "swift-metrics"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "UnixSignals", package: "swift-service-lifecycle"),
-            ]
-        ),
-        .target(
-            name: "MemberCommands",
-            dependencies: [
-                "Attestation", "AuditLog", "AuditReader", "CLinux", "Chains", "Client", "Console", "Contract",
-                "GatewayAPI", "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
-                "Rules", "SecretMemory", "SeedWords", "Settings", "Signer", "StructuredLog", "TAPNetwork",
-                "TextFormats", "Wallets", "KeyImport",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "X509", package: "swift-certificates"),
-            ]
-        ),
-        .executableTarget(name: "renclave", dependencies: ["Client", "MemberCommands"]),
-        .executableTarget(name: "genesis_key_generator", dependencies: ["Client", "MemberCommands"]),
-
-        // MARK: Benchmarks
-
-        .executableTarget(name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor"),
-
-        // MARK: Tests
-
-        .target(name: "CReference", dependencies: ["CPrimitives"], path: "Tests/Kits/CReference"),
-        .target(name: "VectorKit", path: "Tests/Kits/VectorKit"),
-        .target(name: "ProcessKit", dependencies: ["CLinux", "Protocol"], path: "Tests/Kits/ProcessKit"),
-        .executableTarget(
-            name: "abi-probe", dependencies: ["ABI", "Chains", "Intent", "Networks", "TextFormats"],
-            path: "Tests/Executables/abi-probe"),
-        .executableTarget(name: "sandbox-probe", dependencies: ["CLinux"], path: "Tests/Executables/sandbox-probe"),
-        .executableTarget(
-            name: "renclave-enclave-rehearsal",
-            dependencies: [
-                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCommand", "EnclaveCore",
-                "NitroAttestation", "Primitives",
-                "ProcessStart", "Protocol", "TextFormats",
-            ],
-            path: "Tests/Executables/renclave-enclave-rehearsal",
-            linkerSettings: standalone
-        ),
-        .testTarget(name: "TextFormatsTests", dependencies: ["TextFormats", "VectorKit"]),
-        .testTarget(
-            name: "ContractTests", dependencies: ["Contract", "GatewayAPI", "Networks", "Protocol", "TextFormats"]),
-        .testTarget(name: "ProtocolTests", dependencies: ["ProcessKit", "Protocol", "TextFormats", "VectorKit"]),
-        .testTarget(
-            name: "HTTPClientTests",
-            dependencies: [
-                "HTTPClient", .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ]
-        ),
-        .testTarget(name: "SignerTests", dependencies: ["Client", "Signer"]),
-        .testTarget(name: "SettingsTests", dependencies: ["Settings", "TextFormats"]),
-        .testTarget(
-            name: "StructuredLogTests",
-            dependencies: ["StructuredLog", .product(name: "Logging", package: "swift-log")]
-        ),
-        .testTarget(name: "TAPNetworkTests", dependencies: ["TAPNetwork", "VectorKit"]),
-        .testTarget(name: "SecretMemoryTests", dependencies: ["SecretMemory"]),
-        .testTarget(
-            name: "PrimitivesTests",
-            dependencies: ["CReference", "MemberFormats", "Primitives", "SecretMemory", "TextFormats", "VectorKit"]),
-        .testTarget(
-            name: "QuorumTests",
-            dependencies: ["MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats", "VectorKit"]),
-        .testTarget(name: "IntentTests", dependencies: ["Intent", "Networks", "VectorKit"]),
-        .testTarget(name: "ChainsTests", dependencies: signing + ["VectorKit"]),
-        .testTarget(name: "RulesTests", dependencies: signing + ["VectorKit"]),
-        .testTarget(
-            name: "AttestationTests",
-            dependencies: [
-                "Attestation", "TextFormats", "VectorKit",
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "X509", package: "swift-certificates"),
-            ]
-        ),
-        .testTarget(
-            name: "NitroAttestationTests",
-            dependencies: ["Attestation", "NitroAttestation", "Primitives", "TextFormats"]),
-        .testTarget(
-            name: "EmulatedAttestationTests",
-            dependencies: [
-                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "Primitives", "TextFormats",
-                "VectorKit",
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "X509", package: "swift-certificates"),
-            ]
-        ),
-        .testTarget(
-            name: "EnclaveCoreTests",
-            dependencies: [
-                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "EnclaveCore", "Primitives", "Protocol",
-                "Quorum",
-                "SecretMemory", "SeedWords", "TextFormats", "VectorKit", "AuditLog", "Chains", "Contract", "Intent",
-                "Rules", "StoredState",
-                .product(name: "Logging", package: "swift-log"),
-            ]
-        ),
-        .testTarget(
-            name: "EnclaveCommandTests",
-            dependencies: [
-                "Attestation", "EnclaveCommand", "EnclaveCore", "MemberFormats", "Primitives", "ProcessStart",
-                "Protocol", "Quorum", "SecretMemory", "Settings",
-            ]
-        ),
-        .testTarget(
-            name: "HostGatewayTests",
-            dependencies: [
-                "Contract", "GatewayAPI", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings",
-                "TAPNetwork",
-                .product(name: "CoreMetrics", package: "swift-metrics"),
-                .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOEmbedded", package: "swift-nio"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ]
-        ),
-        .testTarget(
-            name: "MemberCommandsTests",
-            dependencies: [
-                "Attestation", "AuditLog", "AuditReader", "Contract", "DevelopmentAttestation", "EmulatedAttestation",
-                "GatewayAPI",
-                "MemberCommands", "MemberFormats", "Primitives", "Protocol", "Quorum", "Rules", "Chains", "Client",
-                "Intent",
-                "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ]
-        ),
-        .testTarget(
-            name: "EndToEndTests",
-            dependencies: [
-                "Attestation", "DevelopmentAttestation", "EmulatedAttestation", "Primitives", "ProcessKit", "Protocol",
-                "Quorum", "SecretMemory",
-                "TextFormats", "VectorKit",
-            ]
-        ),
-    ],
+    targets: sources + tests + (Context.environment["RENCLAVE_FUZZ"] == nil ? [] : fuzzers),
     swiftLanguageModes: [.v6]
 )
 
-// MARK: Fuzz targets
+// MARK: - Vocabulary
 
-/// One for each decoder that reads what others wrote. They take their `main` from the fuzzer, so they cannot be linked
-/// without it, and are here only where `scripts/fuzz.sh` asks for them.
-var fuzzTargets: [Target] = [
-    .executableTarget(name: "FuzzMessage", dependencies: ["FuzzKit", "ProcessKit", "Protocol"]),
-    .executableTarget(
-        name: "FuzzJSONBody",
-        dependencies: [
-            "Contract", "FuzzKit", "GatewayAPI", "Protocol", "TextFormats",
-            .product(name: "NIOCore", package: "swift-nio"),
-        ]
-    ),
-    .executableTarget(
-        name: "FuzzFrameReader",
-        dependencies: [
-            "EnclaveCore", "FuzzKit", "HostGateway", "Protocol", "SecretMemory",
-            .product(name: "NIOCore", package: "swift-nio"),
-        ]
-    ),
-    .executableTarget(
-        name: "FuzzPhrase",
-        dependencies: ["EnclaveCore", "FuzzKit", "Primitives", "Protocol", "SecretMemory", "SeedWords"]
-    ),
-    .executableTarget(name: "FuzzSealedSeed", dependencies: ["EnclaveCore", "FuzzKit", "Protocol", "SecretMemory"]),
-    .executableTarget(name: "FuzzSettings", dependencies: ["FuzzKit", "Settings"]),
-    .executableTarget(name: "FuzzCanonicalJSON", dependencies: ["FuzzKit", "Quorum", "TextFormats"]),
-    .executableTarget(name: "FuzzManifest", dependencies: ["FuzzKit", "MemberFormats", "Quorum", "TextFormats"]),
-    .executableTarget(name: "FuzzGenesisOutput", dependencies: ["FuzzKit", "Primitives", "Quorum", "TextFormats"]),
-    .executableTarget(name: "FuzzAttestation", dependencies: ["Attestation", "FuzzKit"]),
-    .executableTarget(name: "FuzzIdentity", dependencies: ["FuzzKit", "MachineIdentity"]),
-    .executableTarget(name: "FuzzNSM", dependencies: ["Attestation", "FuzzKit", "NitroAttestation"]),
-    .executableTarget(name: "FuzzNetwork", dependencies: ["FuzzKit", "TAPNetwork"]),
-    .executableTarget(
-        name: "FuzzEnvelope",
-        dependencies: ["FuzzKit", "MemberFormats", "Primitives", "Quorum", "SecretMemory", "TextFormats"]),
-    .executableTarget(name: "FuzzProfile", dependencies: ["Client", "FuzzKit"]),
-    .executableTarget(name: "FuzzRPC", dependencies: ["Chains", "Contract", "FuzzKit", "Signer"]),
-    .executableTarget(name: "FuzzPaymentList", dependencies: ["FuzzKit", "Signer"]),
-    .executableTarget(
-        name: "FuzzKeyImport",
-        dependencies: ["FuzzKit", "Intent", "KeyImport", "Networks", "Quorum", "SecretMemory", "Wallets"]),
-    .executableTarget(name: "FuzzShares", dependencies: ["FuzzKit", "Quorum", "SecretMemory"]),
-    .executableTarget(
-        name: "FuzzQuorumRequests",
-        dependencies: [
-            "Contract", "FuzzKit", "GatewayAPI", "HostGateway", "Protocol", "TextFormats",
-            .product(name: "NIOCore", package: "swift-nio"),
-        ]
-    ),
-    .executableTarget(
-        name: "FuzzMemberAnswers",
-        dependencies: [
-            "Attestation", "Client", "Contract", "FuzzKit", "GatewayAPI", "MemberCommands", "Protocol", "Quorum",
-            "TextFormats",
-            .product(name: "NIOCore", package: "swift-nio"),
-        ]
-    ),
-]
-
-for name in ["Tron", "XRP", "Stellar", "Cosmos", "Aptos", "Sui"] {
-    fuzzTargets.append(.executableTarget(name: "Fuzz\(name)", dependencies: ["FuzzAccountKit", "FuzzKit"]))
+extension Target.Dependency {
+    static var argumentParser: Self { .product(name: "ArgumentParser", package: "swift-argument-parser") }
+    static var asn1: Self { .product(name: "SwiftASN1", package: "swift-asn1") }
+    static var coreMetrics: Self { .product(name: "CoreMetrics", package: "swift-metrics") }
+    static var crypto: Self { .product(name: "Crypto", package: "swift-crypto") }
+    static var httpTypes: Self { .product(name: "HTTPTypes", package: "swift-http-types") }
+    static var logging: Self { .product(name: "Logging", package: "swift-log") }
+    static var metrics: Self { .product(name: "Metrics", package: "swift-metrics") }
+    static var nioCore: Self { .product(name: "NIOCore", package: "swift-nio") }
+    static var nioEmbedded: Self { .product(name: "NIOEmbedded", package: "swift-nio") }
+    static var nioHTTP1: Self { .product(name: "NIOHTTP1", package: "swift-nio") }
+    static var nioPosix: Self { .product(name: "NIOPosix", package: "swift-nio") }
+    static var nioSSL: Self { .product(name: "NIOSSL", package: "swift-nio-ssl") }
+    static var serviceLifecycle: Self { .product(name: "ServiceLifecycle", package: "swift-service-lifecycle") }
+    static var unixSignals: Self { .product(name: "UnixSignals", package: "swift-service-lifecycle") }
+    static var x509: Self { .product(name: "X509", package: "swift-certificates") }
 }
 
-for name in ["ABI", "Ethereum", "TypedData", "PSBT", "Solana", "SealedWallet", "Path", "Rules", "Approvals"] {
-    fuzzTargets.append(
-        .executableTarget(
-            name: "Fuzz\(name)",
-            dependencies: signing + ["FuzzKit", "GatewayAPI"]))
-}
+/// The builds in which a module is optimized.
+enum Optimization {
+    case inRelease
+    /// Nearly every test spends its time there. Other modules take longer to optimize than the tests would save.
+    case always
+    /// It waits for people and gateways, and its cryptography is in other modules.
+    case never
 
-if Context.environment["RENCLAVE_FUZZ"] != nil {
-    package.targets +=
-        fuzzTargets + [
-            .target(name: "FuzzKit"),
-            .target(name: "FuzzAccountKit", dependencies: ["Chains", "Contract", "Intent", "Networks", "TextFormats"]),
-        ]
-    for target in package.targets where target.name.hasPrefix("Fuzz") {
-        target.path = "Fuzz/\(target.name)"
-    }
-}
-
-// MARK: Some targets alone
-
-/// `RENCLAVE_TESTS=QuorumTests,ProtocolTests make test-swift` builds only these test targets and what they import.
-/// `scripts/build.sh` does the same for executables.
-if let names = Context.environment["RENCLAVE_PRODUCTS"] ?? Context.environment["RENCLAVE_TESTS"] {
-    var needed: Set<String> = []
-    var next = names.split(separator: ",").map(String.init)
-    while let name = next.popLast() {
-        guard needed.insert(name).inserted, let target = package.targets.first(where: { $0.name == name }) else {
-            continue
+    var flags: [SwiftSetting] {
+        switch self {
+        case .inRelease: []
+        case .always: [.unsafeFlags(["-O"], .when(configuration: .debug))]
+        case .never: [.unsafeFlags(["-Onone"], .when(configuration: .release))]
         }
-        for case .byNameItem(let dependency, _) in target.dependencies { next.append(dependency) }
-    }
-    package.targets.removeAll { !needed.contains($0.name) }
-    package.products = []
-}
-
-for target in package.targets where target.type != .system {
-    target.swiftSettings = settings
-}
-
-// The tool waits for people and gateways, and its cryptography is in other modules. Optimising these would keep a
-// first build on one core for another minute.
-for target in package.targets where ["Client", "MemberCommands", "RuleAnalysis"].contains(target.name) {
-    target.swiftSettings = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
-}
-
-// Nearly every test reads JSON byte by byte, and starts processes that index the word lists and name their metrics.
-// Other modules take longer to optimise than the tests would save.
-for target in package.targets where ["TextFormats", "SeedWords", "Prometheus"].contains(target.name) {
-    target.swiftSettings = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
-}
-
-// In a debug build, ArgumentParser checks the declarations of a command again for each nested group of options. That
-// takes up to 0.6 s of each start, and the tests start the tool at every step. MemberCommandsTests keep the check. If
-// the library renames its function, the tool is only slow again.
-for target in package.targets where target.name == "renclave" {
-    let check = "$s14ArgumentParser17ParsableArgumentsPAAE9_validate6parentyAA8InputKeyVSg_tKFZ"
-    target.linkerSettings = [
-        .unsafeFlags(["-Xlinker", "--defsym=\(check)=renclave_skip_check"], .when(configuration: .debug))
-    ]
-}
-
-// `scripts/build.sh --debug` saves the time for indexing all other code.
-if let index = Context.environment["RENCLAVE_TEST_INDEX"] {
-    for target in package.targets where target.isTest {
-        target.swiftSettings = settings + [.unsafeFlags(["-index-store-path", index, "-index-ignore-system-modules"])]
     }
 }
 
-for target in fuzzTargets {
-    target.swiftSettings = settings + [.unsafeFlags(["-parse-as-library"])]
+@MainActor extension Target {
+    /// A module in Swift or C.
+    static func module(
+        _ path: String, _ imports: [Dependency] = [], optimized: Optimization = .inRelease, libraries: [String] = [],
+        exclude: [String] = []
+    ) -> Target {
+        .target(
+            name: name(path), dependencies: imports, path: "Sources/\(path)", exclude: exclude,
+            swiftSettings: settings + optimized.flags, linkerSettings: libraries.map { .linkedLibrary($0) })
+    }
+
+    /// The headers of a system library.
+    static func system(_ path: String) -> Target {
+        .systemLibrary(name: name(path), path: "Sources/\(path)")
+    }
+
+    /// - Parameter isStandalone: whether a release loads no library at run time. Then only its own file decides what
+    ///   it does, and it takes a third less memory.
+    static func program(
+        _ path: String, _ imports: [Dependency], isStandalone: Bool = false, in folder: String = "Sources"
+    ) -> Target {
+        let standalone = LinkerSetting.unsafeFlags(
+            ["-static-executable"], .when(platforms: [.linux], configuration: .release))
+        return .executableTarget(
+            name: name(path), dependencies: imports, path: "\(folder)/\(path)", swiftSettings: settings,
+            linkerSettings: isStandalone ? [standalone] : [])
+    }
+
+    static func tests(_ path: String, _ imports: [Dependency]) -> Target {
+        .testTarget(name: name(path), dependencies: imports, path: "Tests/\(path)", swiftSettings: settings)
+    }
+
+    static func testKit(_ path: String, _ imports: [Dependency] = []) -> Target {
+        .target(name: name(path), dependencies: imports, path: "Tests/\(path)", swiftSettings: settings)
+    }
+
+    static func testProgram(_ path: String, _ imports: [Dependency], isStandalone: Bool = false) -> Target {
+        program(path, imports, isStandalone: isStandalone, in: "Tests")
+    }
+
+    static func fuzz(_ path: String, _ imports: [Dependency]) -> Target {
+        .executableTarget(
+            name: name(path), dependencies: imports, path: "Fuzz/\(path)",
+            swiftSettings: settings + [.unsafeFlags(["-parse-as-library"])])
+    }
+
+    static func fuzzKit(_ path: String, _ imports: [Dependency] = []) -> Target {
+        .target(name: name(path), dependencies: imports, path: "Fuzz/\(path)", swiftSettings: settings)
+    }
+
+    private static func name(_ path: String) -> String {
+        String(path.reversed().prefix { $0 != "/" }.reversed())
+    }
 }

@@ -74,8 +74,7 @@ enum OwnDocuments {
         let cases: [DocumentVector]
     }
 
-    static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appending(path: "Vectors/nitro", directoryHint: .isDirectory)
+    static let folder = Vectors.ownFolder.appending(path: "nitro", directoryHint: .isDirectory)
 
     static func all() throws -> [DocumentVector] {
         try Vectors.decodeOwn(File.self, from: "nitro/cases.json").cases

@@ -4,6 +4,7 @@
 import Foundation
 import Testing
 import TextFormats
+import VectorKit
 
 @testable import Quorum
 
@@ -30,8 +31,7 @@ struct ManifestVector: Sendable, CustomTestStringConvertible {
 /// The files of `Tests/Vectors/qos`, read so that the order of members is kept.
 enum ManifestVectors {
     static func file(_ name: String) throws -> JSONValue {
-        let url = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().appending(path: "Vectors/qos/\(name)")
+        let url = Vectors.ownFolder.appending(path: "qos/\(name)")
         return try JSONValue(parsing: Array(Data(contentsOf: url)))
     }
 

@@ -4,6 +4,7 @@
 import Foundation
 import Quorum
 import TextFormats
+import VectorKit
 
 /// QuorumOS's genesis in both of its layouts, with all its secrets.
 struct GenesisVectors: Decodable {
@@ -25,8 +26,7 @@ struct GenesisVectors: Decodable {
     }
 
     static func read() throws -> Self {
-        let url = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().appending(path: "Vectors/qos/genesis.json")
+        let url = Vectors.ownFolder.appending(path: "qos/genesis.json")
         return try JSONDecoder().decode(Self.self, from: Data(contentsOf: url))
     }
 }

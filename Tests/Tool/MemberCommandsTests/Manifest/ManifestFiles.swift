@@ -5,6 +5,7 @@ import Foundation
 import Quorum
 import Testing
 import TextFormats
+import VectorKit
 
 /// The manifests and approvals of QuorumOS's vectors.
 enum ManifestFiles {
@@ -18,8 +19,7 @@ enum ManifestFiles {
     }
 
     static func file(_ name: String) throws -> JSONValue {
-        let url = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().appending(path: "Vectors/qos/\(name)")
+        let url = Vectors.ownFolder.appending(path: "qos/\(name)")
         return try JSONValue(parsing: Array(Data(contentsOf: url)))
     }
 
