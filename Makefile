@@ -58,17 +58,17 @@ setup-to-release:
 	@scripts/setup.sh --quiet --release
 
 build: setup-to-build ## Build the release executables
-	@scripts/build.sh $(PRODUCTS)
+	@scripts/build.sh AllPrograms
 	@scripts/check/imports.sh --release
 
 dev-build: setup-to-build ## Build everything in debug mode
 	@scripts/build.sh --debug
 
 build-pair: setup-to-build
-	@$(TRIAL_BUILD) renclave-enclave-dev renclave-host
+	@$(TRIAL_BUILD) TrialPair
 
 build-trial: setup-to-build
-	@$(TRIAL_BUILD) renclave-enclave-dev renclave-host renclave
+	@$(TRIAL_BUILD) TrialPair renclave
 
 demo: build-trial ## Show a payment, a limit, an approval and a freeze, with real processes
 	@exec "$(TRIAL_DIR)/renclave" demo
@@ -159,6 +159,7 @@ lint: setup-to-test ## Check format, lengths, texts, scripts, workflows, Python'
 	@scripts/check/promises.py
 	@scripts/docs/build.sh >/dev/null
 	@scripts/check/imports.sh --sources
+	@scripts/check/boundary.py
 	@scripts/check/lengths.py
 	@scripts/check/enclave_lines.py
 

@@ -52,7 +52,8 @@ let keys: [Target] = [
     .module("Keys/CPrimitives", libraries: ["crypto", "secp256k1"]),
     .system("Keys/CUTF8Proc"),
     .module("Keys/Quorum", ["CConstantTime", "Primitives", "SecretMemory", "TextFormats"]),
-    .module("Keys/SeedWords", ["Primitives", "Protocol", "SecretMemory"], optimized: .always),
+    .module("Keys/SeedWords", ["CWordlists", "Primitives", "Protocol", "SecretMemory"], optimized: .always),
+    .module("Keys/CWordlists", exclude: ["Wordlists"]),
     .module("Keys/Attestation", ["TextFormats", .crypto, .asn1, .x509]),
 ]
 
@@ -121,9 +122,10 @@ let enclaves: [Target] = [
 let web: [Target] = [
     .module("Web/GatewayAPI", ["Contract", "Protocol", "TextFormats"]),
     .module("Web/HTTPClient", [.nioCore, .nioHTTP1, .nioPosix, .nioSSL]),
+    .module("Web/URLText"),
     .module("Web/LocalServer", ["Contract", .nioCore, .nioHTTP1, .nioPosix, .serviceLifecycle]),
     .module("Web/Prometheus", ["TextFormats", .coreMetrics], optimized: .always),
-    .module("Web/TAPNetwork", ["CNetwork"]),
+    .module("Web/TAPNetwork", ["CNetwork", "URLText"]),
     .module("Web/CNetwork"),
     .module("Web/CTokenHash"),
 ]
@@ -134,8 +136,8 @@ let gateway: [Target] = [
         "HostGateway",
         [
             "CLinux", "CTokenHash", "Contract", "GatewayAPI", "HTTPClient", "Networks", "ProcessStart", "Prometheus",
-            "Protocol", "Settings", "StructuredLog", "TAPNetwork", "TextFormats", .httpTypes, .logging, .metrics,
-            .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle,
+            "Protocol", "Settings", "StructuredLog", "TAPNetwork", "TextFormats", "URLText", .httpTypes, .logging,
+            .metrics, .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .serviceLifecycle,
         ]),
     .program(
         "Programs/renclave-host",
@@ -164,22 +166,44 @@ let tool: [Target] = [
         ]),
     .module("Tool/CKeystore", ["CPrimitives"]),
     .module(
-        "Tool/Client",
+        "Tool/Session", ["CFileAccess", "Contract", "Primitives", "Protocol", "Quorum", "SecretMemory", "TextFormats"],
+        optimized: .never),
+    .module(
+        "Tool/GatewayAccess",
         [
-            "ABI", "Attestation", "AuditLog", "AuditReader", "CClock", "CFileAccess", "CLinux", "CPKCS11", "Chains",
-            "Contract", "GatewayAPI", "HTTPClient", "Intent", "MachineCreation", "MachineIdentity", "MemberFormats",
-            "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords",
-            "TAPNetwork", "TextFormats", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1, .x509,
+            "Attestation", "Chains", "Contract", "GatewayAPI", "HTTPClient", "Intent", "MemberFormats", "Networks",
+            "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords", "Session",
+            "TextFormats", "URLText", "Wallets", .nioCore, .nioHTTP1, .nioPosix, .nioSSL, .asn1, .x509,
+        ], optimized: .never),
+    .module(
+        "Tool/Members",
+        [
+            "Attestation", "AuditLog", "AuditReader", "CPKCS11", "Chains", "Contract", "GatewayAPI", "GatewayAccess",
+            "Intent", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
+            "SecretMemory", "Session", "TextFormats", "Wallets",
+        ], optimized: .never),
+    .module(
+        "Tool/RuleEditing",
+        [
+            "ABI", "Chains", "Contract", "GatewayAccess", "Intent", "Members", "Networks", "Quorum", "RuleAnalysis",
+            "Rules", "Session", "TextFormats",
+        ], optimized: .never),
+    .module(
+        "Tool/Operations",
+        [
+            "Attestation", "AuditLog", "CClock", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "MachineCreation",
+            "MachineIdentity", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
+            "SecretMemory", "Session", "TAPNetwork", "TextFormats", .nioSSL,
         ], optimized: .never),
     .module("Tool/CPKCS11"),
     .module("Tool/CClock"),
     .module(
         "Tool/Signer",
         [
-            "CMalloc", "CRecovery", "CSQLite", "Chains", "Client", "Contract", "GatewayAPI", "HTTPClient", "Intent",
-            "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum", "Rules", "SecretMemory",
-            "TextFormats", "Wallets", .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioPosix, .serviceLifecycle,
-            .unixSignals,
+            "CMalloc", "CRecovery", "CSQLite", "Chains", "Contract", "GatewayAPI", "GatewayAccess", "HTTPClient",
+            "Intent", "LocalServer", "Networks", "Primitives", "Prometheus", "Protocol", "Quorum", "Rules",
+            "SecretMemory", "Session", "TextFormats", "Wallets", .coreMetrics, .logging, .nioCore, .nioHTTP1, .nioPosix,
+            .serviceLifecycle, .unixSignals,
         ]),
     .module("Tool/CRecovery", libraries: ["secp256k1"]),
     .system("Tool/CSQLite"),
@@ -187,21 +211,69 @@ let tool: [Target] = [
     .module(
         "Tool/Console",
         [
-            "CConsolePage", "CQRCode", "Client", "Contract", "GatewayAPI", "LocalServer", "Primitives", "SecretMemory",
-            "TextFormats", .logging, .nioCore, .nioHTTP1, .serviceLifecycle, .unixSignals,
+            "CConsolePage", "CQRCode", "Contract", "GatewayAPI", "GatewayAccess", "LocalServer", "Primitives",
+            "SecretMemory", "Session", "TextFormats", .logging, .nioCore, .nioHTTP1, .serviceLifecycle, .unixSignals,
         ]),
     .module("Tool/CConsolePage", exclude: ["Page"]),
     .system("Tool/CQRCode"),
     .module(
-        "Tool/MemberCommands",
+        "Tool/Commands/CommandKit",
         [
-            "Attestation", "AuditLog", "AuditReader", "CLinux", "Chains", "Client", "Console", "Contract", "GatewayAPI",
-            "Intent", "KeyImport", "MemberFormats", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis",
-            "Rules", "SecretMemory", "SeedWords", "Settings", "Signer", "StructuredLog", "TAPNetwork", "TextFormats",
-            "Wallets", .argumentParser, .logging, .asn1, .x509,
+            "Attestation", "CLinux", "Chains", "Console", "Contract", "GatewayAPI", "GatewayAccess", "Intent",
+            "KeyImport", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
+            "SecretMemory", "Session", "TAPNetwork", "TextFormats", "Wallets", .argumentParser,
         ], optimized: .never),
-    .program("Programs/renclave", ["Client", "MemberCommands"]),
-    .program("Programs/genesis_key_generator", ["Client", "MemberCommands"]),
+    .module(
+        "Tool/Commands/PaymentCommands",
+        [
+            "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "KeyImport", "Members",
+            "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords",
+            "Session", "Settings", "Signer", "StructuredLog", "TextFormats", "Wallets", .argumentParser, .logging,
+        ], optimized: .never),
+    .module(
+        "Tool/Commands/ApproverCommands",
+        [
+            "Chains", "CommandKit", "Console", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "MemberCommands",
+            "Members", "Operations", "Primitives", "Quorum", "RuleAnalysis", "Rules", "Session", "TextFormats",
+            .argumentParser,
+        ], optimized: .never),
+    .module(
+        "Tool/Commands/MemberCommands",
+        [
+            "Attestation", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "KeyImport",
+            "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "RuleEditing", "Rules",
+            "SecretMemory", "SeedWords", "Session", "TextFormats", "Wallets", .argumentParser,
+        ], optimized: .never),
+    .module(
+        "Tool/Commands/OperatorCommands",
+        [
+            "Attestation", "AuditLog", "AuditReader", "CommandKit", "Console", "Contract", "GatewayAPI",
+            "GatewayAccess", "Intent", "Members", "Operations", "Primitives", "Protocol", "Quorum", "Rules",
+            "SecretMemory", "Session", "TextFormats", .argumentParser,
+        ], optimized: .never),
+    .module(
+        "Tool/Commands/ExpertCommands",
+        [
+            "Attestation", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "MemberFormats", "Members",
+            "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory", "Session", "TAPNetwork", "TextFormats",
+            .argumentParser, .asn1, .x509,
+        ], optimized: .never),
+    .module(
+        "Tool/Commands/RootCommand",
+        [
+            "ApproverCommands", "CommandKit", "ExpertCommands", "GatewayAccess", "MemberCommands", "OperatorCommands",
+            "PaymentCommands", "Protocol", .argumentParser,
+        ], optimized: .never),
+    .program("Programs/renclave", ["CommandKit", "RootCommand", "Session"]),
+    .program("Programs/genesis_key_generator", ["CommandKit", "ExpertCommands", "Session"]),
+]
+
+/// `swift build --product` takes one executable, and a core would idle at the end of each. `--target` builds these sets.
+let sets: [Target] = [
+    .module("Programs/TrialPair", ["renclave-enclave-dev", "renclave-host"]),
+    .module(
+        "Programs/AllPrograms",
+        ["TrialPair", "genesis_key_generator", "renclave", "renclave-enclave", "renclave-enclave-server"]),
 ]
 
 // MARK: - Tests and benchmarks
@@ -277,13 +349,14 @@ let tests: [Target] = [
     .tests("Web/HTTPClientTests", ["HTTPClient", .nioCore, .nioHTTP1, .nioPosix]),
     .tests("Web/TAPNetworkTests", ["TAPNetwork", "VectorKit"]),
     .tests(
-        "Tool/MemberCommandsTests",
+        "Tool/ToolTests",
         [
-            "Attestation", "AuditLog", "AuditReader", "Client", "Contract", "DevelopmentAttestation",
-            "EmulatedAttestation", "GatewayAPI", "MemberCommands", "MemberFormats", "Primitives", "Protocol", "Quorum",
-            "Rules", "SecretMemory", "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore, .nioPosix,
+            "Attestation", "AuditLog", "AuditReader", "CommandKit", "Contract", "DevelopmentAttestation",
+            "EmulatedAttestation", "ExpertCommands", "GatewayAPI", "GatewayAccess", "MemberFormats", "Members",
+            "OperatorCommands", "Primitives", "Protocol", "Quorum", "RootCommand", "Rules", "SecretMemory", "Session",
+            "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore, .nioPosix,
         ]),
-    .tests("Tool/SignerTests", ["Client", "Signer"]),
+    .tests("Tool/SignerTests", ["Session", "Signer"]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),
 ]
@@ -310,7 +383,8 @@ let fuzzers: [Target] = [
     .fuzz("Signing/FuzzEthereum", ["Chains", "Contract", "FuzzKit"]),
     .fuzz(
         "Signing/FuzzPSBT",
-        ["Chains", "Contract", "FuzzKit", "Intent", "Networks", "Primitives", "SecretMemory", "TextFormats", "Wallets"]),
+        ["Chains", "Contract", "FuzzKit", "Intent", "Networks", "Primitives", "SecretMemory", "TextFormats", "Wallets"]
+    ),
     .fuzz("Signing/FuzzPath", ["FuzzKit", "Networks", "Wallets"]),
     .fuzz(
         "Signing/FuzzRules",
@@ -335,17 +409,17 @@ let fuzzers: [Target] = [
     .fuzz(
         "Tool/FuzzMemberAnswers",
         [
-            "Attestation", "Client", "Contract", "FuzzKit", "GatewayAPI", "MemberCommands", "Protocol", "Quorum",
-            "TextFormats",
+            "Attestation", "CommandKit", "Contract", "ExpertCommands", "FuzzKit", "GatewayAPI", "GatewayAccess",
+            "Members", "Operations", "OperatorCommands", "Protocol", "Quorum", "Session", "TextFormats",
         ]),
     .fuzz("Tool/FuzzPaymentList", ["FuzzKit", "Signer"]),
-    .fuzz("Tool/FuzzProfile", ["Client", "FuzzKit"]),
+    .fuzz("Tool/FuzzProfile", ["FuzzKit", "GatewayAccess", "Members", "Operations"]),
     .fuzz("Tool/FuzzRPC", ["Chains", "Contract", "FuzzKit", "Signer"]),
 ]
 
 // MARK: - The package
 
-let sources = [agreements, base, keys, signing, enclaves, web, gateway, tool].flatMap { $0 }
+let sources = [agreements, base, keys, signing, enclaves, web, gateway, tool, sets].flatMap { $0 }
 
 let package = Package(
     name: "renclave",

@@ -4,10 +4,12 @@
 #
 # Runs SwiftPM with the project's flags. Other flags in the same folder would make it compile everything again.
 #
-#   scripts/build.sh PRODUCT…            builds these in release mode, in one go, and shows only the important output
-#   scripts/build.sh --quick PRODUCT…    the same in debug mode, which the tests then reuse
+#   scripts/build.sh NAME…               builds these in release mode, and shows only the important output
+#   scripts/build.sh --quick NAME…       the same in debug mode, which the tests then reuse
 #   scripts/build.sh --debug [OPTION…]   "swift build", in debug mode
 #   scripts/build.sh --test [OPTION…]    "swift test", in debug mode
+#
+# A NAME is an executable, or a set of them from Package.swift: TrialPair or AllPrograms.
 #
 #   RENCLAVE_SYMBOLS=1       keeps the names of functions in release mode, and adds line numbers in debug mode
 #   RENCLAVE_PORTABLE=1      links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
@@ -65,9 +67,6 @@ release_flags() {
 
 debug_flags() {
     flags=(--explicit-target-dependency-import-check error --disable-index-store -Xswiftc -use-ld=lld)
-    # SwiftPM looks for tests in the index, so Package.swift has the test targets alone write it.
-    RENCLAVE_TEST_INDEX=$(swift build --show-bin-path)/index/store || exit 1
-    export RENCLAVE_TEST_INDEX
     # A backtrace still names its functions. For a debugger, use "swift build --scratch-path" with another folder.
     flags+=(-debug-info-format none)
     [[ -z ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xswiftc -gline-tables-only)
@@ -108,10 +107,13 @@ build_all() {
     swift "$action" "${flags[@]}" "$@" "${options[@]}" 2>&1 | tee "$log" | sed -u "$notices"
 }
 
-# "swift build --product" takes only one product, and a core would idle at the end of each. So Package.swift leaves out
-# all targets that the products do not need.
 build_products() {
-    RENCLAVE_PRODUCTS=$products swift build "${flags[@]}" "$@" 2>&1 | tee "$log" | sed -u "$notices" | show
+    local name kind
+    for name in "${products[@]}"; do
+        kind=--product
+        [[ $name != TrialPair && $name != AllPrograms ]] || kind=--target
+        swift build "${flags[@]}" "$@" "$kind" "$name" 2>&1 | tee "$log" | sed -u "$notices" | show || return
+    done
 }
 
 build() { "$builder" "$@" && scripts/package/versions.sh --check; }
@@ -122,16 +124,17 @@ case ${1:-} in
     --debug | --test)
         builder=build_all action=build optimisation=-O0 options=("${@:2}")
         [[ $1 == --debug ]] || action='test'
+        options+=(--disable-xctest) # no test uses it, and SwiftPM would need an index to find that out
         debug_flags
         ;;
     --quick)
         printf '%s\n' 'This is the quick debug build, which "make test" reuses. It signs more slowly than a release.' \
             'For the optimized build, add OPTIMIZED=1, or run "make build".'
-        builder=build_products optimisation=-O0 products=$(IFS=, && echo "${*:2}")
+        builder=build_products optimisation=-O0 products=("${@:2}")
         debug_flags
         ;;
     *)
-        builder=build_products optimisation=-O2 products=$(IFS=, && echo "$*")
+        builder=build_products optimisation=-O2 products=("$@")
         release_flags
         ;;
 esac

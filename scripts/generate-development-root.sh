@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Creates a new root for development attestation, and writes it to Sources/Levels/DevelopmentAttestation/DevelopmentRoot.swift.
+# Creates a new root for development attestation, and writes it to
+# Sources/Levels/DevelopmentAttestation/DevelopmentRoot.swift.
 #
 # Each run creates a different key. Instances with different roots do not trust each other, and the tests contain the
 # digests of the current root. Needs openssl 3.

@@ -43,7 +43,7 @@ if [[ ${1:-} == --long ]]; then
     export RENCLAVE_SIMULATION_STEPS=${RENCLAVE_SIMULATION_STEPS:-30}
     checks=('scripts/test/openapi.sh --phases fuzzing,stateful')
     # The identifier of a test ends with the name of its file.
-    files=$(grep -rl RunLength Tests/*Tests | xargs basename -a | paste -sd '|')
+    files=$(grep -rl RunLength --include='*Tests.swift' Tests | xargs basename -a | paste -sd '|')
     swift_options=(--filter "/($files)")
     python_options+=(-m random --dist=load --maxschedchunk=1)
 fi
@@ -96,7 +96,7 @@ summarise_tests() {
 }
 
 swift_tests() {
-    swift test --skip-build --parallel "${swift_options[@]}" 2>&1 | tee "$output/tests.log" | summarise_tests
+    swift test --disable-xctest --skip-build --parallel "${swift_options[@]}" 2>&1 | tee "$output/tests.log" | summarise_tests
     return "${PIPESTATUS[0]}"
 }
 

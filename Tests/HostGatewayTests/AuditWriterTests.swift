@@ -37,7 +37,7 @@ struct AuditWriterTests {
 }
 
 /// Its link is up from the third look on.
-private final class LateEnclave: JoiningEnclave {
+private final class LateEnclave: EnclaveAccess {
     /// For each call, whether the link was up.
     let calls = AsyncStream.makeStream(of: Bool.self)
     private let looks = Atomic<Int>(0)

@@ -20,7 +20,7 @@ struct EnclaveInfoAnswerTests {
         query: Substring = "",
         joining: JoinStatus? = nil
     ) throws -> String {
-        let routes = ServiceCalls(
+        let routes = ServiceRoutes(
             timeout: .seconds(1), readiness: Readiness(states: Set(Phase.allCases), expectedKey: nil),
             registry: PrometheusRegistry(), enclaveMetrics: EnclaveMetrics(registry: PrometheusRegistry()),
             startedAt: .now, joining: joining, drain: .none, lastNetworkTest: { nil })

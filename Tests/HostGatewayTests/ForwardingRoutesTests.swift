@@ -13,7 +13,7 @@ private typealias Samples = QuorumSamples
 
 @Suite("routes for attestation and key forwarding")
 struct ForwardingRoutesTests {
-    private let table = RouteTable(ForwardingCalls(timeout: .seconds(3)).routes)
+    private let table = RouteTable(ForwardingRoutes(timeout: .seconds(3)).routes)
 
     private func call(_ path: String, _ body: String) throws -> EnclaveCall {
         guard case .route(let index) = table.match(.post, path),

@@ -14,8 +14,8 @@ private typealias Samples = QuorumSamples
 @Suite("routes for genesis, manifest and shares")
 struct QuorumRoutesTests {
     private let table = RouteTable(
-        GenesisCalls(timeout: .seconds(3)).routes + MemberCalls(timeout: .seconds(3)).routes
-            + [SharesCall(timeout: .seconds(3)).route])
+        GenesisRoutes(timeout: .seconds(3)).routes + MemberRoutes(timeout: .seconds(3)).routes
+            + ShareRoutes(timeout: .seconds(3)).routes)
 
     private func call(_ method: HTTPRequest.Method, _ path: String, _ body: String = "") throws -> EnclaveCall {
         guard case .route(let index) = table.match(method, path),

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""Print how many lines of this project are linked into the production enclave.
+"""Print how many lines of this project are linked into the server's enclave, which is the production one.
 
     scripts/check/enclave_lines.py [folder of the package, by default this project]
 
-These are all lines of Swift and C, with comments and empty ones, in the modules that renclave-enclave needs by
+These are all lines of Swift and C, with comments and empty ones, in the modules that renclave-enclave-server needs by
 Package.swift. The word lists are data, and do not count. Neither do libraries.
 """
 
@@ -16,7 +16,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-ENCLAVE = "renclave-enclave"
+ENCLAVE = "renclave-enclave-server"
 
 
 def targets_of(package: pathlib.Path) -> dict[str, dict]:
@@ -33,8 +33,7 @@ def modules_in(name: str, targets: dict[str, dict]) -> set[str]:
 
 
 def lines_in(folder: pathlib.Path) -> int:
-    return sum(file.read_bytes().count(b"\n") for file in folder.rglob("*")
-               if file.suffix in (".swift", ".c", ".h") and file.parent.name != "Wordlists")
+    return sum(file.read_bytes().count(b"\n") for file in folder.rglob("*") if file.suffix in (".swift", ".c", ".h"))
 
 
 def linked_lines(package: pathlib.Path, targets: dict[str, dict]) -> dict[str, int]:

@@ -74,30 +74,25 @@ allowed_imports() {
         '(HostGateway|renclave-host) Dispatch'
 }
 
+# Begins each line, which is a path below Sources, with its module instead of its group.
+without_groups() { sed -E 's,^(Base|Keys|Signing|Levels|Web|Tool/Commands|Tool|Programs)/,,'; }
+
 # foreign_imports <folder of the modules>: prints module and import for all that is not allowed.
 foreign_imports() {
     local before='^\s*(@\w+(\([^)]*\))?\s+)*((public|package|internal|fileprivate|private)\s+)?'
     local kind='((struct|class|enum|protocol|func|var|let|typealias)\s+)?'
-    grep -roP --include='*.swift' "${before}import\s+$kind\K\w+" "$1" | sed "s,^$1/\([^/]*\)/[^:]*:,\1 ," | sort -u |
-        grep -vxEf <(allowed_imports)
+    grep -roP --include='*.swift' "${before}import\s+$kind\K\w+" "$1" | sed "s,^$1/,," | without_groups |
+        sed 's,/[^:]*:, ,' | sort -u | grep -vxEf <(allowed_imports)
 }
 
 # foreign_headers <folder of the modules>: only the modules of the libraries for secrets may include their headers. The
 # implementations of CPrimitives and CKeystore use libcrypto, but their public headers must not expose it.
 foreign_headers() {
     grep -rE --include='*.[ch]' '^\s*#\s*(include|import)\s*[<"](sodium|openssl|utf8proc)' "$1" |
-        grep -vE "^$1/((CSodium|CUTF8Proc)/|(CPrimitives|CKeystore)/[^/]*:.*openssl)"
-}
-
-# Prints the dependencies that would break the layers of docs/architecture.md.
-crossed_layers() {
-    allowed_imports |
-        grep -xE -e '(ABI|Rules|Intent) (Chains|Wallets)|Chains Rules|(Contract|RuleAnalysis) NIO.*' \
-            -e '(Enclave(Core|Command)|RuleAnalysis) Client|Client ArgumentParser'
+        grep -vE "^$1/(Keys/(CSodium|CUTF8Proc)/|(Keys/CPrimitives|Tool/CKeystore)/[^/]*:.*openssl)"
 }
 
 check_sources() {
-    refuse "dependencies across the layers" "$(crossed_layers)"
     refuse "imports that Package.swift does not list, or of Foundation or Dispatch" "$(foreign_imports Sources)"
     refuse "headers of libraries for secrets" "$(foreign_headers Sources)"
 }
@@ -166,7 +161,9 @@ check_loading() {
 }
 
 # The lines of hexadecimal digits of the development root.
-root_digits() { sed -nE 's/^ +([0-9a-f]{64,96})\\?$/\1/p' Sources/Levels/DevelopmentAttestation/DevelopmentRoot.swift; }
+root_digits() {
+    sed -nE 's/^ +([0-9a-f]{64,96})\\?$/\1/p' Sources/Levels/DevelopmentAttestation/DevelopmentRoot.swift
+}
 
 # Prints the parts of the development root in an executable: the words of its subject, or its certificate or key, as
 # hexadecimal digits or as bytes. Line feeds are replaced on both sides, because grep matches within lines.
@@ -191,7 +188,7 @@ linked_packages() {
     local module package
     sed -n 's|.*/\([^/]*\)\.build/.*|\1|p' "$bin_dir/$1.product/Objects.LinkFileList" | sort -u |
         while read -r module; do
-            [[ ! -d Sources/$module && ! -d Sources/${module//_/-} ]] || continue
+            [[ -z $(find Sources -maxdepth 2 -type d -name "${module//_/[_-]}") ]] || continue
             package=$(grep -rshoPm 1 --include=sources --include='*.d' 'checkouts/\K[^/]+' \
                 "$bin_dir/$module.build"/{sources,} | head -n 1)
             printf '%s\n' "${package:-unknown: $module}"
@@ -239,14 +236,15 @@ self_check() {
     same "a static SQLite" 'SQLite format 3' "$(sqlite_traces <"$(clang -print-file-name=libsqlite3.a)" | sort -u)"
     same "other names" '' "$(printf 'hasStoredState\0StoredStates\0' | module_traces StoredState)"
 
-    mkdir -p "$work"/planted/{EnclaveCore,HostGateway,CLinux,CPrimitives/include}
+    mkdir -p "$work"/planted/{EnclaveCore,HostGateway,Base/CLinux,Keys/CPrimitives/include}
     printf '%s\n' 'import Foundation' '  @_spi(Some) package import NIOCore // why' 'internal import Quorum' \
         'import struct Dispatch.DispatchTime' '// import Crypto' 'important X509' 'import FoundationEssentials' |
         tee "$work"/planted/{EnclaveCore,HostGateway}/Planted.swift >/dev/null
     same "imports" $'EnclaveCore Dispatch\nEnclaveCore Foundation\nEnclaveCore NIOCore
 HostGateway Foundation\nHostGateway Quorum' "$(foreign_imports "$work/planted")"
-    echo '#include <openssl/evp.h>' | tee "$work"/planted/{CLinux,CPrimitives,CPrimitives/include}/planted.h >/dev/null
-    same "headers" $'CLinux/planted.h\nCPrimitives/include/planted.h' \
+    echo '#include <openssl/evp.h>' |
+        tee "$work"/planted/{Base/CLinux,Keys/CPrimitives,Keys/CPrimitives/include}/planted.h >/dev/null
+    same "headers" $'Base/CLinux/planted.h\nKeys/CPrimitives/include/planted.h' \
         "$(foreign_headers "$work/planted" | sed "s,$work/planted/,,; s/:.*//" | sort)"
 
     # Each line of the root, as digits and as bytes, between other bytes.

@@ -4,7 +4,7 @@
 #
 # Tests `renclave network` with a real kernel and packet filter, a guest and an external machine. Prints one line per
 # check and a summary. The exit code is 0 if all passed. What the commands decide and print in every other case is
-# checked in Tests/Web/TAPNetworkTests and Tests/Tool/MemberCommandsTests.
+# checked in Tests/Web/TAPNetworkTests and Tests/Tool/ToolTests.
 #
 # shellcheck disable=SC2016 # the single quotes contain jq programs
 set -uo pipefail

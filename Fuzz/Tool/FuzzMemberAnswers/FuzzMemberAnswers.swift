@@ -7,10 +7,15 @@ import Protocol
 import Quorum
 import TextFormats
 
+@testable import CommandKit
 @testable import Contract
-@testable import Client
+@testable import ExpertCommands
 @testable import GatewayAPI
-@testable import MemberCommands
+@testable import GatewayAccess
+@testable import Members
+@testable import Operations
+@testable import OperatorCommands
+@testable import Session
 
 /// Reads what reaches a member: a quorum file, a line from a chat, a genesis, a request for one, a manifest, answers
 /// about shares, attestation documents, and what gateways say of their enclaves.

@@ -3,7 +3,9 @@
 
 import FuzzKit
 
-@testable import Client
+@testable import GatewayAccess
+@testable import Members
+@testable import Operations
 
 /// Reads a file as an invitation, a peer's card, a pointer to a hardware token and a profile. What is read can be
 /// written again, and keeps its tokens safe.

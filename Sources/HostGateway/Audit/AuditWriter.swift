@@ -38,13 +38,13 @@ final class AuditWriter: ServiceLifecycle.Service {
     /// Tells the enclave which gateway asks.
     private let name = "account-\(UInt64.random(in: 0...UInt64.max))"
     private let file: AuditFile
-    private let enclave: any JoiningEnclave
+    private let enclave: any EnclaveAccess
     private let logger: Logger
     private let state: Mutex<State>
     private let disk = NIOThreadPool(numberOfThreads: 1)
     private let wake = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    init(_ file: AuditFile, enclave: any JoiningEnclave, registry: PrometheusRegistry, logger: Logger) {
+    init(_ file: AuditFile, enclave: any EnclaveAccess, registry: PrometheusRegistry, logger: Logger) {
         self.file = file
         self.enclave = enclave
         self.logger = logger

@@ -13,12 +13,12 @@ final class FreezeKeeper: ServiceLifecycle.Service {
     /// The enclave will never take a text that it refuses so.
     private static let finalReasons = [Reason.badSignature, .badApproval, .unknownMember, .outOfRange].map(\.rawValue)
 
-    private let enclave: any JoiningEnclave
+    private let enclave: any EnclaveAccess
     private let file: FreezeFile?
     /// What the gateway knows, and what the disk has of it.
     private let state: Mutex<(known: KeptFreeze, written: KeptFreeze)>
 
-    init(enclave: any JoiningEnclave, file: FreezeFile?) {
+    init(enclave: any EnclaveAccess, file: FreezeFile?) {
         self.enclave = enclave
         self.file = file
         let kept = file?.content ?? KeptFreeze()
@@ -48,7 +48,7 @@ final class FreezeKeeper: ServiceLifecycle.Service {
     /// Takes a freeze from a member or a peer, for an enclave that is still locked.
     func offer(_ signed: SignedText) {
         guard signed.voidVersion != nil else { return }
-        change { $0.offers.offer([signed], within: FreezeFile.mostBytes / 2) }
+        change { $0.offers = OfferLimit.signedTexts(bytes: FreezeFile.mostBytes / 2).adding([signed], to: $0.offers) }
     }
 
     /// Shows the enclave the statuses of runs. It checks them itself.
@@ -58,7 +58,7 @@ final class FreezeKeeper: ServiceLifecycle.Service {
 
     /// Shows the freeze again if the enclave lacks it, and takes note if higher rules have lifted it.
     func show() async {
-        guard knowsFreeze, let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier)
+        guard knowsFreeze, let own = await enclave.information(requestIdentifier: Self.identifier)
         else { return }
         guard own.phase == .applicationReady, let lowest = own.rules?.lowestVersion else {
             if let stored = own.machineStatus?.stored { _ = await store(beyond: stored) }

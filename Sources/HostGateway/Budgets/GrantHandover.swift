@@ -21,11 +21,11 @@ final class GrantHandover: Sendable {
     private static let identifier = "handover"
 
     private let peers: Peers
-    private let enclave: any JoiningEnclave
+    private let enclave: any EnclaveAccess
     private let audit: AuditWriter?
     private let stops = Atomic(false)
 
-    init(peers: Peers, enclave: any JoiningEnclave, audit: AuditWriter?) {
+    init(peers: Peers, enclave: any EnclaveAccess, audit: AuditWriter?) {
         self.peers = peers
         self.enclave = enclave
         self.audit = audit

@@ -28,13 +28,13 @@ final class GrantHolder: ServiceLifecycle.Service {
     private static let pauses = Duration.milliseconds(20)...Duration.milliseconds(320)
 
     private let peers: Peers
-    private let enclave: any JoiningEnclave
+    private let enclave: any EnclaveAccess
     private let timeout: Duration
     /// It keeps the connections to the holder open.
     private let http: HTTPClient
     private let known = Mutex<PeerEndpoint?>(nil)
 
-    init(peers: Peers, enclave: any JoiningEnclave, timeout: Duration) {
+    init(peers: Peers, enclave: any EnclaveAccess, timeout: Duration) {
         self.peers = peers
         self.enclave = enclave
         self.timeout = timeout
@@ -61,7 +61,7 @@ final class GrantHolder: ServiceLifecycle.Service {
         var outcome = Outcome.missing(.lost)
         repeat {
             let identifier = received.requestIdentifier
-            guard let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: identifier) else {
+            guard let own = await enclave.information(requestIdentifier: identifier) else {
                 return .unavailable(RequestError(.enclaveUnavailable, message: "The enclave does not answer."))
             }
             let survey = await survey(from: own, identifier)

@@ -63,6 +63,11 @@ final class Route: Sendable {
     var isAdmitted: Bool { call.access == .queue }
 }
 
+/// The routes of one topic. `Routes/` has all groups, and ``GatewayParts/routeGroups`` lists them.
+protocol RouteGroup: Sendable {
+    var routes: [Route] { get }
+}
+
 /// How a route answers a request.
 enum Step: Sendable {
     case answer(Answer)

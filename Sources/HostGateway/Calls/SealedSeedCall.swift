@@ -7,7 +7,7 @@ import NIOCore
 import Protocol
 import TextFormats
 
-extension SeedCalls {
+extension SeedRoutes {
     /// Passes a body with a recipient to the enclave as it came, because the enclave's proof covers its bytes.
     func seal(_ body: [UInt8], _ context: CallContext?) -> Step {
         let secret = RedactedText(body)

@@ -6,36 +6,32 @@ import GatewayAPI
 import Logging
 import NIOCore
 import Protocol
-import ServiceLifecycle
 import Synchronization
 
 /// Brings changes of members, freezes and newer rules from peers to this enclave, which checks their signatures itself.
 /// So what one instance learns reaches the whole fleet.
-final class FleetFollower: ServiceLifecycle.Service {
-    private static let interval = Duration.seconds(2)
-    private static let identifier = "rules"
+final class FleetFollower: EnclaveObserver {
+    static let interval = Duration.seconds(2)
+    static let identifier = "rules"
 
     let peers: Peers
-    let enclave: any JoiningEnclave
+    let enclave: any EnclaveAccess
     let freeze: FreezeKeeper
     /// The faults of the last turn, so that one that lasts is logged once.
     private let reported = Mutex<Set<String>>([])
 
-    init(peers: Peers, enclave: any JoiningEnclave, freeze: FreezeKeeper) {
+    init(peers: Peers, enclave: any EnclaveAccess, freeze: FreezeKeeper) {
         self.freeze = freeze
         self.peers = peers
         self.enclave = enclave
     }
 
-    func run() async {
-        await cancelWhenGracefulShutdown {
-            while (try? await Task.sleep(for: Self.interval)) != nil { try? await self.follow() }
-        }
+    func observe(_ info: EnclaveInfo?) async -> Duration {
+        if let info, info.phase == .applicationReady { await follow(from: info) }
+        return Self.interval
     }
 
-    private func follow() async throws {
-        let own = try await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier)
-        guard own.phase == .applicationReady else { return }
+    private func follow(from own: EnclaveInfo) async {
         let before = reported.withLock { exchange(&$0, with: []) }
         await peers.withEach(requestIdentifier: Self.identifier) { [self] peer in
             do {

@@ -9,7 +9,7 @@ import Protocol
 /// The gateways only carry messages, which do not reveal the key to them.
 struct JoinExchange: Sendable {
     let peer: PeerClient
-    let enclave: any JoiningEnclave
+    let enclave: any EnclaveAccess
     /// `EXPECTED_QUORUM_KEY`: the SHA-256 of the quorum public key.
     let expectedKey: [UInt8]?
 

@@ -45,7 +45,7 @@ struct JoinRound: Sendable {
     }
 
     let directory: PeerDirectory
-    let enclave: any JoiningEnclave
+    let enclave: any EnclaveAccess
     let expectedKey: [UInt8]?
     let patience: PeerClient.Patience
     /// How many peers are asked at a time.

@@ -43,7 +43,7 @@ final class JoiningService: Service {
 
     private let directory: PeerDirectory
     private let expectedKey: [UInt8]?
-    private let enclave: any JoiningEnclave
+    private let enclave: any EnclaveAccess
     private let eventLoopGroup: any EventLoopGroup
     private let manner: Manner
     private let status: JoinStatus
@@ -57,7 +57,7 @@ final class JoiningService: Service {
     init(
         directory: PeerDirectory,
         expectedKey: [UInt8]?,
-        enclave: any JoiningEnclave,
+        enclave: any EnclaveAccess,
         eventLoopGroup: any EventLoopGroup,
         manner: Manner = Manner(),
         status: JoinStatus,
@@ -103,9 +103,7 @@ final class JoiningService: Service {
 
     private func need(_ memory: inout Memory) async -> Need {
         let identifier = identifiers.identifier(proposed: nil)
-        guard enclave.isConnected,
-            let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: identifier)
-        else {
+        guard let info = await enclave.information(requestIdentifier: identifier) else {
             status.report = .init(state: .idle, reason: "the enclave does not answer")
             return .connection
         }

@@ -3,6 +3,7 @@
 
 import Settings
 import TAPNetwork
+import URLText
 
 /// A gateway of the fleet, as named in `PEERS`. One name can stand for several instances.
 package struct PeerAddress: Hashable, Sendable {
@@ -15,24 +16,13 @@ package struct PeerAddress: Hashable, Sendable {
 
     /// Reads `http://HOST:PORT`; nil for anything else, such as a URL with a path or a user name.
     package init?(text: String) {
-        isSecure = text.hasPrefix("https://")
-        let scheme = isSecure ? "https://" : "http://"
-        guard text.utf8.starts(with: scheme.utf8) else { return nil }
-        let authority = text.dropFirst(scheme.count)
-        guard let colon = authority.utf8.lastIndex(of: UInt8(ascii: ":")) else { return nil }
-        let portText = authority[authority.utf8.index(after: colon)...]
-        guard let port = SettingText.unsigned(portText, in: 1...UInt16.max) else { return nil }
+        guard let url = URLParts(text), url.scheme == url.scheme.lowercased(), url.path.isEmpty,
+            let given = HostAndPort(url.authority), let port = given.port, let kind = WebAddress.Host(given)
+        else { return nil }
         self.port = port
-        let host = authority[..<colon]
-        if host.utf8.first == UInt8(ascii: "["), host.utf8.last == UInt8(ascii: "]") {
-            self.host = host.dropFirst().dropLast().lowercased()
-            isNumeric = true
-            guard IPAddress(text: self.host)?.isIPv6 == true else { return nil }
-        } else {
-            self.host = host.lowercased()
-            isNumeric = IPAddress(text: self.host)?.isIPv6 == false
-            guard isNumeric || HostName(text: self.host) != nil else { return nil }
-        }
+        host = given.host.lowercased()
+        isNumeric = if case .address = kind { true } else { false }
+        isSecure = url.isEncrypted
     }
 
     /// The host and port as in a URL.

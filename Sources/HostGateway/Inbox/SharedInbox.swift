@@ -49,7 +49,7 @@ final class SharedInbox: ServiceLifecycle.Service {
     let webhook: Webhook?
     let recent = Mutex(RecentSignatures())
     private let peers: Peers?
-    private let enclave: any JoiningEnclave
+    private let enclave: any EnclaveAccess
     private let file: InboxFile?
     private let logger: Logger
     /// Ends when the enclave is first seen with rules.
@@ -58,7 +58,7 @@ final class SharedInbox: ServiceLifecycle.Service {
     private let later = AsyncStream.makeStream(
         of: InboxEntry.self, bufferingPolicy: .bufferingNewest(Inbox.mostEntries))
 
-    init(file: InboxFile?, enclave: any JoiningEnclave, peers: Peers?, webhook: Webhook?, logger: Logger) {
+    init(file: InboxFile?, enclave: any EnclaveAccess, peers: Peers?, webhook: Webhook?, logger: Logger) {
         own = Inbox(file?.content.entries ?? [])
         pages.replace(with: file?.content.origins ?? [])
         self.webhook = webhook
@@ -86,7 +86,7 @@ final class SharedInbox: ServiceLifecycle.Service {
     ///   - key: of the entries that matter; nil for all.
     ///   - asksPeers: false for the question of a peer.
     func view(key: [UInt8]? = nil, asksPeers: Bool = true, requestIdentifier: String) async -> View {
-        let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: requestIdentifier)
+        let info = await enclave.information(requestIdentifier: requestIdentifier)
         var view = View(entries: [], ownRun: info?.rules?.approving?.run)
         await note(info?.rules)
         let open = own.entries { (key == nil || $0.key == key) && $0.isOpen }

@@ -20,12 +20,12 @@ final class MachineFollower: Sendable {
     private static let identifier = "machine"
 
     private let peers: Peers
-    private let enclave: any JoiningEnclave
+    private let enclave: any EnclaveAccess
     private let freeze: FreezeKeeper
     /// So that a refusal that lasts is logged once.
     private let refusedManifest = Mutex<[UInt8]?>(nil)
 
-    init(peers: Peers, enclave: any JoiningEnclave, freeze: FreezeKeeper) {
+    init(peers: Peers, enclave: any EnclaveAccess, freeze: FreezeKeeper) {
         self.peers = peers
         self.enclave = enclave
         self.freeze = freeze
@@ -61,7 +61,7 @@ final class MachineFollower: Sendable {
 
     /// - Returns: whether the peer has answered.
     private func takeFreezes(from peer: PeerClient, beyond stored: MachineStatus.Stored) async -> Bool {
-        guard let freezes = try? await GrantOffers.freezes(of: peer) else { return false }
+        guard let freezes = try? await GrantOfferRoutes.freezes(of: peer) else { return false }
         for signed in freezes.prefix(Limits.members) {
             if let void = signed.voidVersion, stored.lacksFreeze(of: void) { freeze.offer(signed) }
         }

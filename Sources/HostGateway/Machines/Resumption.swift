@@ -3,13 +3,12 @@
 
 import Contract
 import Protocol
-import ServiceLifecycle
 
 /// Lets a restarted server sign by its stored rules, once it has every freeze that this gateway can learn of.
 ///
 /// Shares and a peer's key come with the floor of versions. A key from the disk does not, so with peers it waits for
 /// one of them or for a member.
-struct Resumption: ServiceLifecycle.Service {
+struct Resumption: EnclaveObserver {
     /// Who has told the floor.
     private enum Source {
         case none
@@ -20,19 +19,14 @@ struct Resumption: ServiceLifecycle.Service {
     private static let interval = Duration.milliseconds(250)
     /// How often a server that awaits nothing asks its peers.
     private static let followingInterval = Duration.seconds(2)
-    private static let identifier = "resume"
+    static let identifier = "resume"
 
-    let enclave: any JoiningEnclave
+    let enclave: any EnclaveAccess
     let freeze: FreezeKeeper
     /// nil without peers.
     let follower: MachineFollower?
-
-    func run() async {
-        await cancelWhenGracefulShutdown {
-            var nextRound = ContinuousClock.now
-            repeat { await turn(&nextRound) } while (try? await Task.sleep(for: Self.interval)) != nil
-        }
-    }
+    /// When the peers are asked next, unless the enclave waits for them.
+    var nextRound = ContinuousClock.now
 
     /// For a call that has come before the next turn.
     ///
@@ -43,25 +37,25 @@ struct Resumption: ServiceLifecycle.Service {
     ///
     /// - Returns: whether the enclave has stopped waiting.
     func resumeForMember() async -> Bool {
-        if let own = await information() { _ = await follower?.follow(from: own) }
+        if let own = await enclave.information(requestIdentifier: Self.identifier) {
+            _ = await follower?.follow(from: own)
+        }
         return await resume(toldBy: .member)
     }
 
-    private func turn(_ nextRound: inout ContinuousClock.Instant) async {
-        guard let own = await information() else { return }
-        guard let machine = own.machineStatus else {
-            try? await Task.sleep(for: Self.followingInterval)
-            return
-        }
+    mutating func observe(_ info: EnclaveInfo?) async -> Duration {
+        guard let own = info else { return Self.interval }
+        guard let machine = own.machineStatus else { return Self.followingInterval + Self.interval }
         if machine.awaitsFloor { _ = await resumeWithoutPeers() }
-        guard let follower, machine.awaitsFloor || ContinuousClock.now >= nextRound else { return }
+        guard let follower, machine.awaitsFloor || ContinuousClock.now >= nextRound else { return Self.interval }
         let replies = await follower.follow(from: own)
         nextRound = .now + Self.followingInterval
         if machine.awaitsFloor { _ = await resume(toldBy: .peers(replies)) }
+        return Self.interval
     }
 
     private func resume(toldBy source: Source) async -> Bool {
-        guard let own = await information() else { return false }
+        guard let own = await enclave.information(requestIdentifier: Self.identifier) else { return false }
         guard let machine = own.machineStatus, machine.awaitsFloor else { return true }
         if let stored = machine.stored {
             guard await freeze.store(beyond: stored) else { return false }
@@ -82,10 +76,5 @@ struct Resumption: ServiceLifecycle.Service {
             guard !others.isEmpty else { return follower.isAlone(by: replies) }
             return !others.contains { stored.hasLowerFloor(than: $0) }
         }
-    }
-
-    private func information() async -> EnclaveInfo? {
-        guard enclave.isConnected else { return nil }
-        return try? await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier)
     }
 }

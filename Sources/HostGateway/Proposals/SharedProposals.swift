@@ -41,7 +41,7 @@ final class SharedProposals: ServiceLifecycle.Service {
     private let floor = Mutex<Floor?>(nil)
     private let held = Mutex<Held?>(nil)
     private let file: MirroredFile<ProposalList>?
-    private let enclave: any JoiningEnclave
+    private let enclave: any EnclaveAccess
     private let freeze: FreezeKeeper
     private let peers: Peers?
     private let webhook: Webhook?
@@ -49,7 +49,7 @@ final class SharedProposals: ServiceLifecycle.Service {
     private let disk = NIOThreadPool(numberOfThreads: 1)
 
     init(
-        file: MirroredFile<ProposalList>?, enclave: any JoiningEnclave, freeze: FreezeKeeper, peers: Peers?,
+        file: MirroredFile<ProposalList>?, enclave: any EnclaveAccess, freeze: FreezeKeeper, peers: Peers?,
         webhook: Webhook?, logger: Logger
     ) {
         own = Mutex(file?.content ?? ProposalList())
@@ -89,7 +89,8 @@ final class SharedProposals: ServiceLifecycle.Service {
     /// them before it counts the approvals. Only whether a sealed wallet has its id shows no earlier than at the load.
     ///
     /// - Throws: the enclave's refusal for any other reason.
-    func check(_ document: String, with approval: RulesApproval?, requestIdentifier: String) async throws -> Finding {
+    func tryToLoad(_ document: String, with approval: RulesApproval?, requestIdentifier: String) async throws -> Finding
+    {
         var body = JSONObject()
         body.write(RulesCalls.document, document)
         if let approval { body.write(RulesCalls.approvals, [approval]) { $1.write(to: &$0) } }
@@ -105,7 +106,7 @@ final class SharedProposals: ServiceLifecycle.Service {
     }
 
     /// Takes note of the enclave's rules. While it has no key, the last ones count.
-    func note(_ info: EnclaveInfo?) async {
+    func reconcile(with info: EnclaveInfo?) async {
         guard let info, info.phase == .applicationReady, let rules = info.rules else { return }
         if let version = rules.version, let run = rules.approving?.run { await noteLoaded(version, in: run) }
         let lowest = max(Int64(clamping: rules.lowestVersion ?? 0), Int64(clamping: rules.version ?? 0) + 1)
@@ -161,7 +162,7 @@ final class SharedProposals: ServiceLifecycle.Service {
                 .suffix(ProposalList.mostProposals).compactMap { try? RulesProposal($0) }
         }
         await take((copies ?? []).flatMap(\.self), requestIdentifier: requestIdentifier)
-        await note(try? await enclave.ask(.info, NoFields(), requestIdentifier: requestIdentifier))
+        await reconcile(with: enclave.information(requestIdentifier: requestIdentifier))
     }
 
     /// Takes peers' copies, with those approvals that this enclave verifies.
@@ -182,7 +183,8 @@ final class SharedProposals: ServiceLifecycle.Service {
                 guard self[copy.identifier]?.state == .waiting,
                     own.withLock({ $0[copy.identifier] })?.gains(from: approval) == true
                 else { continue }
-                let found = try? await check(copy.document, with: approval.given, requestIdentifier: requestIdentifier)
+                let found = try? await tryToLoad(
+                    copy.document, with: approval.given, requestIdentifier: requestIdentifier)
                 guard found == .lacksOnlyApprovals else { continue }
                 own.withLock { _ = $0.change(copy.identifier) { $0.add(verified: approval) } }
             }

@@ -114,7 +114,7 @@ struct RequestDispatcher: Sendable {
 
     /// The answer for a wrong method: the right call and, if the enclave answers, its state and manifest.
     func wrongMethod(_ routes: [Route]) -> EnclaveCall {
-        .info(timeout: ServiceCalls.watchTimeout) { outcome in
+        .info(timeout: ServiceRoutes.watchTimeout) { outcome in
             let allow = RouteTable.allow(routes)
             let examples = routes.map(\.call.example).joined(separator: " or ")
             var refusal = Refusal(

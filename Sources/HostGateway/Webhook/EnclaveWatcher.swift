@@ -3,26 +3,27 @@
 
 import Contract
 import Protocol
-import ServiceLifecycle
 import Synchronization
 
 /// Looks at the enclave once a second. It tells the webhook what has changed, and the inbox which rules are in
 /// force.
-final class EnclaveWatcher: ServiceLifecycle.Service {
+final class EnclaveWatcher: EnclaveObserver {
     private struct Seen {
         /// The enclave that had the key; empty if only the audit log tells of it.
         var withKey: [UInt8]?
         var isFrozen = false
     }
 
-    private let enclave: any JoiningEnclave
+    static let identifier = "watcher"
+
+    private let enclave: any EnclaveAccess
     private let webhook: Webhook?
     private let inbox: SharedInbox
     private let proposals: SharedProposals
     private let seen: Mutex<Seen>
 
     /// - Parameter hadKey: whether an enclave had the key before this gateway started.
-    init(enclave: any JoiningEnclave, webhook: Webhook?, inbox: SharedInbox, proposals: SharedProposals, hadKey: Bool) {
+    init(enclave: any EnclaveAccess, webhook: Webhook?, inbox: SharedInbox, proposals: SharedProposals, hadKey: Bool) {
         self.enclave = enclave
         self.webhook = webhook
         self.inbox = inbox
@@ -30,16 +31,18 @@ final class EnclaveWatcher: ServiceLifecycle.Service {
         seen = Mutex(Seen(withKey: hadKey ? [] : nil))
     }
 
-    func run() async {
-        await cancelWhenGracefulShutdown {
-            repeat { await self.look() } while (try? await Task.sleep(for: .seconds(1))) != nil
-        }
+    func observe(_ info: EnclaveInfo?) async -> Duration {
+        await note(info)
+        return .seconds(1)
     }
 
     func look() async {
-        let info = try? await enclave.ask(.info, NoFields(), requestIdentifier: "watcher")
+        await note(enclave.information(requestIdentifier: Self.identifier))
+    }
+
+    private func note(_ info: EnclaveInfo?) async {
         await inbox.note(info?.rules)
-        await proposals.note(info)
+        await proposals.reconcile(with: info)
         guard let webhook, !Task.isCancelled else { return }
         if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }

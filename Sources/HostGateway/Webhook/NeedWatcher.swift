@@ -4,12 +4,11 @@
 import Contract
 import GatewayAPI
 import Protocol
-import ServiceLifecycle
 import TextFormats
 
 /// Tells the webhook when people must act: members, now or before the rules end, and operators, for the audit log.
-struct NeedWatcher: ServiceLifecycle.Service {
-    /// What the loop keeps between two looks.
+struct NeedWatcher: EnclaveObserver {
+    /// What it keeps between two observations.
     private struct Memory {
         /// Before its first ceremony, an instance has nothing to unlock.
         var knowsOfKey: Bool
@@ -22,47 +21,38 @@ struct NeedWatcher: ServiceLifecycle.Service {
 
     /// A need must last so long. One command passes through several: `unlock` loads the key, the rules and the grant.
     private static let settling = Duration.seconds(5)
-    private static let identifier = "watcher"
+    static let identifier = "watcher"
 
     private let webhook: Webhook
-    private let enclave: any JoiningEnclave
     private let peers: Peers?
     private let audit: AuditWriter?
     private let expectedKey: [UInt8]?
+    private var memory: Memory
 
-    /// nil without a webhook.
-    init?(
-        telling webhook: Webhook?, enclave: any JoiningEnclave, peers: Peers?, audit: AuditWriter?,
-        expectedKey: [UInt8]?
-    ) {
-        guard let webhook else { return nil }
+    init(telling webhook: Webhook, peers: Peers?, audit: AuditWriter?, expectedKey: [UInt8]?) {
         self.webhook = webhook
-        self.enclave = enclave
         self.peers = peers
         self.audit = audit
         self.expectedKey = expectedKey
+        let hasEntries = audit.map { $0.lastHash != Receipt.noEntry } ?? false
+        memory = Memory(knowsOfKey: hasEntries || expectedKey != nil)
     }
 
-    func run() async {
-        await cancelWhenGracefulShutdown {
-            let hasEntries = audit.map { $0.lastHash != Receipt.noEntry } ?? false
-            var memory = Memory(knowsOfKey: hasEntries || expectedKey != nil)
-            repeat { await look(&memory) } while (try? await Task.sleep(for: .seconds(1))) != nil
-        }
+    mutating func observe(_ info: EnclaveInfo?) async -> Duration {
+        await look(at: info)
+        return .seconds(1)
     }
 
-    private func look(_ memory: inout Memory) async {
+    private mutating func look(at own: EnclaveInfo?) async {
         if let isWritable = audit?.isWritable {
             if memory.wasWritable, !isWritable { webhook.send(.auditUnwritable(on: webhook.host)) }
             memory.wasWritable = isWritable
         }
-        guard let own = try? await enclave.ask(.info, NoFields(), requestIdentifier: Self.identifier) else {
-            return note(.unknown, &memory)
-        }
+        guard let own else { return note(.unknown) }
         if own.phase == .applicationReady || own.machineStatus?.stored != nil { memory.knowsOfKey = true }
         guard memory.knowsOfKey else { return }
-        if let rules = own.rules { noteEnd(of: rules, &memory) }
-        note(await finding(at: own), &memory)
+        if let rules = own.rules { noteEnd(of: rules) }
+        note(await finding(at: own))
     }
 
     private func finding(at own: EnclaveInfo) async -> MembersNeed.Finding {
@@ -75,7 +65,7 @@ struct NeedWatcher: ServiceLifecycle.Service {
         return MembersNeed.find(at: own, in: fleet)
     }
 
-    private func note(_ finding: MembersNeed.Finding, _ memory: inout Memory) {
+    private mutating func note(_ finding: MembersNeed.Finding) {
         if finding != memory.finding {
             memory.finding = finding
             memory.since = .now
@@ -92,7 +82,7 @@ struct NeedWatcher: ServiceLifecycle.Service {
     }
 
     /// Once a day, as the days that are left change.
-    private func noteEnd(of rules: RulesStatus, _ memory: inout Memory) {
+    private mutating func noteEnd(of rules: RulesStatus) {
         guard rules.signs == .byRules, let end = rules.validUntil,
             let ending = RulesEnding(validUntil: end, now: .now), ending != memory.toldEnding
         else { return }

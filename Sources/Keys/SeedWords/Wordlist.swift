@@ -25,10 +25,9 @@ package struct Wordlist: Sendable {
     private static let bucketCount = 8192
     private static let empty: UInt16 = 0xFFFF
 
-    init(language: SeedLanguage, words: StaticString) {
+    init(language: SeedLanguage, words text: [UInt8]) {
         self.language = language
         separator = language == .japanese ? Array("\u{3000}".utf8) : [0x20]
-        let text = words.withUTF8Buffer { unsafe Array($0) }
         var starts = [0]
         for (index, byte) in text.enumerated() where byte == 0x0A { starts.append(index + 1) }
         starts.append(text.count + 1)

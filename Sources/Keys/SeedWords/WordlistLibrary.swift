@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import CWordlists
 package import Protocol
 
 /// The ten lists, in the order in which validation tries them.
@@ -17,18 +18,24 @@ package struct WordlistLibrary: Sendable {
         lists[SeedLanguage.allCases.firstIndex(of: language) ?? 0]
     }
 
-    private static func words(of language: SeedLanguage) -> StaticString {
+    /// Without the final line feed.
+    private static func words(of language: SeedLanguage) -> [UInt8] {
+        // The embedded text is constant, and ends with a zero byte.
+        Array(unsafe String(cString: embedded(language)).utf8.dropLast())
+    }
+
+    private static func embedded(_ language: SeedLanguage) -> UnsafePointer<UInt8> {
         switch language {
-        case .english: EnglishWords.text
-        case .japanese: JapaneseWords.text
-        case .korean: KoreanWords.text
-        case .spanish: SpanishWords.text
-        case .chineseSimplified: ChineseSimplifiedWords.text
-        case .chineseTraditional: ChineseTraditionalWords.text
-        case .french: FrenchWords.text
-        case .italian: ItalianWords.text
-        case .czech: CzechWords.text
-        case .portuguese: PortugueseWords.text
+        case .english: unsafe renclave_words_english()
+        case .japanese: unsafe renclave_words_japanese()
+        case .korean: unsafe renclave_words_korean()
+        case .spanish: unsafe renclave_words_spanish()
+        case .chineseSimplified: unsafe renclave_words_chinese_simplified()
+        case .chineseTraditional: unsafe renclave_words_chinese_traditional()
+        case .french: unsafe renclave_words_french()
+        case .italian: unsafe renclave_words_italian()
+        case .czech: unsafe renclave_words_czech()
+        case .portuguese: unsafe renclave_words_portuguese()
         }
     }
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
+import ExpertCommands
 import Glibc
-import MemberCommands
+import Session
 
 /// Creates the keys of a trial quorum and the request for its genesis.
 @main

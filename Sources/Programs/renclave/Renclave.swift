@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
 import Glibc
-import MemberCommands
+import RootCommand
+import Session
 
 /// The operator's tool.
 @main
@@ -13,9 +14,3 @@ enum Renclave {
         exit(await RenclaveCommand.run(arguments, in: .process()).rawValue)
     }
 }
-
-#if DEBUG
-/// Takes the place of ArgumentParser's check of declarations; see `Package.swift`.
-@_cdecl("renclave_skip_check")
-func skipCheck() {}
-#endif

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
 package import GatewayAPI
 import TextFormats
 
@@ -13,7 +12,7 @@ package struct ConsoleInvitation {
 
     /// Where the link leads.
     package let console: ConsoleAddress
-    private let name: String
+    package let name: String
 
     /// The name of the link's token. It is not the person's, so that a member keeps their own.
     package var tokenName: String { name + Self.tokenEnding }
@@ -25,17 +24,8 @@ package struct ConsoleInvitation {
         self.console = console
     }
 
-    /// Prints the link, and at a terminal also its QR code.
-    ///
     /// - Parameter token: nil for a gateway without tokens. It is in the fragment, which a browser sends to no server.
-    package func show(token: String?, on output: CommandOutput) throws(OutputError) {
-        let link = "\(console.text)#invite=\(name)" + (token.map { "&token=\($0)" } ?? "")
-        if output.isTerminal, let code = QRCode(link) { try output.page(code.picture) }
-        try output.lines([link])
-        if token != nil {
-            output.remark("Give it only to \(name). Its token, \(tokenName), reads payments and rules until revoked.")
-        }
-        output.remark("\(name) opens it and creates a passkey. Then a member runs: renclave rules add approver \(name)")
-        output.remark("If \(name) is a member or an approver already, add --new-passkey.")
+    package func link(token: String?) -> String {
+        "\(console.text)#invite=\(name)" + (token.map { "&token=\($0)" } ?? "")
     }
 }

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import CConsolePage
-package import Client
+package import GatewayAccess
 import Primitives
 import TextFormats
 

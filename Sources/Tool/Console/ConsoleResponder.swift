@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
 import GatewayAPI
+import GatewayAccess
 import LocalServer
 import NIOHTTP1
 import SecretMemory
+import Session
 import TextFormats
 
 /// Serves the page, and passes its calls on to the gateway with the tool's credentials.

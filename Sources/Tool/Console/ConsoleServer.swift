@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
+package import GatewayAccess
 import Glibc
 import LocalServer
 import Logging
 import NIOCore
 import ServiceLifecycle
+import Session
 import TextFormats
 import UnixSignals
 

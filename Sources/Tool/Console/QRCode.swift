@@ -4,7 +4,7 @@
 import CQRCode
 
 /// A QR code for a terminal.
-struct QRCode {
+package struct QRCode {
     /// The light modules around the code (ISO/IEC 18004).
     private static let margin: Int32 = 4
     /// Black on white in every colour scheme: not all cameras read an inverted code.
@@ -14,7 +14,7 @@ struct QRCode {
     private let code: [UInt8]
 
     /// nil if no code holds that much.
-    init?(_ text: String) {
+    package init?(_ text: String) {
         var scratch = [UInt8](repeating: 0, count: Int(renclave_qrcode_bytes))
         var code = scratch
         // The text is copied for the call, and both buffers have the size for the largest code.
@@ -26,7 +26,7 @@ struct QRCode {
     }
 
     /// Lines with escape sequences. Each character has two modules, one above the other.
-    var picture: String {
+    package var picture: String {
         // The buffer has a whole code.
         let size = unsafe qrcodegen_getSize(code)
         let places = (-Self.margin)..<(size + Self.margin)

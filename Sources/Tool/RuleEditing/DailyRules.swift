@@ -3,10 +3,12 @@
 
 import Contract
 package import Intent
+import Members
 package import Networks
 package import Quorum
 import RuleAnalysis
 import Rules
+package import Session
 package import TextFormats
 
 /// The document that `renclave rules new --daily` writes: one asset within a budget, and approvals for all else.
@@ -116,13 +118,13 @@ package struct DailyRules {
     ///
     /// - Parameter caller: the entry for `callers`.
     package func text(
-        for manifest: CheckedManifest, caller: JSONValue, name: String, in session: CommandSession
+        for manifest: CheckedManifest, caller: JSONValue, name: String, in session: any ToolSession
     ) throws(CommandFailure) -> String {
         let subjects = String(JSONValue.object(subjects(caller: name)).spaced.dropFirst().dropLast())
         let lists = [("wallets", terms.wallet.map { [$0.json] } ?? []), ("assets", assets), ("addresses", addresses)]
         let text = """
             {
-            \(FirstRules.opening(for: manifest, in: session))
+            \(try FirstRules.opening(for: manifest, in: session))
             \(([("callers", [caller])] + lists + [("budgets", budgets)]).map(Self.list).joined(separator: "\n"))
               "rules": [
                 {"name": "daily payments", \(subjects),

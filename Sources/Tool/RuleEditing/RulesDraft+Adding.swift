@@ -5,10 +5,12 @@ import ABI
 import Chains
 import Contract
 package import Intent
+import Members
 package import Networks
 import Quorum
 import RuleAnalysis
 import Rules
+package import Session
 package import TextFormats
 
 // MARK: Receivers

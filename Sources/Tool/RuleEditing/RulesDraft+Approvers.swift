@@ -2,9 +2,12 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAccess
 import Intent
+package import Members
 import Quorum
 import Rules
+package import Session
 package import TextFormats
 
 extension RulesDraft {

@@ -4,6 +4,7 @@
 import Intent
 import Networks
 import Rules
+package import Session
 import TextFormats
 
 extension RulesDraft {

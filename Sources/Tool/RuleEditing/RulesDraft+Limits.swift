@@ -2,10 +2,12 @@
 // Copyright (c) the renclave authors
 
 import Intent
+import Members
 import Networks
 import Quorum
 import RuleAnalysis
 import Rules
+package import Session
 package import TextFormats
 
 extension RulesDraft {

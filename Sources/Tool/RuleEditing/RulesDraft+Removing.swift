@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import GatewayAccess
 import Intent
 package import Networks
 import Quorum
 import RuleAnalysis
 import Rules
+package import Session
 import TextFormats
 
 extension RulesDraft {

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Glibc
+import Members
 package import Quorum
 package import Rules
+package import Session
 import TextFormats
 
 /// A file of rules while a command changes it. Only ``write(_:in:)`` touches the file.
@@ -25,7 +27,7 @@ package struct RulesDraft {
     private let path: String
 
     /// Reads the file, which must be valid, but may have ended.
-    package init(_ path: String, under manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) {
+    package init(_ path: String, under manifest: CheckedManifest?, in session: any ToolSession) throws(CommandFailure) {
         before = try RulesMistakes.read(RulesFile.bytes(of: path, in: session), under: manifest) { _ in [] }
         guard let text = JSONDraft(before.bytes) else { throw .failed("\(path) is not a JSON object.") }
         self.text = text
@@ -41,15 +43,16 @@ package struct RulesDraft {
 
     /// Raises the version, at least to `lowest`, and checks the result.
     package mutating func finish(
-        lowest: UInt64 = 0, in session: CommandSession
+        lowest: UInt64 = 0, in session: any ToolSession
     ) throws(CommandFailure) -> SigningRules {
         let memory = RulesMemory(quorumKey: before.quorumKey, in: session)
-        if memory.highest > before.version {
+        let highest = try memory.highest
+        if highest > before.version {
             remarks.append(
-                "Warning: You have seen version \(memory.highest), but \(path) had version \(before.version). "
+                "Warning: You have seen version \(highest), but \(path) had version \(before.version). "
                     + "It may lack later changes; renclave rules approve shows them.")
         }
-        text.set("version", to: .number(max(before.version + 1, memory.nextVersion(in: session), lowest)))
+        text.set("version", to: .number(max(before.version + 1, try memory.nextVersion(), lowest)))
         let old = before
         let manifest = manifest
         do {
@@ -65,7 +68,7 @@ package struct RulesDraft {
     }
 
     /// Replaces the file in one step, unless it has changed since it was read.
-    package func write(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
+    package func write(_ rules: SigningRules, in session: any ToolSession) throws(CommandFailure) {
         let lock = try FileLock(directoryOf: path)
         defer { lock.release() }
         guard try RulesFile.bytes(of: path, in: session) == before.bytes else {

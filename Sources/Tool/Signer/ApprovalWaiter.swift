@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import GatewayAccess
 import LocalServer
 import Logging
 import ServiceLifecycle

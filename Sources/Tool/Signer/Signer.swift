@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
 import Contract
+package import GatewayAccess
 import LocalServer
 package import Logging
 import NIOCore
 import Networks
 import Protocol
 import ServiceLifecycle
+import Session
 import UnixSignals
 import Wallets
 

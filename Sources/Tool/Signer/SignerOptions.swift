@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
+package import GatewayAccess
 package import Intent
 import NIOCore
 package import Wallets

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import URLText
+
 /// An address with a UDP or TCP port.
 package struct Endpoint: Hashable, Sendable {
     /// The port of a name server, if the text has none.
@@ -23,10 +25,9 @@ package struct Endpoint: Hashable, Sendable {
             self.init(address: address, port: defaultPort)
             return
         }
-        guard let (host, port) = PortText.split(text[...]), let port else { return nil }
-        let isBracketed = host.utf8.first == UInt8(ascii: "[")
-        let inner = isBracketed ? host.dropFirst().dropLast() : host
-        guard let address = IPAddress(text: String(inner)), address.isIPv6 == isBracketed else { return nil }
+        guard let given = HostAndPort(text[...]), let port = given.port, let address = IPAddress(text: given.host),
+            address.isIPv6 == given.isBracketed
+        else { return nil }
         self.init(address: address, port: port)
     }
 }

@@ -1,12 +1,25 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import URLText
+
 /// The address of an unencrypted page: `http://HOST[:PORT][/PATH]`.
 package struct WebAddress: Hashable, Sendable {
     /// The host in the address.
     package enum Host: Hashable, Sendable {
         case address(IPAddress)
         case name(HostName)
+
+        /// nil unless it is a name, an IPv4 address, or an IPv6 address in brackets.
+        package init?(_ given: HostAndPort) {
+            if let address = IPAddress(text: given.host) {
+                guard address.isIPv6 == given.isBracketed else { return nil }
+                self = .address(address)
+            } else {
+                guard !given.isBracketed, let name = HostName(text: given.host) else { return nil }
+                self = .name(name)
+            }
+        }
     }
 
     package let host: Host
@@ -18,27 +31,14 @@ package struct WebAddress: Hashable, Sendable {
 
     /// Reads at most 2048 bytes; nil for anything else, including other schemes, user names and fragments.
     package init?(text: String) {
-        let scheme = "http://"
         guard text.utf8.count <= 2048, text.utf8.allSatisfy({ (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "#") }),
-            text.utf8.prefix(scheme.utf8.count).elementsEqual(scheme.utf8)
+            let url = URLParts(text), url.scheme == "http", let given = HostAndPort(url.authority),
+            let host = Host(given)
         else { return nil }
-        let rest = text.dropFirst(scheme.count)
-        let authority = rest.prefix { $0 != "/" }
-        guard let (host, port) = PortText.split(authority), let host = Self.host(host) else { return nil }
         self.host = host
-        self.port = port ?? 80
-        let path = rest[authority.endIndex...]
-        self.path = path.isEmpty ? "/" : String(path)
+        port = given.port ?? 80
+        path = url.path.isEmpty ? "/" : String(url.path)
         self.text = text
-    }
-
-    private static func host(_ text: Substring) -> Host? {
-        if text.utf8.first == UInt8(ascii: "[") {
-            guard let address = IPAddress(text: String(text.dropFirst().dropLast())), address.isIPv6 else { return nil }
-            return .address(address)
-        }
-        if let address = IPAddress(text: String(text)), !address.isIPv6 { return .address(address) }
-        return HostName(text: String(text)).map(Host.name)
     }
 
     /// The value of a `Host` header: with the port only if it is not the default.

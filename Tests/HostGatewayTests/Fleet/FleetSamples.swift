@@ -44,7 +44,7 @@ enum FleetSamples {
 
     /// The answer of `GET /enclave/info`.
     static func infoText(_ info: EnclaveInfo) -> String {
-        let routes = ServiceCalls(
+        let routes = ServiceRoutes(
             timeout: .seconds(1), readiness: Readiness(states: [], expectedKey: nil), registry: PrometheusRegistry(),
             enclaveMetrics: EnclaveMetrics(registry: PrometheusRegistry()), startedAt: .now, joining: nil, drain: .none,
             lastNetworkTest: { nil })

@@ -9,7 +9,7 @@ import Synchronization
 private typealias Samples = QuorumSamples
 
 /// A model of this instance's enclave for joining. It takes a manifest and then a key, or refuses as the test defines.
-final class ModelEnclave: JoiningEnclave {
+final class ModelEnclave: EnclaveAccess {
     struct State: Sendable {
         var identifier: UInt8 = 1
         var phase = Phase.waitingForBootInstruction

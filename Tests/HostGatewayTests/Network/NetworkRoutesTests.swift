@@ -20,7 +20,7 @@ struct NetworkRoutesTests {
         let test = SharedNetworkTest(
             probes: script.probes, pool: pool, eventLoop: eventLoop,
             metrics: NetworkMetrics(registry: PrometheusRegistry()), logger: NetworkSamples.logger)
-        let routes = NetworkCalls(
+        let routes = NetworkRoutes(
             targets: try NetworkSamples.targets(), test: test,
             standing: SharedNetworkStanding(probes: script.probes, pool: pool, eventLoop: eventLoop))
         return RouteTable(routes.routes)

@@ -66,11 +66,11 @@ def test_a_file_that_cannot_be_measured_fails(repository, text):
 
 def test_the_enclaves_lines_are_those_of_the_modules_that_it_needs_without_word_lists(tmp_path):
     targets = {
-        "renclave-enclave": {"dependencies": [{"byName": ["A", None]}, {"product": ["Gateway", "library"]}]},
+        "renclave-enclave-server": {"dependencies": [{"byName": ["A", None]}, {"product": ["Gateway", "library"]}]},
         "A": {"dependencies": [{"target": ["B", None]}]}, "B": {"dependencies": [], "path": "Other"},
         "Gateway": {"dependencies": [{"byName": ["A", None]}]}}
-    for name in ("Sources/renclave-enclave/main.swift", "Sources/A/Deep/A.swift", "Sources/A/Wordlists/Words.swift",
+    for name in ("Sources/renclave-enclave-server/main.swift", "Sources/A/Deep/A.swift", "Sources/A/Wordlists/a.txt",
                  "Sources/A/README.md", "Other/b.c", "Other/include/b.h", "Sources/Gateway/Gateway.swift"):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text("// a\n\nb\n")
-    assert enclave_lines.linked_lines(tmp_path, targets) == {"renclave-enclave": 3, "A": 3, "B": 6}
+    assert enclave_lines.linked_lines(tmp_path, targets) == {"renclave-enclave-server": 3, "A": 3, "B": 6}

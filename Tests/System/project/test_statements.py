@@ -25,7 +25,7 @@ def missing(words, text):
 
 
 def test_each_text_that_the_quorum_key_signs_is_listed():
-    purposes = dict(in_sources(r'case (\w+) = "(renclave/.*)"', "Rules"))
+    purposes = dict(in_sources(r'case (\w+) = "(renclave/.*)"', "Signing/Rules"))
     signed = [purposes[name] for name in in_sources(r"TextPurpose\.(\w+)\.sign\(", "EnclaveCore")]
     assert not missing(signed, part("docs/internals/formats.md", "The quorum key signs", "\n## "))
 
@@ -45,7 +45,7 @@ def test_each_algorithm_from_libsodium_is_listed():
 
 def test_the_map_for_reviewers_has_the_code_that_decides_about_money_and_only_places_that_exist():
     places = set(re.findall(r"`Sources/(\S+)`", part("docs/internals/review.md", "| question | place |")))
-    assert places >= {"Chains", "Rules", "EnclaveCore/Budgets", "EnclaveCore/Approvals"}
+    assert places >= {"Signing/Chains", "Signing/Rules", "EnclaveCore/Budgets", "EnclaveCore/Approvals"}
     assert all((ROOT / "Sources" / place).exists() for place in places)
 
 

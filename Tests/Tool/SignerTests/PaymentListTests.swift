@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Signer
 import Testing
+
+@testable import Session
 
 private func read(_ text: String) throws -> PaymentList { try PaymentList(file: Array(text.utf8)) }
 

@@ -3,16 +3,19 @@
 
 import ArgumentParser
 import Chains
-import Client
+import CommandKit
+import GatewayAccess
 import Intent
+import Members
 import Primitives
 import Quorum
 import RuleAnalysis
 import Rules
+import Session
 import TextFormats
 
 /// `renclave approve-operation`
-struct ApproveOperationCommand: MemberCommand {
+struct ApproveOperationCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve-operation",
         abstract: "Show what another person wants from the enclave, then sign it.",
@@ -53,7 +56,7 @@ struct ApproveOperationCommand: MemberCommand {
             [file, member.key, member.passphraseFile, own.quorum], writing: [target.output])
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let operation = try OfferedOperation(MemberFiles.read(file, "operation", in: session))
-        let rules = RulesMemory(quorumKey: operation.quorumKey, in: session).newest(in: session)?.rules
+        let rules = try RulesMemory(quorumKey: operation.quorumKey, in: session).newest()?.rules
         for line in operation.lines(by: rules, isWhole: screen.whole) { session.output.remark(line) }
         try operation.demandCurrent(at: session.clock())
         let (manifest, receiver) = (try own.manifest(in: session), operation.recipientFingerprint)
@@ -125,17 +128,5 @@ struct RecipientOptions: ParsableArguments {
                 hint: "Someone may have replaced the recipient. Tell the person who needs the phrase.")
         }
         session.output.remark("The recipient matches --recipient.")
-    }
-}
-
-extension OfferedOperation {
-    /// For a person. It has only what a member signs, and so not the number of approvals.
-    ///
-    /// - Parameter rules: the member's own copy, for symbols, names and methods. The file is not trusted with those.
-    func lines(by rules: SigningRules? = nil, isWhole: Bool = false) -> [String] {
-        let head = [("Quorum key", Hex.encode(quorumKey)), ("Valid to", end.text)]
-        let rows =
-            rules?.screen(of: operation.use, isWhole: isWhole) ?? Screen.rows(of: operation.use, isWhole: isWhole)
-        return LabelledLines(screen: head + rows).lines
     }
 }

@@ -2,11 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Console
+import GatewayAccess
+import Members
+import Session
 
 /// `renclave console`
-struct ConsoleCommand: MemberCommand {
+struct ConsoleCommand: ToolCommand {
     private static let standardPort: UInt16 = 8560
 
     static let configuration = CommandConfiguration(

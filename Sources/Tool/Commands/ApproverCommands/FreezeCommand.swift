@@ -2,14 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// `renclave freeze`
-struct FreezeCommand: MemberCommand {
+struct FreezeCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "freeze", abstract: "Stop all signing and all exports, as one member alone.",
         discussion: """

@@ -3,6 +3,7 @@
 
 package import Attestation
 import Primitives
+package import Session
 import TextFormats
 
 /// Which attestation documents a user accepts.
@@ -18,7 +19,7 @@ extension AttestationChoices {
     package var isGiven: Bool { !root.isEmpty || policy != nil }
 
     /// The policy of the file. --root replaces its roots; without any, AWS's root is trusted.
-    package func read(in session: CommandSession) throws(CommandFailure) -> AttestationPolicy {
+    package func read(in session: any ToolSession) throws(CommandFailure) -> AttestationPolicy {
         var accepted = AttestationPolicy()
         if let policy { accepted = try AttestationPolicy(named: policy, in: session) }
         if !root.isEmpty {
@@ -28,12 +29,13 @@ extension AttestationChoices {
     }
 
     /// The same policy as a verifier of enclaves; nil if none of the options is used.
-    package func vouching(in session: CommandSession) throws(CommandFailure) -> EnclaveVouching? {
+    package func vouching(in session: any ToolSession) throws(CommandFailure) -> EnclaveVouching? {
         guard isGiven else { return nil }
         return EnclaveVouching(policy: try read(in: session), clock: session.clock)
     }
 
-    private func rootCertificate(_ name: String, in session: CommandSession) throws(CommandFailure) -> RootFingerprint {
+    private func rootCertificate(_ name: String, in session: any ToolSession) throws(CommandFailure) -> RootFingerprint
+    {
         let bytes = try MemberFiles.read(name, "root certificate", in: session)
         do {
             return RootFingerprint(ofCertificate: try RootCertificateFile.parse(bytes))
@@ -45,7 +47,7 @@ extension AttestationChoices {
 
 extension AttestationPolicy {
     /// Reads a policy file.
-    init(named name: String, in session: CommandSession) throws(CommandFailure) {
+    package init(named name: String, in session: any ToolSession) throws(CommandFailure) {
         let bytes = try MemberFiles.read(name, "policy", in: session)
         do {
             try self.init(file: bytes)

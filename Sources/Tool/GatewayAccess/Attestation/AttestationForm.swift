@@ -3,6 +3,7 @@
 
 import Contract
 import GatewayAPI
+package import Session
 import TextFormats
 
 /// The forms of an attestation document: binary, text, or in a gateway's answer.

@@ -3,6 +3,7 @@
 
 import Attestation
 package import Quorum
+package import Session
 
 /// Recognises the enclaves that hold a user's quorum key.
 package struct EnclaveTrust: Sendable {

@@ -3,13 +3,14 @@
 
 package import Attestation
 package import Quorum
+package import Session
 package import TextFormats
 
 /// Verifies the attestation documents of enclaves, and what they attest.
 package struct EnclaveVouching: Sendable {
-    package internal(set) var policy: AttestationPolicy
+    package var policy: AttestationPolicy
     /// The owners of the policy's roots, if they are servers.
-    private(set) var machines: [Machine] = []
+    package private(set) var machines: [Machine] = []
     package let clock: @Sendable () -> Moment
 
     package init(policy: AttestationPolicy, clock: @escaping @Sendable () -> Moment) {
@@ -62,7 +63,7 @@ package struct EnclaveVouching: Sendable {
     }
 
     /// PCR0 to PCR3 of a gateway's enclave, from a fresh document.
-    package func registers(at address: GatewayAddress, in session: CommandSession) async throws -> [[UInt8]] {
+    package func registers(at address: GatewayAddress, in session: any ToolSession) async throws -> [[UInt8]] {
         let nonce = try AttestationNonce.fresh()
         let bytes = try await GatewayClient.withClient(of: address, in: session) {
             try await $0.attestation(nonce: nonce)
@@ -130,34 +131,8 @@ package struct EnclaveVouching: Sendable {
         return VouchedKey(key: key, attestation: verified)
     }
 
-    /// Verifies that an enclave made exactly this genesis.
-    ///
-    /// - Parameters:
-    ///   - nonce: from the member's own copy of the request; nil if it has none.
-    ///   - isKept: as in ``verify(_:nonce:isKept:)``.
-    package func verify(
-        _ genesis: GenesisRecord,
-        nonce: [UInt8]?,
-        isKept: Bool
-    ) async throws(CommandFailure) -> VerifiedAttestation {
-        guard let document = genesis.attestationDocument, let manifest = genesis.manifest else {
-            throw .failed(
-                "The genesis has no attestation document to verify.",
-                hint: "Use the gateway's complete answer to the genesis, which has the document in attestation_doc.")
-        }
-        let verified = try await verify(document, nonce: nonce, isKept: isKept)
-        guard verified.document.userData == genesis.outputHash else {
-            throw .failed(
-                "The attestation document belongs to a different genesis: its user data is not the hash of this "
-                    + "one.")
-        }
-        try KeyClaim.checkMeasurements(of: verified.document, manifest.manifest.enclave)
-        try checkPlace(verified, under: manifest.manifest.enclave)
-        return verified
-    }
-
     /// Checks that the enclave is not in debug mode, and that the document's root is one of the manifest's.
-    private func checkPlace(_ verified: VerifiedAttestation, under enclave: NitroConfig) throws(CommandFailure) {
+    package func checkPlace(_ verified: VerifiedAttestation, under enclave: NitroConfig) throws(CommandFailure) {
         let registers = verified.document.registers
         guard !(0...2).contains(where: { registers[$0]?.isAllZero ?? true }) else {
             throw .failed(

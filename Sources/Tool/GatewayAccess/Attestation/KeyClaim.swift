@@ -1,22 +1,30 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Attestation
-import Quorum
+package import Attestation
+package import Quorum
+package import Session
 import TextFormats
 
 /// What the document of an enclave that waits for a quorum key, or holds it, must contain.
-struct KeyClaim: Sendable {
+package struct KeyClaim: Sendable {
     /// Which key the document must bind to the manifest.
     let commitment: ManifestCommitment
     let manifest: CheckedManifest
     /// The nonce that the document must contain; nil if that is not compared.
     let nonce: [UInt8]?
 
+    /// - Parameter nonce: nil for a document that was kept.
+    package init(commitment: ManifestCommitment, manifest: CheckedManifest, nonce: [UInt8]?) {
+        self.commitment = commitment
+        self.manifest = manifest
+        self.nonce = nonce
+    }
+
     /// Checks the content of a document.
     ///
     /// - Returns: the key that the document binds to the manifest.
-    func key(in document: AttestationDocument) throws(CommandFailure) -> QuorumPublicKey {
+    package func key(in document: AttestationDocument) throws(CommandFailure) -> QuorumPublicKey {
         guard nonce == nil || document.nonce == nonce else {
             throw .failed("The attestation document does not contain the nonce, so it may be old.")
         }
@@ -63,7 +71,7 @@ struct KeyClaim: Sendable {
     }
 
     /// Compares PCR0 to PCR3 with those of a manifest.
-    static func checkMeasurements(
+    package static func checkMeasurements(
         of document: AttestationDocument,
         _ enclave: NitroConfig
     ) throws(CommandFailure) {
@@ -79,4 +87,9 @@ struct KeyClaim: Sendable {
     private static func hex(_ bytes: [UInt8]) -> String {
         bytes.isEmpty ? "none" : Hex.encode(bytes)
     }
+}
+
+extension [UInt8] {
+    /// Whether all bytes are zero; false for an empty array.
+    package var isAllZero: Bool { !isEmpty && allSatisfy { $0 == 0 } }
 }

@@ -7,6 +7,7 @@ import Protocol
 package import Quorum
 import SecretMemory
 import SeedWords
+package import Session
 import TextFormats
 
 /// Eight words by which people compare a key, a manifest or a passkey, aloud.
@@ -45,7 +46,7 @@ package struct SpokenWords: Equatable, Sendable {
     }
 
     /// The words for the first bits of a hash.
-    init(digest: [UInt8]) {
+    package init(digest: [UInt8]) {
         words = (0..<Self.count).map { position in
             let range = Self.list.range(of: Mnemonic.wordNumber(position, in: digest.span))
             return String(decoding: Self.list.published[range], as: UTF8.self)
@@ -61,7 +62,7 @@ package struct SpokenWords: Equatable, Sendable {
     package var text: String { words.joined(separator: " ") }
 
     /// Shows the words that `renclave join` showed to these members, so that a replaced public key is noticed.
-    package static func remark(on members: [QuorumMember], to output: CommandOutput) throws(CommandFailure) {
+    package static func remark(on members: [QuorumMember], to output: any Reporter) throws(CommandFailure) {
         for member in members {
             output.remark("\(member.alias.quoted) joined with the words: \(try SpokenWords(member.publicKey).text)")
         }

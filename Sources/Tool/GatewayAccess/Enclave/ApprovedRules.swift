@@ -5,6 +5,7 @@ package import Contract
 package import Quorum
 import RuleAnalysis
 package import Rules
+package import Session
 
 /// Rules with approvals, which may be too few, or invalid.
 package struct ApprovedRules: Sendable {
@@ -24,7 +25,7 @@ package struct ApprovedRules: Sendable {
     }
 
     /// The rules that an enclave holds, unverified; nil if it has none, or cannot be reached.
-    package static func held(at address: GatewayAddress, in session: CommandSession) async -> ApprovedRules? {
+    package static func held(at address: GatewayAddress, in session: any ToolSession) async -> ApprovedRules? {
         let answer = try? await GatewayClient.withClient(of: address, in: session) {
             try await $0.call(RulesCalls.held)
         }
@@ -53,5 +54,55 @@ package struct ApprovedRules: Sendable {
     /// The same rules with only the valid approvals of these members.
     package func checked(under manifest: CheckedManifest) -> ApprovedRules {
         ApprovedRules(rules, approvals: rules.valid(approvals, under: manifest))
+    }
+}
+
+/// Why the rules that a gateway reports cannot be used.
+package enum HeldRulesFlaw: Error {
+    /// The enclave has no rules.
+    case missing
+    /// Too few of the user's members have approved them.
+    case unapproved
+    case ofAnotherQuorum
+}
+
+extension SigningRules {
+    /// Reads the response of `GET /rules`.
+    ///
+    /// - Parameter manifest: nil to verify nothing.
+    package static func held(
+        in answer: [UInt8], under manifest: CheckedManifest?
+    ) throws(HeldRulesFlaw) -> SigningRules {
+        guard let body = try? JSONBody(answer: answer, RulesCalls.held) else { throw .unapproved }
+        guard body.has(RulesCalls.document) else { throw .missing }
+        guard let approved = try? ApprovedRules(body) else { throw .unapproved }
+        guard let manifest else { return approved.rules }
+        guard approved.isComplete(under: manifest) else { throw .unapproved }
+        do {
+            try approved.rules.require(
+                quorumKey: manifest.quorumKey.fingerprint, namespace: manifest.manifest.namespace.name)
+        } catch {
+            throw .ofAnotherQuorum
+        }
+        return approved.rules
+    }
+}
+
+extension SigningRules {
+    /// One approval of these very rules for each member who has given one.
+    package func valid(_ approvals: [RulesApproval], under manifest: CheckedManifest) -> [RulesApproval] {
+        manifest.valid(approvals, ofRules: hash)
+    }
+}
+
+extension CheckedManifest {
+    /// Of a member's approvals, the one that lifts the most freezes.
+    package func valid(_ approvals: [RulesApproval], ofRules hash: [UInt8]) -> [RulesApproval] {
+        let ordered = approvals.sorted { $0.liftsFreeze ?? .max > $1.liftsFreeze ?? .max }
+        return manifestSet.people.compactMap { alias, key in
+            ordered.first {
+                $0.memberAlias == alias && (try? key.verify($0.signed.signature, of: $0.message(forHash: hash))) != nil
+            }
+        }
     }
 }

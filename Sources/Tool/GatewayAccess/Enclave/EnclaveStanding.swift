@@ -6,6 +6,7 @@ package import Contract
 import GatewayAPI
 package import Protocol
 import Quorum
+package import Session
 package import TextFormats
 
 /// An enclave's state, and what it reports of its manifest and quorum key.
@@ -22,14 +23,14 @@ package struct EnclaveStanding: Sendable {
     /// How often the members have changed, as far as the enclave knows.
     package let memberChanges: UInt32
     /// The version of the rules that it holds.
-    let rulesVersion: Int64?
+    package let rulesVersion: Int64?
     /// It accepts no older rules: the highest version that it has held, or that a member named with their share.
-    let lowestRulesVersion: Int64?
+    package let lowestRulesVersion: Int64?
     /// Whether it signs without rules, as a development enclave does.
-    let signsEverything: Bool
+    package let signsEverything: Bool
     package let isFrozen: Bool
     /// Why it cannot use the rules that came with the key.
-    let rulesProblem: String?
+    package let rulesProblem: String?
     private let fingerprint: [UInt8]?
     private let keyCheck: [UInt8]?
 
@@ -63,7 +64,7 @@ package struct EnclaveStanding: Sendable {
     package var state: String { phase?.rawValue ?? quotedState }
 
     /// The same, always quoted.
-    var quotedState: String {
+    package var quotedState: String {
         let beginning = toldState.cut(toScalars: Self.widest)
         return beginning.quoted + (beginning.utf8.count < toldState.utf8.count ? "…" : "")
     }

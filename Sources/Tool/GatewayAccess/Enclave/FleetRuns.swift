@@ -2,10 +2,11 @@
 // Copyright (c) the renclave authors
 
 package import Contract
-package import Intent
+import Intent
 import Protocol
 package import Quorum
 import Rules
+package import Session
 import TextFormats
 
 /// A status that the quorum key has signed.
@@ -39,7 +40,8 @@ extension GatewayClient {
         return try runs(in: answer, to: BudgetCalls.show, nonce: nonce, of: quorumKey)
     }
 
-    func runs(
+    /// The fresh statuses in a response.
+    package func runs(
         in answer: GatewayAnswer, to call: Call, nonce: [UInt8], of quorumKey: QuorumPublicKey?
     ) throws(CommandFailure) -> [ProvenRun] {
         let all = try answer.read(call, from: address) { body throws(RequestError) in try body.texts(BudgetCalls.runs) }
@@ -79,51 +81,5 @@ extension [ProvenRun] {
     package var rivalHolders: [ProvenRun] {
         let holders = filter { $0.status.custody == .held }
         return Set(holders.map(\.status.grant?.identifier)).count > 1 ? holders : []
-    }
-
-    /// Refuses a fleet with more than one grant.
-    package func requireOneGrant() throws(CommandFailure) {
-        let holders = rivalHolders.sorted { $0.status.grant?.since ?? 0 < $1.status.grant?.since ?? 0 }
-        guard !holders.isEmpty else { return }
-        throw .failed(
-            "\(holders.count) runs hold a grant, and each can spend the budgets in full: "
-                + holders.map(\.words).joined(separator: "; ") + ".",
-            hint: "Kill these enclaves; a planned stop would hand their grants over. \(GrantKeeper.erasing). "
-                + "Then members run renclave budget grant, or renclave unlock if no enclave has the key.")
-    }
-
-    /// What the budgets have left, and who holds their grant.
-    ///
-    /// - Parameter keeper: the server that has the grant, if no run shows it.
-    package func budgetRows(keeper: GrantKeeper?) -> [Statement] {
-        guard let status = (holder ?? first)?.status else { return [] }
-        var rows: [Statement] = status.budgets.flatMap { budget -> [Statement] in
-            let limit = "\(budget.limit) in any \(budget.window)"
-            let head = ("Budget", "\(budget.name.quoted): " + (budget.left.map { "\($0) left of \(limit)" } ?? limit))
-            guard let amount = budget.returning, let next = budget.returnsIn, let full = budget.fullIn else {
-                return [head]
-            }
-            func time(_ wait: Int64) -> String {
-                Moment(milliseconds: status.time.addingReportingOverflow(wait).partialValue).text
-            }
-            return [
-                head, ("", "\(amount) returns at \(time(next))" + (full == next ? "" : ", and all by \(time(full))")),
-            ]
-        }
-        if let holder, let grant = status.grant {
-            let end = Moment(milliseconds: grant.validUntil).text
-            rows.append(("Grant", "held by \(holder.words), \(status.custody == .held ? "until" : "ENDED") \(end)"))
-        } else if let keeper {
-            rows.append(("Grant", "NOT IN USE: \(keeper.words)"))
-        } else if !rows.isEmpty {
-            rows.append(("Grant", "NONE, so rules with budgets sign nothing; members run renclave budget grant"))
-        }
-        for rival in rivalHolders where rival.status.run != status.run {
-            rows.append(("Grant", "ANOTHER is held by \(rival.words), so the limits DO NOT HOLD"))
-        }
-        return rows
-            + filter(\.status.isFrozen).map {
-                ("Frozen", "\($0.words): version \($0.status.rulesVersion) of the rules is void")
-            }
     }
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Attestation
+package import Attestation
 package import Quorum
+package import Session
 
 /// Whom a quorum key must trust. A manifest says it with its roots and PCR3.
 package enum KeyLevel: Equatable, Sendable {
@@ -22,7 +23,8 @@ package enum KeyLevel: Equatable, Sendable {
         }
     }
 
-    init?(name: String) {
+    /// nil for an unknown name.
+    package init?(name: String) {
         let all: [KeyLevel] = [.trial, .nitro] + ServerLevel.allCases.map(KeyLevel.server)
         guard let level = all.first(where: { $0.name == name }) else { return nil }
         self = level
@@ -64,9 +66,15 @@ package enum KeyLevel: Equatable, Sendable {
 }
 
 /// Where a manifest lets the key be.
-struct KeyPlace: Equatable, Sendable {
-    let level: KeyLevel
-    let roots: [RootFingerprint]
+package struct KeyPlace: Equatable, Sendable {
+    package let level: KeyLevel
+    package let roots: [RootFingerprint]
+
+    /// - Parameter roots: under which its enclaves attest.
+    package init(level: KeyLevel, roots: [RootFingerprint]) {
+        self.level = level
+        self.roots = roots
+    }
 
     private var hasPublicRoot: Bool { roots.contains { KnownRoot($0) == .development } }
 
@@ -76,7 +84,7 @@ struct KeyPlace: Equatable, Sendable {
     }
 
     /// Members can change a server's machines and how it unlocks, and move from a server to Nitro.
-    func mayMove(to next: KeyPlace) -> Bool {
+    package func mayMove(to next: KeyPlace) -> Bool {
         switch (level, next.level) {
         case (.server, .server), (.server, .nitro), (.nitro, .nitro): true
         case (.trial, .trial): hasPublicRoot || !next.hasPublicRoot
@@ -85,7 +93,7 @@ struct KeyPlace: Equatable, Sendable {
     }
 
     /// Refuses every other move.
-    func requireMove(to next: KeyPlace) throws(CommandFailure) {
+    package func requireMove(to next: KeyPlace) throws(CommandFailure) {
         guard mayMove(to: next) else {
             throw .failed(
                 "This manifest moves the key from \(words) to \(next.words). A key's level cannot change that way.",
@@ -99,10 +107,26 @@ extension CheckedManifest {
     /// Whom the key must trust under this manifest.
     package var level: KeyLevel { KeyLevel(manifest.enclave) }
 
-    var place: KeyPlace {
+    package var place: KeyPlace {
         KeyPlace(level: level, roots: manifest.enclave.roots.map { RootFingerprint(ofCertificate: $0) })
     }
 
     /// Whether both have the same level, and the same machines or root.
     package func hasPlace(of other: CheckedManifest) -> Bool { place == other.place }
+}
+
+extension CheckedManifest {
+    /// Whether both are for the same program, with the same measurements. Servers may be other machines.
+    package func hasBuild(of other: CheckedManifest) -> Bool {
+        var enclave = manifest.enclave
+        if level.isServer, other.level.isServer {
+            enclave.awsRootCertificate = other.manifest.enclave.awsRootCertificate
+        }
+        return enclave == other.manifest.enclave && manifest.pivot == other.manifest.pivot
+    }
+}
+
+extension CheckedMembers {
+    /// The names and keys of all members, in their order.
+    package var people: [(String, QuorumPublicKey)] { Array(zip(set.members.map(\.alias), keys)) }
 }

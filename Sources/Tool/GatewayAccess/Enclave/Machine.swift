@@ -3,6 +3,7 @@
 
 package import Attestation
 package import Quorum
+package import Session
 import SwiftASN1
 import TextFormats
 import X509
@@ -27,7 +28,7 @@ package struct Machine: Equatable, Sendable {
     }
 
     /// Reads a file `NAME.machine`.
-    package static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> Machine {
+    package static func read(_ path: String, in session: any ToolSession) throws(CommandFailure) -> Machine {
         let bytes = try MemberFiles.read(path, "machine", in: session)
         // An identity ends with its certificate, so it would pass.
         guard !bytes.starts(with: "renclave-identity ".utf8) else {
@@ -49,7 +50,7 @@ package struct Machine: Equatable, Sendable {
     package func words() throws(CommandFailure) -> SpokenWords { try SpokenWords(certificate) }
 
     /// Shows the words, so that a replaced file is noticed.
-    package func remarkWords(on output: CommandOutput) throws(CommandFailure) {
+    package func remarkWords(on output: any Reporter) throws(CommandFailure) {
         output.remark("The machine \(name.quoted) has the words: \(try words().text)")
     }
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Attestation
+package import Attestation
 package import Contract
 import GatewayAPI
 import Protocol
 package import Quorum
+package import Session
 import TextFormats
 
 /// Where an enclave runs, as its gateway reports it. It serves to explain a refusal, and proves nothing.
@@ -13,10 +14,10 @@ package struct ReportedPlace: Sendable {
     package let isServer: Bool
     /// On a server: what it stores.
     package let machine: MachineStatus?
-    let root: RootFingerprint?
+    package let root: RootFingerprint?
 
     /// Reads the response of `GET /enclave/info`.
-    init(_ body: JSONBody) throws(RequestError) {
+    package init(_ body: JSONBody) throws(RequestError) {
         let keys = EnclaveInformation.keys
         isServer = try body[keys.attestation.reading(Text().optional)] == EnclaveInfo.AttestationKind.server.rawValue
         machine = try body[keys.machine].flatMap { try? MachineStatus($0) }
@@ -55,7 +56,7 @@ package struct ReportedPlace: Sendable {
 
 extension CommandFailure {
     /// An enclave on none of the machines of a quorum file.
-    static func unlistedMachine(beside listed: [Machine]) -> Self {
+    package static func unlistedMachine(beside listed: [Machine]) -> Self {
         .failed(
             "This enclave runs on none of the machines that your quorum file lists: \(listed.names).",
             hint: "If the members have added it, get their new file. To add it: renclave ceremony machines "

@@ -6,6 +6,7 @@ import HTTPClient
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import Session
 
 extension CommandFailure {
     /// The gateway did not answer.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import HTTPClient
+import URLText
 
 /// The gateway's address: `http` or `https`, a host, and optionally a port and a path prefix.
 ///
@@ -13,7 +14,7 @@ package struct GatewayAddress: Sendable, Equatable {
     package let text: String
     /// The host in lower case; an IPv6 address has no brackets.
     package let host: String
-    let port: UInt16?
+    package let port: UInt16?
     /// Empty, or a slash and more.
     package let path: String
     package let isEncrypted: Bool
@@ -27,19 +28,14 @@ package struct GatewayAddress: Sendable, Equatable {
 
     /// - Returns: `nil` if the text breaks ``rule``.
     package init?(_ text: String) {
-        guard let schemeEnd = text.firstRange(of: "://") else { return nil }
-        let scheme = text[..<schemeEnd.lowerBound].lowercased()
-        guard scheme == "http" || scheme == "https" else { return nil }
-        let rest = text[schemeEnd.upperBound...]
-        let authority = rest.prefix { $0 != "/" }
-        guard let host = Self.host(of: authority), let path = Self.path(rest[authority.endIndex...]) else {
-            return nil
-        }
-        self.text = "\(scheme)://\(authority.lowercased())\(path)"
-        self.host = host
-        port = authority.lastIndex(of: ":").flatMap { UInt16(authority[$0...].dropFirst()) }
+        guard let url = URLParts(text), let given = HostAndPort(url.authority, allowingLeadingZeros: true),
+            Self.isValid(given), let path = Self.path(url.path)
+        else { return nil }
+        self.text = "\(url.scheme.lowercased())://\(url.authority.lowercased())\(path)"
+        host = given.host.lowercased()
+        port = given.port
         self.path = String(path)
-        isEncrypted = scheme == "https"
+        isEncrypted = url.isEncrypted
     }
 
     private init(loopbackPort: UInt16) {
@@ -64,32 +60,12 @@ package struct GatewayAddress: Sendable, Equatable {
         return octets.count == 4 && octets.allSatisfy { $0 != nil } && octets.first == 127
     }
 
-    private static func host(of authority: Substring) -> String? {
-        let host: Substring
-        let rest: Substring
-        if authority.hasPrefix("[") {
-            guard let end = authority.firstIndex(of: "]") else { return nil }
-            host = authority[..<end].dropFirst()
-            rest = authority[end...].dropFirst()
-            guard host.contains(":"), host.utf8.allSatisfy({ $0.isHexDigit || ":.".utf8.contains($0) }) else {
-                return nil
-            }
-        } else {
-            host = authority.prefix { $0 != ":" }
-            rest = authority[host.endIndex...]
-            guard !host.isEmpty, host.utf8.allSatisfy({ $0.isAlphanumeric || "-._".utf8.contains($0) }) else {
-                return nil
-            }
+    private static func isValid(_ given: HostAndPort) -> Bool {
+        let bytes = given.host.utf8
+        if given.isBracketed {
+            return given.host.contains(":") && bytes.allSatisfy { $0.isHexDigit || ":.".utf8.contains($0) }
         }
-        return isPort(rest) ? host.lowercased() : nil
-    }
-
-    /// Whether the text is empty, or a colon and a port.
-    private static func isPort(_ text: Substring) -> Bool {
-        guard !text.isEmpty else { return true }
-        let digits = text.dropFirst()
-        guard text.hasPrefix(":"), digits.utf8.allSatisfy(\.isDigit) else { return false }
-        return UInt16(digits).map { $0 > 0 } ?? false
+        return !bytes.isEmpty && bytes.allSatisfy { $0.isAlphanumeric || "-._".utf8.contains($0) }
     }
 
     /// The path without slashes at its end, or nil if it has characters that RFC 3986 §3.3 does not allow.

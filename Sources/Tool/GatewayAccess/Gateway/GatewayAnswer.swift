@@ -4,6 +4,7 @@
 package import Contract
 import GatewayAPI
 import Protocol
+package import Session
 import TextFormats
 
 /// An answer of the gateway, with any status.
@@ -15,7 +16,7 @@ package struct GatewayAnswer: Sendable {
     /// At most ``GatewayClient/bodyLimit`` bytes.
     package let body: [UInt8]
 
-    init(status: Int, requestIdentifier: String?, body: [UInt8]) {
+    package init(status: Int, requestIdentifier: String?, body: [UInt8]) {
         self.status = status
         self.requestIdentifier = requestIdentifier.flatMap { Self.isRequestIdentifier($0) ? $0 : nil }
         self.body = body

@@ -7,6 +7,7 @@ import NIOCore
 import NIOHTTP1
 import NIOSSL
 import Protocol
+package import Session
 
 /// Calls the gateway for one command: no redirects, no retries, and a size limit for answers.
 package struct GatewayClient: Sendable {
@@ -23,7 +24,7 @@ package struct GatewayClient: Sendable {
     ///
     /// - Throws: What `body` throws, or a ``CommandFailure`` when the time limit is reached.
     package static func withClient<Result: Sendable>(
-        of address: GatewayAddress, in session: CommandSession,
+        of address: GatewayAddress, in session: any ToolSession,
         _ body: @escaping @Sendable (GatewayClient) async throws -> Result
     ) async throws -> Result {
         let credentials = try GatewayCredentials(in: session)
@@ -39,7 +40,7 @@ package struct GatewayClient: Sendable {
     /// Provides one client for each gateway, and closes their connections afterwards. The session's time limit is for
     /// each exchange, so that the error can name the gateway that does not answer.
     package static func withClients<Result>(
-        of addresses: [GatewayAddress], in session: CommandSession, _ body: ([GatewayClient]) async throws -> Result
+        of addresses: [GatewayAddress], in session: any ToolSession, _ body: ([GatewayClient]) async throws -> Result
     ) async throws -> Result {
         try await withClients(
             of: addresses, timeLimit: session.timeLimit, credentials: GatewayCredentials(in: session), body)
@@ -82,7 +83,7 @@ package struct GatewayClient: Sendable {
     }
 
     /// Makes a `GET` call as a client that has no token.
-    func callWithoutToken(_ call: Call) async throws(CommandFailure) -> GatewayAnswer {
+    package func callWithoutToken(_ call: Call) async throws(CommandFailure) -> GatewayAnswer {
         try await exchange(JSONRequest(address.path + call.path))
     }
 

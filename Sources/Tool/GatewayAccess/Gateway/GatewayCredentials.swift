@@ -2,12 +2,13 @@
 // Copyright (c) the renclave authors
 
 import NIOSSL
+import Session
 import TextFormats
 
 /// What the tool shows to a gateway, and how it knows one. It comes from the environment, else from a profile.
 package struct GatewayCredentials: Sendable {
     /// Where a package puts the token of its first installation.
-    private static let installedFile = ServerFiles.operatorToken
+    package static let installedFile = "/etc/renclave/token"
 
     private var token: String?
     private var installedToken: String?
@@ -18,7 +19,7 @@ package struct GatewayCredentials: Sendable {
 
     init() {}
 
-    init(in session: CommandSession) throws(CommandFailure) {
+    init(in session: any ToolSession) throws(CommandFailure) {
         func file(_ variable: String) throws(CommandFailure) -> [UInt8]? {
             guard let path = session.environment(variable) else { return nil }
             return try MemberFiles.read(path, "file in \(variable)", isNamed: false, in: session)

@@ -4,6 +4,7 @@
 import Contract
 import GatewayAPI
 import Protocol
+package import Session
 import TextFormats
 
 /// The gateway's error body.
@@ -66,7 +67,7 @@ package struct GatewayRefusal: Equatable, Sendable {
     }
 
     /// The lines below the error message.
-    var details: [CommandFailure.Detail] {
+    package var details: [CommandFailure.Detail] {
         var details = [CommandFailure.Detail(label: "reason", text: reason)]
         if let field { details.append(.init(label: "field", text: field)) }
         if let state { details.append(.init(label: "state", text: state + allowed)) }
@@ -83,7 +84,7 @@ package struct GatewayRefusal: Equatable, Sendable {
 extension CommandFailure {
     /// Whether the refusal can mean that another forwarding gave the enclave its key at the same time. The enclave is
     /// then in another state, or uses another key for the exchange.
-    var mayBeOfAnotherForwarding: Bool {
+    package var mayBeOfAnotherForwarding: Bool {
         ["wrong_state", "bad_ciphertext"].contains { details.first == Detail(label: "reason", text: $0) }
     }
 }

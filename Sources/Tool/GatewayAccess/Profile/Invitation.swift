@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import NIOSSL
+package import Session
 import TextFormats
 
 /// How one person or program reaches one gateway. It is secret because of its token, and it gives no trust in any
@@ -54,7 +55,7 @@ package struct Invitation: Equatable, Sendable {
 
 extension Invitation {
     /// Reads a file, or standard input for `-`. Errors do not repeat the path, where a token may have been pasted.
-    package static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> Invitation {
+    package static func read(_ path: String, in session: any ToolSession) throws(CommandFailure) -> Invitation {
         let bytes = try MemberFiles.read(path, "invitation", isNamed: false, in: session)
         do {
             return try Invitation(bytes)

@@ -3,6 +3,7 @@
 
 import FoundationEssentials
 package import Quorum
+package import Session
 import TextFormats
 
 /// What a user keeps for one quorum: the invitations to its gateways, and where their quorum file is.
@@ -42,21 +43,6 @@ package struct Profile: Equatable, Sendable {
             throw .misuse("A profile remembers where the quorum file is, so it must be a regular file.")
         }
         quorum = QuorumLink(path: whole, key: key.fingerprint)
-    }
-
-    /// The bytes of its quorum file; nil if it has none.
-    ///
-    /// - Throws: ``CommandFailure`` if the file is gone, or has another key.
-    package func quorumFile(in session: CommandSession) throws(CommandFailure) -> [UInt8]? {
-        guard let quorum else { return nil }
-        let subject = "\(quorum.path), the quorum file of the profile \(name.quoted),"
-        let hint = "Put your copy back, or run: renclave profile add \(name.shellWord) --quorum FILE"
-        guard MemberFiles.exists(quorum.path) else { throw .failed("\(subject) is missing.", hint: hint) }
-        let bytes = try MemberFiles.read(quorum.path, "quorum file", in: session)
-        guard try QuorumFile(bytes).genesis.manifest.quorumKey.fingerprint == quorum.key else {
-            throw .failed("\(subject) has been replaced by that of another key.", hint: hint)
-        }
-        return bytes
     }
 }
 

@@ -3,31 +3,32 @@
 
 import Glibc
 package import Quorum
+package import Session
 
-/// A user's profiles: the file `profile.json` in each quorum's folder of the ``MemberKeyring``.
+/// A user's profiles: the file `profile.json` in each quorum's folder of the ``DataFolder``.
 package struct Profiles: Sendable {
     /// The environment variable that chooses a profile. If it is empty, no profile is used.
     package static let variable = "RENCLAVE_PROFILE"
 
-    private let session: CommandSession
+    private let session: any ToolSession
     /// nil without a home directory.
-    private let keyring: MemberKeyring?
+    private let data: DataFolder?
 
-    package init(in session: CommandSession) {
+    package init(in session: any ToolSession) {
         self.session = session
-        keyring = try? MemberKeyring(in: session)
+        data = try? DataFolder(in: session)
     }
 
     /// In alphabetical order.
     package var names: [String] {
-        (keyring?.quorums ?? []).filter { name in (try? MemberFiles.exists(path(of: name))) == true }
+        (data?.quorums ?? []).filter { name in (try? MemberFiles.exists(path(of: name))) == true }
     }
 
     /// Where a profile is, or would be.
     package func path(of name: String) throws(CommandFailure) -> String {
         guard KeyName(name) != nil else { throw .misuse("The name of a profile \(KeyName.rule).") }
-        guard let keyring else { throw .misuse("There is no home directory for profiles.", hint: "Set HOME.") }
-        return Directory.path(of: "profile.json", in: keyring.folder(of: name))
+        guard let data else { throw .misuse("There is no home directory for profiles.", hint: "Set HOME.") }
+        return Directory.path(of: "profile.json", in: data.folder(of: name))
     }
 
     /// - Throws: ``CommandFailure`` if it is missing, damaged, or open to other users.
@@ -148,16 +149,16 @@ extension Profiles {
                 known.quorum.map { $0.key == manifest.quorumKey.fingerprint }
                 ?? (known.name == manifest.manifest.namespace.name)
             guard fits else {
-                return session.output.remark(
+                return session.reporter.remark(
                     "Note: Your profile \(known.name.quoted) is for another quorum. To let it use this file, run: "
                         + "renclave profile add \(known.name.shellWord) --quorum \(path.shellWord)")
             }
             let profile = try change(known.name) { profile throws(CommandFailure) in
                 try profile.link(path, of: manifest.quorumKey)
             }
-            if profile != known { session.output.remark("Your profile remembers where \(path) is. Keep it there.") }
+            if profile != known { session.reporter.remark("Your profile remembers where \(path) is. Keep it there.") }
         } catch {
-            session.output.remark("Warning: Your profile cannot remember this file. \(error.sentence)")
+            session.reporter.remark("Warning: Your profile cannot remember this file. \(error.sentence)")
         }
     }
 }

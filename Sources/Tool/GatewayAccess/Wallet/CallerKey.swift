@@ -6,6 +6,7 @@ import Primitives
 import Quorum
 import Rules
 package import SecretMemory
+package import Session
 package import TextFormats
 
 /// The key of a caller. Its file is PEM, which OpenSSL and the libraries of most languages read.
@@ -31,7 +32,7 @@ package final class CallerKey: Sendable {
     }
 
     /// Reads `NAME.pem`.
-    package init(file: String, in session: CommandSession) throws {
+    package init(file: String, in session: any ToolSession) throws {
         let refusal = CommandFailure.failed(
             "The caller's key must be a file NAME.pem with a private key on P-256.",
             hint: "renclave caller create NAME makes one.")
@@ -72,20 +73,6 @@ package final class CallerKey: Sendable {
 
     /// The public key.
     package func point() throws -> [UInt8] { try scalar.withBytes { try P256.publicPoint(of: $0) } }
-
-    /// Creates a key in `NAME.pem`, which must not exist.
-    package static func create(_ name: String, in session: CommandSession) throws -> CallerKey {
-        let key = try CallerKey(name: name)
-        try key.save(in: session)
-        return key
-    }
-
-    /// Writes the key to `NAME.pem`, which must not exist.
-    package func save(in session: CommandSession) throws {
-        try pem().withBytes {
-            try FileBatch.write($0, to: "\(name).pem", mode: 0o600, force: false, remarkingOn: session.output)
-        }
-    }
 
     /// The entry for `callers` in the rules.
     package func entry() throws -> JSONValue {

@@ -7,8 +7,9 @@ package import Networks
 import Primitives
 package import Protocol
 import Quorum
-import TextFormats
+package import Session
 import Synchronization
+import TextFormats
 package import Wallets
 
 /// Makes wallet calls, and checks their proofs.

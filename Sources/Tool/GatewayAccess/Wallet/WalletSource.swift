@@ -9,6 +9,7 @@ package import Protocol
 import Quorum
 package import SecretMemory
 import SeedWords
+package import Session
 import TextFormats
 package import Wallets
 

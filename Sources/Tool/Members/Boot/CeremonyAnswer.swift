@@ -5,6 +5,7 @@ import Contract
 import GatewayAPI
 import Protocol
 package import Quorum
+package import Session
 
 /// A gateway's answer in a ceremony: to a genesis, to a boot, or to a request for the manifest. Each has only some of
 /// the fields. None of them is secret.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import GatewayAccess
 package import Quorum
+package import Session
 package import TextFormats
 
 /// The files of a ceremony, with which a restarted enclave gets the same key again. None of them is secret.
@@ -39,7 +41,7 @@ package struct CeremonyDirectory: Sendable {
         _ envelope: ManifestEnvelope,
         commitments: [UInt8],
         force: Bool,
-        remarkingOn output: CommandOutput
+        remarkingOn output: any Reporter
     ) throws(CommandFailure) {
         let batch = FileBatch(force: force, remarkingOn: output)
         try batch.stage(envelope.encoded().span, for: path(of: Self.manifest), mode: 0o644)
@@ -48,13 +50,13 @@ package struct CeremonyDirectory: Sendable {
     }
 
     /// Saves the enclave's first report of the key.
-    package func save(_ report: EnclaveKeyReport, remarkingOn output: CommandOutput) throws(CommandFailure) {
+    package func save(_ report: EnclaveKeyReport, remarkingOn output: any Reporter) throws(CommandFailure) {
         try FileBatch.write(
             report.saved.compact().span, to: path(of: Self.key), mode: 0o644, force: true, remarkingOn: output)
     }
 
     /// Reads the saved result of a genesis.
-    package func read(in session: CommandSession) throws(CommandFailure) -> Contents {
+    package func read(in session: any ToolSession) throws(CommandFailure) -> Contents {
         let answer = try MemberFiles.read(path(of: Self.genesis), "genesis", in: session)
         let manifest = try OfferedManifest.read(path(of: Self.manifest), in: session)
         let record = try GenesisRecord(reading: answer)
@@ -65,14 +67,14 @@ package struct CeremonyDirectory: Sendable {
     }
 
     /// Reads the commitments from their file, or else from the answer to the genesis.
-    private func commitments(beside answer: [UInt8], in session: CommandSession) throws(CommandFailure) -> [UInt8] {
+    private func commitments(beside answer: [UInt8], in session: any ToolSession) throws(CommandFailure) -> [UInt8] {
         let file = path(of: Self.commitments)
         if !MemberFiles.exists(file), let answered = try CeremonyAnswer(answer).commitmentsText { return answered }
         return try MemberFiles.read(file, "share commitments", in: session)
     }
 
     /// The saved report of the key; nil if the ceremony ended earlier.
-    package func key(in session: CommandSession) throws(CommandFailure) -> JSONValue? {
+    package func key(in session: any ToolSession) throws(CommandFailure) -> JSONValue? {
         guard MemberFiles.exists(path(of: Self.key)) else { return nil }
         let bytes = try MemberFiles.read(path(of: Self.key), "key check", in: session)
         guard let json = try? JSONValue(parsing: bytes) else {

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+package import Session
 
 extension OwnKey {
     /// Reads, for a trial, the keys of as many share members as the threshold asks for, in the order of the members.
@@ -12,7 +13,7 @@ extension OwnKey {
         from directory: String,
         for members: CheckedMembers,
         passphraseFile: String?,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> [OwnKey] {
         let names = Directory.files(in: directory).filter { $0.hasSuffix(".secret") }
         let ownNames = members.set.members.map { "\($0.alias).secret" }

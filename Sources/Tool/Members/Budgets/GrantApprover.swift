@@ -2,10 +2,12 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+import GatewayAccess
 import Protocol
 import Quorum
 import RuleAnalysis
 package import Rules
+import Session
 import TextFormats
 
 /// Decides which grant a member approves, and signs it. `docs/decisions/0013-one-grant.md` has the argument.
@@ -26,7 +28,7 @@ package struct GrantApprover: Sendable {
     private let haveMembersChanged: Bool
 
     private var manifest: CheckedManifest { exchange.manifest }
-    private var session: CommandSession { exchange.session }
+    private var session: any ToolSession { exchange.session }
 
     package init(_ member: OwnKey, at exchange: GrantExchange) {
         self.member = member

@@ -2,9 +2,11 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import GatewayAccess
 import Protocol
 package import Quorum
 import Rules
+package import Session
 import TextFormats
 
 /// A member's approval of a grant on its way to other members, with the run that it is for.
@@ -48,11 +50,12 @@ package struct GrantExchange: Sendable {
     package let manifest: CheckedManifest
     /// All that the members have stood behind.
     package let manifests: [CheckedManifest]
-    package let session: CommandSession
+    package let session: any ToolSession
 
     /// - Parameter manifests: nil if only the present one is known.
     package init(
-        address: GatewayAddress, manifest: CheckedManifest, among manifests: [CheckedManifest]?, session: CommandSession
+        address: GatewayAddress, manifest: CheckedManifest, among manifests: [CheckedManifest]?,
+        session: any ToolSession
     ) {
         self.manifests = manifests ?? [manifest]
         self.address = address
@@ -67,7 +70,7 @@ package struct GrantExchange: Sendable {
             // One round can miss a grant that moves.
             return first.holder?.status.custody == .held ? first : try await client.runs(of: manifest.quorumKey)
         }
-        try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).rememberFreeze(among: runs, in: session)
+        try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).rememberFreeze(among: runs)
         return runs
     }
 
@@ -190,7 +193,7 @@ extension GrantTerms {
     }
 
     /// Whether one of these runs could take it now.
-    fileprivate func isOpen(to runs: [ProvenRun], in session: CommandSession) -> Bool {
+    fileprivate func isOpen(to runs: [ProvenRun], in session: any ToolSession) -> Bool {
         let now = session.clock().milliseconds
         guard validUntil > now else { return false }
         guard case .new(_, _, let before) = kind else {

@@ -2,7 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
+package import Intent
 package import Quorum
+package import Session
 import TextFormats
 
 /// A server's grant outlives its run, so runs alone cannot show that a grant is lost. Machines must show it too.
@@ -61,7 +64,7 @@ extension GatewayClient {
     ///
     /// - Parameter manifests: all that the members have stood behind.
     func servers(
-        of present: CheckedManifest, among manifests: [CheckedManifest], in session: CommandSession
+        of present: CheckedManifest, among manifests: [CheckedManifest], in session: any ToolSession
     ) async -> [ProvenMachine] {
         let all = manifests.allMachines
         guard !all.isEmpty,
@@ -74,7 +77,7 @@ extension GatewayClient {
     ///
     /// - Parameter manifests: the user's own, the present one last.
     package func grantKeeper(
-        beside runs: [ProvenRun], under manifests: [CheckedManifest], in session: CommandSession
+        beside runs: [ProvenRun], under manifests: [CheckedManifest], in session: any ToolSession
     ) async -> GrantKeeper? {
         let lacksGrant = runs.holder == nil && runs.contains { !$0.status.budgets.isEmpty }
         guard lacksGrant, let present = manifests.last else { return nil }
@@ -85,4 +88,52 @@ extension GatewayClient {
 extension [CheckedManifest] {
     /// Every machine that one of them lists.
     var allMachines: [Machine] { reduce([]) { $0 + $1.machines.except($0) } }
+}
+
+extension [ProvenRun] {
+    /// Refuses a fleet with more than one grant.
+    package func requireOneGrant() throws(CommandFailure) {
+        let holders = rivalHolders.sorted { $0.status.grant?.since ?? 0 < $1.status.grant?.since ?? 0 }
+        guard !holders.isEmpty else { return }
+        throw .failed(
+            "\(holders.count) runs hold a grant, and each can spend the budgets in full: "
+                + holders.map(\.words).joined(separator: "; ") + ".",
+            hint: "Kill these enclaves; a planned stop would hand their grants over. \(GrantKeeper.erasing). "
+                + "Then members run renclave budget grant, or renclave unlock if no enclave has the key.")
+    }
+
+    /// What the budgets have left, and who holds their grant.
+    ///
+    /// - Parameter keeper: the server that has the grant, if no run shows it.
+    package func budgetRows(keeper: GrantKeeper?) -> [Statement] {
+        guard let status = (holder ?? first)?.status else { return [] }
+        var rows: [Statement] = status.budgets.flatMap { budget -> [Statement] in
+            let limit = "\(budget.limit) in any \(budget.window)"
+            let head = ("Budget", "\(budget.name.quoted): " + (budget.left.map { "\($0) left of \(limit)" } ?? limit))
+            guard let amount = budget.returning, let next = budget.returnsIn, let full = budget.fullIn else {
+                return [head]
+            }
+            func time(_ wait: Int64) -> String {
+                Moment(milliseconds: status.time.addingReportingOverflow(wait).partialValue).text
+            }
+            return [
+                head, ("", "\(amount) returns at \(time(next))" + (full == next ? "" : ", and all by \(time(full))")),
+            ]
+        }
+        if let holder, let grant = status.grant {
+            let end = Moment(milliseconds: grant.validUntil).text
+            rows.append(("Grant", "held by \(holder.words), \(status.custody == .held ? "until" : "ENDED") \(end)"))
+        } else if let keeper {
+            rows.append(("Grant", "NOT IN USE: \(keeper.words)"))
+        } else if !rows.isEmpty {
+            rows.append(("Grant", "NONE, so rules with budgets sign nothing; members run renclave budget grant"))
+        }
+        for rival in rivalHolders where rival.status.run != status.run {
+            rows.append(("Grant", "ANOTHER is held by \(rival.words), so the limits DO NOT HOLD"))
+        }
+        return rows
+            + filter(\.status.isFrozen).map {
+                ("Frozen", "\($0.words): version \($0.status.rulesVersion) of the rules is void")
+            }
+    }
 }

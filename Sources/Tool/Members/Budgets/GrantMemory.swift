@@ -5,6 +5,7 @@ import Contract
 import Primitives
 package import Quorum
 import Rules
+package import Session
 import TextFormats
 
 /// The last grant that a member has signed for. Any two grants share a member, so this record is what prevents a second
@@ -34,24 +35,23 @@ package struct GrantMemory: Sendable {
         }
     }
 
-    private let directory: String
-    private var path: String { Directory.path(of: name, in: directory) }
+    private let folder: RecordFolder
     private let name: String
 
-    package init(of member: OwnKey, _ quorumKey: QuorumPublicKey, in session: CommandSession) throws(CommandFailure) {
-        guard let directory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session).directory else {
+    package init(of member: OwnKey, _ quorumKey: QuorumPublicKey, in session: any ToolSession) throws(CommandFailure) {
+        guard let directory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session).folder?.path else {
             throw .misuse("There is no home directory to remember the grant in.", hint: "Set XDG_STATE_HOME.")
         }
-        self.directory = directory
+        folder = RecordFolder(
+            directory, of: "record of the last grant", remedy: "Put your copy there, or let other members approve.")
         name = "grant-\(Hex.encode(member.pair.publicKey.fingerprint).prefix(16)).json"
     }
 
     /// Reads the record, and replaces it before the approval that depends on it exists. Two commands take turns.
     func update<Value>(
-        in session: CommandSession, _ work: (inout Record?) async throws -> Value
+        in session: any ToolSession, _ work: (inout Record?) async throws -> Value
     ) async throws -> Value {
-        try Directory.make(directory)
-        let lock = try FileLock(directoryOf: path)
+        let lock = try folder.lock()
         defer { lock.release() }
         var record = try read(in: session)
         let value = try await work(&record)
@@ -62,24 +62,18 @@ package struct GrantMemory: Sendable {
             "members": .hex(record.members),
             "first": record.first.map { .string(String(decoding: $0.text, as: UTF8.self)) },
         ]).compact()
-        try StagedFile(text.span, for: path, mode: 0o600).publish(replacing: MemberFiles.exists(path))
+        try folder.write(text, to: name)
         return value
     }
 
-    private func read(in session: CommandSession) throws(CommandFailure) -> Record? {
-        guard MemberFiles.exists(path) else { return nil }
-        let bytes = try MemberFiles.read(path, "record of the grant", in: session)
-        do {
+    private func read(in session: any ToolSession) throws(CommandFailure) -> Record? {
+        try folder.read(name, in: session) { bytes in
             let object = try JSONNode(parsing: bytes).object()
             return try Record(
                 grant: object.required("grant").hex(count: 32),
                 validUntil: object.required("valid_until_ms").milliseconds(),
                 since: object.required("since_ms").milliseconds(), members: object.required("members").hex(),
                 first: object["first"].map { try GrantTerms(text: $0.utf8()) })
-        } catch {
-            throw .failed(
-                "The record of the last grant, \(path), is damaged.",
-                hint: "Put your copy there, or let other members approve.")
         }
     }
 }

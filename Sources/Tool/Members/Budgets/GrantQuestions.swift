@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import GatewayAccess
 package import Rules
 import TextFormats
 

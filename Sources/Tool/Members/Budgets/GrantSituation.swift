@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
 import Rules
+package import Session
 import TextFormats
 
 /// What a member knows when they are asked for a grant.

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
 import Protocol
 import Quorum
+package import Session
 import TextFormats
 
 /// What became of approvals that were sent to an enclave.
@@ -15,7 +17,7 @@ package struct ApprovalDelivery: Sendable {
 
     /// The file with the approvals that the enclave has. Without a gateway, it stays as it is.
     package static func completed(
-        _ quorum: QuorumFile, from address: GatewayAddress, in session: CommandSession
+        _ quorum: QuorumFile, from address: GatewayAddress, in session: any ToolSession
     ) async -> QuorumFile {
         let completed = try? await GatewayClient.withClient(of: address, in: session) { client in
             var quorum = quorum
@@ -27,7 +29,7 @@ package struct ApprovalDelivery: Sendable {
 
     /// Gives the approvals to the enclave, if it can be reached. The last one of a change makes it split the key.
     package static func deliver(
-        _ quorum: QuorumFile, to address: GatewayAddress, in session: CommandSession
+        _ quorum: QuorumFile, to address: GatewayAddress, in session: any ToolSession
     ) async -> ApprovalDelivery {
         do {
             return try await GatewayClient.withClient(of: address, in: session) { client in
@@ -44,7 +46,7 @@ package struct ApprovalDelivery: Sendable {
                 return ApprovalDelivery(isReached: true)
             }
         } catch let failure as CommandFailure where failure.details.contains(where: { $0.label == "reason" }) {
-            session.output.failure(failure, of: "The enclave refused the approvals")
+            session.reporter.failure(failure, of: "The enclave refused the approvals")
             return ApprovalDelivery(isReached: true)
         } catch {
             return ApprovalDelivery()

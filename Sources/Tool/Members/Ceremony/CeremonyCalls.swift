@@ -3,8 +3,10 @@
 
 import Contract
 package import GatewayAPI
+package import GatewayAccess
 import Protocol
 import Quorum
+package import Session
 import TextFormats
 
 // The steps of a ceremony at a gateway. The commands with a quorum file, and those with separate files, all take these.

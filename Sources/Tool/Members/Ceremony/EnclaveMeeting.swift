@@ -3,8 +3,10 @@
 
 import Contract
 import GatewayAPI
+package import GatewayAccess
 import Protocol
 import Quorum
+package import Session
 import TextFormats
 
 /// An enclave, as commands with a quorum file find it.
@@ -39,7 +41,7 @@ package struct EnclaveMeeting: Sendable {
     /// Lets an enclave with the key split it among other members, once all approvals are there.
     ///
     /// - Returns: nil if approvals are missing, or the enclave cannot do it.
-    func changeMembers(_ file: QuorumFile, in session: CommandSession) async throws(CommandFailure) -> SplitShares? {
+    func changeMembers(_ file: QuorumFile, in session: any ToolSession) async throws(CommandFailure) -> SplitShares? {
         guard let change = file.pendingChange,
             let before = file.manifest(withHash: change.change.before)?.checked,
             let after = file.manifest(withHash: change.change.after), change.isComplete(before), after.missing == 0,

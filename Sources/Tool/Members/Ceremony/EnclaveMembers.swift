@@ -3,13 +3,15 @@
 
 import Contract
 import GatewayAPI
+package import GatewayAccess
 package import Quorum
+package import Session
 
 /// The members of an enclave. It keeps its manifest until it restarts, but counts the new members as soon as it knows
 /// of a change.
 package struct EnclaveMembers: Sendable {
     /// The manifest that it attests.
-    let booted: CheckedManifest
+    package let booted: CheckedManifest
     /// The manifest of the members whose approvals count.
     let counted: CheckedManifest
 

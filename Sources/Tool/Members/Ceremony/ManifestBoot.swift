@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
 import Protocol
 package import Quorum
+package import Session
 import TextFormats
 
 /// What an enclave gets before the shares: a manifest with its approvals, and the commitments to the shares.

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
 package import Protocol
 package import Quorum
+package import Session
 
 /// The answer to ``GatewayClient/createKey(_:)``, checked: it is what was asked for, and an enclave made it.
 package struct NewGenesis: Sendable {

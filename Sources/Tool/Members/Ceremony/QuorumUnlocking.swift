@@ -3,8 +3,10 @@
 
 import Attestation
 import Contract
+package import GatewayAccess
 import Protocol
 package import Quorum
+package import Session
 import TextFormats
 
 /// The steps that bring an enclave from any state to the quorum key of a file.
@@ -12,10 +14,10 @@ package struct QuorumUnlocking: Sendable {
     package let address: GatewayAddress
     let nonces: any NonceChoices
     package let accepted: any AttestationChoices
-    package let session: CommandSession
+    package let session: any ToolSession
 
     package init(
-        address: GatewayAddress, nonces: any NonceChoices, accepted: any AttestationChoices, session: CommandSession
+        address: GatewayAddress, nonces: any NonceChoices, accepted: any AttestationChoices, session: any ToolSession
     ) {
         self.address = address
         self.nonces = nonces
@@ -54,13 +56,13 @@ package struct QuorumUnlocking: Sendable {
                 guard quorum.document != nil, !error.details.contains(where: { $0.label == "reason" }) else {
                     throw error
                 }
-                session.output.remark("Note: \(error.sentence)")
-                session.output.remark(
+                session.reporter.remark("Note: \(error.sentence)")
+                session.reporter.remark(
                     "If the gateway is down, start it and run this command again. If only another member reaches "
                         + "it, go on: the command prints a line for that member.")
                 return .remote(try await remotePlace(quorum))
             }
-            if let problem = meeting.standing.machine?.problem { session.output.remark("Warning: \(problem)") }
+            if let problem = meeting.standing.machine?.problem { session.reporter.remark("Warning: \(problem)") }
             guard let report = meeting.standing.key else {
                 return .waiting(try await place(in: meeting, client, quorum))
             }
@@ -140,7 +142,7 @@ extension QuorumUnlocking.Place {
     /// - Parameter member: nil if only the shares of others are sent.
     package func shares(
         of member: OwnKey?, beside others: [RemoteShare],
-        _ nonces: some NonceChoices, in session: CommandSession
+        _ nonces: some NonceChoices, in session: any ToolSession
     ) throws(CommandFailure) -> [ShareSealing] {
         let fitting = others.filter { $0.manifestHash == manifest.checked.hash }.map(\.sealing)
         guard fitting.count == others.count else {

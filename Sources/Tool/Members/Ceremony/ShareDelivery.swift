@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Quorum
+package import GatewayAccess
+package import Quorum
+package import Session
 import TextFormats
 
 /// What became of sealed shares that were sent to an enclave.
@@ -13,7 +15,7 @@ package struct ShareDelivery: Sendable {
     package let report: EnclaveKeyReport?
 
     /// Sends the shares, and asks for the key if they complete it.
-    init(
+    package init(
         _ shares: [ShareSealing], under manifest: CheckedManifest, with client: GatewayClient
     ) async throws(CommandFailure) {
         let namespace = manifest.manifest.namespace
@@ -40,5 +42,14 @@ package struct ShareDelivery: Sendable {
                     + (reason == "bad_approval" ? ". If the enclave restarted, this member must run unlock again" : "")
             }
         }
+    }
+}
+
+extension CommandFailure {
+    /// The gateway's key differs from the one that its enclave attests.
+    package static func otherEphemeralKey(than attested: QuorumPublicKey) -> Self {
+        .failed(
+            "The gateway's ephemeral key is not the one that the enclave attests, \(Hex.encode(attested.fingerprint)).",
+            hint: "Do not trust this gateway. Ask its operators.")
     }
 }

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Glibc
+package import Session
 
 /// Files that are written together. All are complete and on the disk before the first gets its name. If one cannot get
 /// its name, all changes are undone.
@@ -10,7 +11,7 @@ import Glibc
 /// file is kept under another name, which a remark shows.
 package final class FileBatch {
     private let isForced: Bool
-    private let output: CommandOutput
+    private let output: any Reporter
     private var staged: [StagedFile] = []
     /// The directories that this batch created, in that order; removed again if it is not published.
     private var madeDirectories: [String] = []
@@ -19,7 +20,7 @@ package final class FileBatch {
     /// - Parameters:
     ///   - isForced: whether a file may take the name of an existing one.
     ///   - output: where remarks are written.
-    package init(force isForced: Bool, remarkingOn output: CommandOutput) {
+    package init(force isForced: Bool, remarkingOn output: any Reporter) {
         self.isForced = isForced
         self.output = output
     }
@@ -37,7 +38,7 @@ package final class FileBatch {
         to path: String,
         mode: UInt32,
         force isForced: Bool,
-        remarkingOn output: CommandOutput
+        remarkingOn output: any Reporter
     ) throws(CommandFailure) {
         let batch = FileBatch(force: isForced, remarkingOn: output)
         try batch.stage(contents, for: path, mode: mode)
@@ -69,7 +70,7 @@ package final class FileBatch {
                 let earlier = isForced ? try KeptFile(file.path) : nil
                 published.append((file.path, earlier))
                 do throws(CommandFailure) {
-                    try file.publish(replacing: earlier != nil)
+                    try file.publish(replacing: earlier != nil, conflict: CommandFailure.alreadyThere)
                 } catch {
                     published.removeLast()
                     earlier?.restore()

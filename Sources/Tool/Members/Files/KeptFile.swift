@@ -4,6 +4,7 @@
 import Glibc
 import Quorum
 import SecretMemory
+package import Session
 import TextFormats
 
 /// An existing file that is renamed to make room for a new one.

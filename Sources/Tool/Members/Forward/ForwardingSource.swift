@@ -3,8 +3,10 @@
 
 package import Contract
 import GatewayAPI
+package import GatewayAccess
 import Protocol
 package import Quorum
+package import Session
 import TextFormats
 
 /// The enclave that has the quorum key, and the manifest for the targets.

@@ -4,8 +4,10 @@
 import Attestation
 import Contract
 import GatewayAPI
+package import GatewayAccess
 import Protocol
 package import Quorum
+import Session
 import TextFormats
 
 /// The exchange that gives one enclave the quorum key of another.
@@ -35,11 +37,11 @@ package struct KeyForwarding: Sendable {
 
     /// Forwards the key.
     ///
-    /// - Throws: ``CommandFailure`` with the first check that failed; ``OutputError``.
+    /// - Throws: ``CommandFailure`` with the first check that failed, and what `report` throws.
     package func forward(
         from giver: GatewayClient,
         to taker: GatewayClient,
-        telling report: inout ForwardingReport
+        telling report: inout some ForwardingProgress
     ) async throws -> Outcome {
         let standing = try await EnclaveStanding.ask(taker)
         if let held = standing.key {
@@ -68,7 +70,7 @@ package struct KeyForwarding: Sendable {
     private func exchange(
         from giver: GatewayClient,
         to taker: GatewayClient,
-        telling report: inout ForwardingReport
+        telling report: inout some ForwardingProgress
     ) async throws {
         let ephemeralKey = try await shareManifest(with: taker)
         try report.tell("Has the manifest: it computes the same hash, \(Hex.encode(source.manifest.hash))")
@@ -94,7 +96,7 @@ package struct KeyForwarding: Sendable {
         _ held: EnclaveKeyReport,
         _ standing: EnclaveStanding,
         of taker: GatewayClient,
-        telling report: inout ForwardingReport
+        telling report: inout some ForwardingProgress
     ) async throws {
         try check(held)
         try report.tell("\(standing.state): already holds the same quorum key, with the same fingerprint and key check")
@@ -156,7 +158,7 @@ extension KeyForwarding {
         _ bytes: [UInt8],
         nonce: [UInt8],
         _ told: QuorumPublicKey,
-        telling report: inout ForwardingReport
+        telling report: inout some ForwardingProgress
     ) async throws {
         let vouched = try await vouching?.setupKey(in: bytes, under: source.manifest, nonce: nonce)
         let key = try vouched?.key ?? key(in: bytes, nonce: nonce)
@@ -206,4 +208,16 @@ extension KeyForwarding {
     private func inject(_ exported: InjectKeyRequest, into taker: GatewayClient) async throws(CommandFailure) {
         _ = try await taker.call(InjectKey.call, exported.json).read(InjectKey.call, from: taker.address) { $0 }
     }
+}
+
+/// Follows the forwarding of the key to one target.
+package protocol ForwardingProgress: Sendable {
+    /// A check has passed.
+    mutating func tell(_ line: String) throws
+
+    /// Something is wrong that doesn't stop the forwarding.
+    func warn(_ text: String)
+
+    /// Only the gateway says that the target holds the key.
+    func remarkUnverified()
 }

@@ -3,6 +3,7 @@
 
 import Primitives
 package import Quorum
+package import Session
 
 /// The members of a trial quorum with their secret keys, all created together.
 package struct GeneratedMembers: Sendable {

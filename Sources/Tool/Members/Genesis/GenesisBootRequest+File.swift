@@ -5,6 +5,7 @@ import Contract
 import GatewayAPI
 package import Protocol
 package import Quorum
+package import Session
 
 /// A genesis request in a file: a member's own copy, or a new one.
 extension GenesisBootRequest {

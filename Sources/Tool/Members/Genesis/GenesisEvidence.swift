@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 package import Attestation
+package import GatewayAccess
 package import Protocol
 import Quorum
+package import Session
 import TextFormats
 
 /// The evidence that an enclave made a genesis. The genesis alone is no evidence: no signature in it covers the
@@ -63,7 +65,7 @@ package enum GenesisEvidence: Sendable {
     }
 }
 
-extension CommandOutput {
+extension Reporter {
     /// Says whether a genesis is attested, and what was not checked.
     ///
     /// - Parameter comparingPCRs: whether PCR0 to PCR2 were compared separately.
@@ -112,5 +114,33 @@ extension CommandOutput {
         }
         if !evidence.comparesRoot { gaps.append("the root") }
         return gaps
+    }
+}
+
+extension EnclaveVouching {
+    /// Verifies that an enclave made exactly this genesis.
+    ///
+    /// - Parameters:
+    ///   - nonce: from the member's own copy of the request; nil if it has none.
+    ///   - isKept: as in ``verify(_:nonce:isKept:)``.
+    package func verify(
+        _ genesis: GenesisRecord,
+        nonce: [UInt8]?,
+        isKept: Bool
+    ) async throws(CommandFailure) -> VerifiedAttestation {
+        guard let document = genesis.attestationDocument, let manifest = genesis.manifest else {
+            throw .failed(
+                "The genesis has no attestation document to verify.",
+                hint: "Use the gateway's complete answer to the genesis, which has the document in attestation_doc.")
+        }
+        let verified = try await verify(document, nonce: nonce, isKept: isKept)
+        guard verified.document.userData == genesis.outputHash else {
+            throw .failed(
+                "The attestation document belongs to a different genesis: its user data is not the hash of this "
+                    + "one.")
+        }
+        try KeyClaim.checkMeasurements(of: verified.document, manifest.manifest.enclave)
+        try checkPlace(verified, under: manifest.manifest.enclave)
+        return verified
     }
 }

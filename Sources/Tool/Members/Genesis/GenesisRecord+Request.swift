@@ -3,6 +3,7 @@
 
 package import Protocol
 import Quorum
+package import Session
 import TextFormats
 
 extension GenesisRecord {

@@ -3,6 +3,7 @@
 
 import Primitives
 package import Quorum
+package import Session
 import TextFormats
 
 /// The result of a genesis as the members get it: consistent, but not yet compared with the request.

@@ -3,9 +3,11 @@
 
 package import Contract
 package import GatewayAPI
+import GatewayAccess
 import Primitives
 import Protocol
 package import Quorum
+package import Session
 package import TextFormats
 
 extension GatewayClient {

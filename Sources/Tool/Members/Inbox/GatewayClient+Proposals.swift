@@ -3,10 +3,12 @@
 
 package import Contract
 package import GatewayAPI
+import GatewayAccess
 import Primitives
 package import Quorum
 import RuleAnalysis
 package import Rules
+package import Session
 import TextFormats
 
 extension GatewayClient {
@@ -68,7 +70,7 @@ extension GatewayClient {
     /// A line for each sentence, and for each line that goes or comes.
     private static func summary(of changes: [RuleChange]) -> [RulesProposal.Change] {
         func line(_ text: String, permitsMore: Bool) -> RulesProposal.Change {
-            var text = CommandOutput.printable(text)
+            var text = TerminalText.printable(text)
             let mark = " (CUT)"
             guard text.utf8.count > RulesProposal.changeBytes else {
                 return RulesProposal.Change(text, permitsMore: permitsMore)
@@ -113,7 +115,7 @@ extension RulesProposal {
 
     /// The same, checked as a file is before a member approves it.
     package func draft(
-        under manifest: CheckedManifest, in session: CommandSession
+        under manifest: CheckedManifest, in session: any ToolSession
     ) throws(CommandFailure) -> SigningRules {
         try SigningRules.draft(rules(under: manifest).bytes, under: manifest, in: session)
     }

@@ -3,8 +3,10 @@
 
 import Contract
 import GatewayAPI
+package import GatewayAccess
 package import Quorum
 package import Rules
+package import Session
 
 /// The proposals that a member has approved, and has not seen loaded or replaced.
 ///
@@ -13,33 +15,34 @@ package import Rules
 package struct OpenProposals: Sendable {
     private let manifest: CheckedManifest
     private let memory: RulesMemory
-    private let session: CommandSession
+    private let session: any ToolSession
     private var reported: [RulesProposal] = []
 
     /// Records the newest proposal that the gateway reports as loaded, if enough members have approved it.
     ///
     /// - Parameter address: nil to ask no gateway.
     package init(
-        at address: GatewayAddress?, under manifest: CheckedManifest, in session: CommandSession
+        at address: GatewayAddress?, under manifest: CheckedManifest, in session: any ToolSession
     ) async throws(CommandFailure) {
         self.manifest = manifest
         self.session = session
         memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
-        guard !all.isEmpty, let address else { return }
+        guard try !all.isEmpty, let address else { return }
         reported = (try? await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }) ?? []
         let loaded = reported.filter { $0.state == .loaded }.compactMap { proposal -> ApprovedRules? in
             guard let rules = try? proposal.rules(under: manifest) else { return nil }
             return ApprovedRules(rules, approvals: proposal.approvals.map(\.given)).checked(under: manifest)
         }
         let last = loaded.filter { $0.isComplete(under: manifest) }.max { $0.rules.version < $1.rules.version }
-        if let last, last.rules.version > memory.highest { try memory.remember(last, in: session) }
+        if let last, try last.rules.version > memory.highest { try memory.remember(last) }
     }
 
     /// The highest version first.
     package var all: [SigningRules] {
-        let lowest = max(memory.highest + 1, memory.lowestAllowed(in: session))
-        return memory.proposalVersions.filter { $0 >= lowest }.sorted(by: >).compactMap {
-            memory.proposal(version: $0, in: session)?.rules
+        get throws(CommandFailure) {
+            let lowest = try max(memory.highest + 1, memory.lowestAllowed())
+            let versions = try memory.proposalVersions.filter { $0 >= lowest }.sorted(by: >)
+            return try versions.map(memory.proposal).compactMap { $0?.rules }
         }
     }
 
@@ -56,10 +59,10 @@ package struct OpenProposals: Sendable {
 
     /// Lets one go with the member's shares, as rules that were approved in a file do.
     package func keep(_ rules: SigningRules) throws(CommandFailure) {
-        guard var approved = memory.proposal(version: rules.version, in: session) else { return }
+        guard var approved = try memory.proposal(version: rules.version) else { return }
         approved.add(ApprovedRules(rules, approvals: report(of: rules)?.approvals.map(\.given) ?? []))
         let valid = approved.checked(under: manifest)
         // After a change of members none may be valid, and a record needs one.
-        try memory.remember(valid.approvals.isEmpty ? approved : valid, in: session)
+        try memory.remember(valid.approvals.isEmpty ? approved : valid)
     }
 }

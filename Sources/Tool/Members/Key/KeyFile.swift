@@ -5,6 +5,7 @@ import MemberFormats
 import Primitives
 package import Quorum
 package import SecretMemory
+package import Session
 
 /// A member's secret key in a file: 64 hexadecimal characters as QuorumOS writes them, or the same seed encrypted with
 /// a passphrase. A ``TokenKeyFile`` may take its place.
@@ -17,7 +18,7 @@ package enum KeyFile {
     package static func read(
         _ name: String,
         passphraseFile: String?,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> MemberKey {
         let text = try MemberFiles.readSecret(name, "secret key", in: session)
         if let file = try text.withBytes(TokenKeyFile.read) {
@@ -29,7 +30,7 @@ package enum KeyFile {
 
     /// Reads a key that must be in the file itself.
     package static func readSeed(
-        _ name: String, passphraseFile: String?, in session: CommandSession
+        _ name: String, passphraseFile: String?, in session: any ToolSession
     ) throws(CommandFailure) -> QuorumKeyPair {
         let text = try MemberFiles.readSecret(name, "secret key", in: session)
         if let file = try text.withBytes(TokenKeyFile.read) {
@@ -41,7 +42,7 @@ package enum KeyFile {
     }
 
     /// Where the key of a file is on a token; nil for any other file.
-    package static func onToken(_ path: String, in session: CommandSession) -> TokenKeyFile? {
+    package static func onToken(_ path: String, in session: any ToolSession) -> TokenKeyFile? {
         try? MemberFiles.readSecret(path, "secret key", warning: false, in: session).withBytes(TokenKeyFile.read)
     }
 
@@ -49,14 +50,14 @@ package enum KeyFile {
     package static func seed(
         in text: borrowing SecretBytes,
         passphraseFile: String?,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> QuorumKeyPair {
         guard !text.withBytes({ PublicKeyFile.isOne($0) }) else {
             throw .failed("This is a public key. A secret key is needed here.", hint: secretName)
         }
         guard text.withBytes({ EncryptedKeyFile.isEncrypted($0) }) else {
             if passphraseFile != nil {
-                session.output.remark("Note: The secret key has no passphrase. The passphrase file was not used.")
+                session.reporter.remark("Note: The secret key has no passphrase. The passphrase file was not used.")
             }
             return try quorum(reading: text) { (text) throws(QuorumError) in try SeedFile.read(text) }
         }
@@ -67,7 +68,7 @@ package enum KeyFile {
     private static func open(
         _ text: borrowing SecretBytes,
         with given: borrowing SecretBytes,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> QuorumKeyPair {
         var flaw: SecretInputError?
         for way in KeyPassphrase.allCases {
@@ -80,12 +81,12 @@ package enum KeyFile {
                 continue
             }
             if let pair = try open(text, passphrase) {
-                if flaw != nil { session.output.remark(needsFile) }
+                if flaw != nil { session.reporter.remark(needsFile) }
                 return pair
             }
         }
         if let flaw { throw flaw.failure(of: "The passphrase") }
-        for remark in given.withBytes(PassphraseText.remarks(onGiven:)) { session.output.remark("Note: \(remark)") }
+        for remark in given.withBytes(PassphraseText.remarks(onGiven:)) { session.reporter.remark("Note: \(remark)") }
         throw QuorumError.cannotDecrypt.failure(readingKey: ())
     }
 
@@ -152,7 +153,7 @@ package enum KeyFile {
 
     private static func passphrase(
         from file: String?,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> SecretBytes {
         guard file != nil || session.input.isTerminal else {
             throw .failed(

@@ -3,6 +3,7 @@
 
 package import Primitives
 package import SecretMemory
+package import Session
 import TextFormats
 
 /// How the passphrase of a key file becomes the bytes that encrypt the file.

@@ -3,6 +3,7 @@
 
 package import Quorum
 package import SecretMemory
+package import Session
 
 /// A member's secret key, wherever it is. Commands sign and decrypt only through this type.
 package enum MemberKey: Sendable {

@@ -4,6 +4,7 @@
 import Primitives
 package import Quorum
 package import SecretMemory
+package import Session
 
 extension FileBatch {
     /// Creates a member's key pair, and writes both files together.

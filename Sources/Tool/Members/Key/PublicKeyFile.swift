@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+package import Session
 import TextFormats
 
 /// A public key in a file: 260 hexadecimal characters, as QuorumOS writes them.
@@ -14,7 +15,7 @@ package enum PublicKeyFile {
     package static func read(
         _ name: String,
         _ content: String,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> QuorumPublicKey {
         let text = try MemberFiles.read(name, content, in: session)
         guard isOne(text.span) else {

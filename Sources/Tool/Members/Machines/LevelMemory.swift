@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Attestation
+package import GatewayAccess
 package import Quorum
+package import Session
 import TextFormats
 
 /// The levels and machines that this member has accepted for a quorum key. Unlike a quorum file, no one else writes it.
@@ -17,29 +19,26 @@ package struct LevelMemory: Sendable {
     private static let mark = "renclave_levels"
     private static let version = 1
 
-    private let directory: String
-    private let path: String
+    private let folder: RecordFolder
+    private let name: String
     /// The lowest nonce first.
-    private let entries: [Entry]
+    private var entries: [Entry] = []
 
     /// - Throws: ``CommandFailure`` for a damaged file, which is never treated as empty.
-    init(of quorumKey: QuorumPublicKey, directory: String, in session: CommandSession) throws(CommandFailure) {
-        self.directory = directory
-        path = Directory.path(of: "levels-\(Hex.encode(quorumKey.fingerprint)).json", in: directory)
-        entries = try Self.read(path, in: session)
+    init(of quorumKey: QuorumPublicKey, directory: String, in session: any ToolSession) throws(CommandFailure) {
+        folder = RecordFolder(
+            directory, of: "record of levels",
+            remedy: "Restore it. If you move it away instead, you must confirm the key's machines again.")
+        name = "levels-\(Hex.encode(quorumKey.fingerprint)).json"
+        entries = try read(in: session)
     }
 
-    private static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> [Entry] {
-        guard MemberFiles.exists(path) else { return [] }
-        let bytes = try MemberFiles.read(path, "record of levels", in: session)
-        guard let json = try? JSONValue(parsing: bytes), json.member(mark) == .number(version),
-            let entries = try? json.required("manifests").elements().map({ try Entry($0) })
-        else {
-            throw .failed(
-                "The record of levels \(path.quoted) is damaged, or from a later version of renclave.",
-                hint: "Restore it. If you move it away instead, you must confirm the key's machines again.")
-        }
-        return entries
+    private func read(in session: any ToolSession) throws(CommandFailure) -> [Entry] {
+        try folder.read(name, in: session) { bytes in
+            let json = try JSONValue(parsing: bytes)
+            guard json.member(Self.mark) == .number(Self.version) else { throw QuorumError.malformedJSON }
+            return try json.required("manifests").elements().map { try Entry($0) }
+        } ?? []
     }
 
     /// What a manifest follows. One that is older than all entries is compared with the first.
@@ -82,27 +81,26 @@ package struct LevelMemory: Sendable {
     }
 
     /// Records an approval.
-    package func rememberApproval(of manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+    package func rememberApproval(of manifest: CheckedManifest, in session: any ToolSession) throws(CommandFailure) {
         try change(in: session) { $0.filter { $0.nonce != manifest.nonce } + [Entry(of: manifest)] }
     }
 
     /// Records a share. The key is then on this level, and no earlier manifest leads back.
-    package func rememberShare(under manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+    package func rememberShare(under manifest: CheckedManifest, in session: any ToolSession) throws(CommandFailure) {
         try change(in: session) { $0.filter { $0.nonce > manifest.nonce } + [Entry(of: manifest)] }
     }
 
     /// Forgets the approvals of proposals that were dropped.
-    func forget(after present: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+    func forget(after present: CheckedManifest, in session: any ToolSession) throws(CommandFailure) {
         try change(in: session) { $0.filter { $0.nonce <= present.nonce } }
     }
 
-    private func change(in session: CommandSession, _ next: ([Entry]) -> [Entry]) throws(CommandFailure) {
-        try Directory.make(directory)
-        let lock = try FileLock(Directory.path(of: NonceMemory.lockName, in: directory))
+    private func change(in session: any ToolSession, _ next: ([Entry]) -> [Entry]) throws(CommandFailure) {
+        let lock = try folder.lock(file: NonceMemory.lockName)
         defer { lock.release() }
-        let entries = next(try Self.read(path, in: session)).sorted { $0.nonce < $1.nonce }
+        let entries = next(try read(in: session)).sorted { $0.nonce < $1.nonce }
         let json = JSONValue.fields([Self.mark: .number(Self.version), "manifests": .array(entries.map(\.json))])
-        try StagedFile((json.compact() + [UInt8(ascii: "\n")]).span, for: path, mode: 0o600).publish(replacing: true)
+        try folder.write(json.compact() + [UInt8(ascii: "\n")], to: name)
     }
 }
 

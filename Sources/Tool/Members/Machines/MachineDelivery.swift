@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
 package import Quorum
+package import Session
 
 /// What the machines of a quorum file have signed, after they were offered its present manifest.
 package struct MachineDelivery: Sendable {
@@ -25,7 +27,7 @@ package struct MachineDelivery: Sendable {
     package let failure: CommandFailure?
 
     /// Sends the manifest. That of the genesis, and one for Nitro, come only with shares.
-    package init(_ file: QuorumFile, to address: GatewayAddress, in session: CommandSession) async throws {
+    package init(_ file: QuorumFile, to address: GatewayAddress, in session: any ToolSession) async throws {
         self.file = file
         let present = file.present.manifest.checked
         let isSent = present.level.isServer && file.manifest(before: present) != nil

@@ -3,8 +3,10 @@
 
 import Attestation
 package import Contract
+package import GatewayAccess
 import Primitives
 package import Quorum
+package import Session
 import TextFormats
 
 /// A status that a machine has signed for this request.
@@ -47,7 +49,7 @@ package struct MachineRoll: Sendable {
 
     /// Any build counts: a machine only reports its own, and may be in the middle of an update.
     fileprivate init(
-        _ texts: [AttestedText], listed: [Machine], former: [Machine], nonce: [UInt8], in session: CommandSession
+        _ texts: [AttestedText], listed: [Machine], former: [Machine], nonce: [UInt8], in session: any ToolSession
     ) async {
         self.init(silent: listed)
         // The nonce shows that a document is fresh, so a machine with a wrong clock is heard too.
@@ -59,7 +61,7 @@ package struct MachineRoll: Sendable {
                 let machine = (listed + former).first(where: { $0.root == verified.root })
             else { continue }
             guard let status = try? MachineStatus(text: text.text) else {
-                session.output.remark("Warning: The status of \(machine.name.quoted) needs a later renclave.")
+                session.reporter.remark("Warning: The status of \(machine.name.quoted) needs a later renclave.")
                 continue
             }
             let commitment = verified.document.registers[ManifestCommitment.setup.register] ?? []
@@ -76,7 +78,7 @@ extension GatewayClient {
     ///
     /// - Parameter former: removed machines, whose statuses are wanted too.
     package func machines(
-        of manifest: CheckedManifest, former: [Machine] = [], in session: CommandSession
+        of manifest: CheckedManifest, former: [Machine] = [], in session: any ToolSession
     ) async throws(CommandFailure) -> MachineRoll {
         let nonce = try AttestationNonce.fresh()
         let answer = try await call(MachineCalls.show, option: true, value: Hex.encode(nonce))
@@ -88,7 +90,7 @@ extension GatewayClient {
     ///
     /// - Parameter fields: writes the body, except for the nonce.
     package func machines(
-        _ route: Call, of manifest: CheckedManifest, former: [Machine] = [], in session: CommandSession,
+        _ route: Call, of manifest: CheckedManifest, former: [Machine] = [], in session: any ToolSession,
         fields: (inout JSONObject) -> Void
     ) async throws(CommandFailure) -> MachineRoll {
         let nonce = try AttestationNonce.fresh()
@@ -101,7 +103,7 @@ extension GatewayClient {
 
     /// Lets this instance and its peers store the present manifest of a file.
     package func storeManifest(
-        of file: QuorumFile, in session: CommandSession
+        of file: QuorumFile, in session: any ToolSession
     ) async throws(CommandFailure) -> MachineRoll {
         let (manifest, shares) = file.present
         return try await machines(MachineCalls.manifest, of: manifest.checked, former: file.formerMachines, in: session)

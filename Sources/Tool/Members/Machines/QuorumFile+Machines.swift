@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import GatewayAccess
 package import Quorum
+package import Session
 import TextFormats
 
 extension QuorumFile {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import GatewayAccess
 import Primitives
 package import Quorum
 package import TextFormats
@@ -98,9 +99,4 @@ extension ManifestVersion {
         case .v2: 2
         }
     }
-}
-
-extension [UInt8] {
-    /// Whether all bytes are zero; false for an empty array.
-    package var isAllZero: Bool { !isEmpty && allSatisfy { $0 == 0 } }
 }

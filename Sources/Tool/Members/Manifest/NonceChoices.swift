@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+package import Session
 
 /// Where a member keeps their record of nonces.
 package protocol StateChoice: Sendable {
@@ -19,14 +20,14 @@ package protocol NonceChoices: StateChoice {
 
 extension StateChoice {
     /// Reads the record, and brings it up to date with a quorum file.
-    package func memory(after quorum: QuorumFile, in session: CommandSession) throws(CommandFailure) -> NonceMemory {
+    package func memory(after quorum: QuorumFile, in session: any ToolSession) throws(CommandFailure) -> NonceMemory {
         var memory = try NonceMemory(
             directory: directory(in: session), allowing: .init(rollback: false, newQuorumKey: false), in: session)
         try memory.finishProposal(among: quorum.confirmed.map(\.checked), in: session)
         return memory
     }
 
-    fileprivate func directory(in session: CommandSession) throws(CommandFailure) -> String {
+    fileprivate func directory(in session: any ToolSession) throws(CommandFailure) -> String {
         guard let directory = knownDirectory(in: session) else {
             throw .misuse(
                 "There is no home directory for the record of nonces.", hint: "Name a directory with --state.")
@@ -34,7 +35,7 @@ extension StateChoice {
         return directory
     }
 
-    fileprivate func knownDirectory(in session: CommandSession) -> String? {
+    fileprivate func knownDirectory(in session: any ToolSession) -> String? {
         state ?? session.stateDirectory
     }
 }
@@ -45,7 +46,7 @@ extension NonceChoices {
     /// - Parameter before: for a change of members, the manifest that it starts from.
     /// - Returns: the record, to remember the manifest in.
     package func check(
-        _ manifest: CheckedManifest, replacing before: CheckedManifest? = nil, in session: CommandSession
+        _ manifest: CheckedManifest, replacing before: CheckedManifest? = nil, in session: any ToolSession
     ) throws(CommandFailure) -> NonceMemory {
         try requirePresentMembers(before ?? manifest, in: session)
         let memory = try memory(in: directory(in: session), session)
@@ -54,10 +55,11 @@ extension NonceChoices {
     }
 
     /// Refuses members from before a change that this user has seen.
-    package func requirePresentMembers(_ manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
-        guard MemberMemory(of: manifest.quorumKey, state: state, in: session).isOutdated(manifest) else { return }
+    package func requirePresentMembers(_ manifest: CheckedManifest, in session: any ToolSession) throws(CommandFailure)
+    {
+        guard try MemberMemory(of: manifest.quorumKey, state: state, in: session).isOutdated(manifest) else { return }
         let finding = "Manifest \(manifest.nonce) has the members from before a change that you have seen."
-        guard !rollback else { return session.output.remark("Warning: \(finding) Those who left count again.") }
+        guard !rollback else { return session.reporter.remark("Warning: \(finding) Those who left count again.") }
         throw .failed(
             "\(finding) It would let those who left back in.",
             hint: "Use the newest quorum file, and restart an enclave that has the old manifest. If all members agreed "
@@ -68,12 +70,12 @@ extension NonceChoices {
     /// objections to other keys.
     ///
     /// - Returns: nil if there is no directory for a record.
-    package func trialMemory(in session: CommandSession) throws(CommandFailure) -> NonceMemory? {
+    package func trialMemory(in session: any ToolSession) throws(CommandFailure) -> NonceMemory? {
         guard let directory = knownDirectory(in: session) else { return nil }
         return try memory(in: directory, session)
     }
 
-    private func memory(in directory: String, _ session: CommandSession) throws(CommandFailure) -> NonceMemory {
+    private func memory(in directory: String, _ session: any ToolSession) throws(CommandFailure) -> NonceMemory {
         try NonceMemory(
             directory: directory,
             allowing: NonceMemory.Allowance(rollback: rollback, newQuorumKey: newQuorumKey),
@@ -84,19 +86,7 @@ extension NonceChoices {
     /// Checks that there is a directory for the record, before anything is read.
     ///
     /// - Throws: a misuse.
-    package func demandDirectory(in session: CommandSession) throws(CommandFailure) {
+    package func demandDirectory(in session: any ToolSession) throws(CommandFailure) {
         _ = try directory(in: session)
-    }
-}
-
-extension CommandSession {
-    /// Where the tool remembers things.
-    package var stateDirectory: String? {
-        // The XDG Base Directory Specification: relative paths are ignored.
-        if let base = environment("XDG_STATE_HOME"), base.hasPrefix("/") {
-            return Directory.path(of: "renclave", in: base)
-        }
-        guard let home = environment("HOME"), home.hasPrefix("/") else { return nil }
-        return Directory.path(of: ".local/state/renclave", in: home)
     }
 }

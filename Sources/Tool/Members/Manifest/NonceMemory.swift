@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+package import Session
 import TextFormats
 
 /// The record of the manifests that this member accepted. It prevents accepting an older one by mistake, which may
@@ -45,35 +46,27 @@ package struct NonceMemory: Sendable {
 
     static let lockName = "nonces.lock"
 
-    private let directory: String
-    private let path: String
+    private static let name = "nonces.json"
+
+    private let folder: RecordFolder
     private let allowance: Allowance
     private var entries: [Entry]
 
     /// Reads the record, which is empty if there is no file.
     ///
     /// - Throws: ``CommandFailure`` for a damaged file, which is never treated as empty.
-    init(directory: String, allowing allowance: Allowance, in session: CommandSession) throws(CommandFailure) {
-        self.directory = directory
+    init(directory: String, allowing allowance: Allowance, in session: any ToolSession) throws(CommandFailure) {
+        folder = RecordFolder(
+            directory, of: "record of nonces",
+            remedy: "Restore it. If you move it away instead, older manifests are not detected.")
         self.allowance = allowance
-        path = Directory.path(of: "nonces.json", in: directory)
-        entries = try Self.read(path, in: session)
+        entries = try Self.read(folder, in: session)
     }
 
-    private static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> [Entry] {
-        guard MemberFiles.exists(path) else { return [] }
-        let bytes = try MemberFiles.read(path, "record of nonces", in: session)
-        do throws(QuorumError) {
-            guard let json = try? JSONValue(parsing: bytes) else { throw .malformedJSON }
-            return try json.required("namespaces").elements().map {
-                (entry) throws(QuorumError) in try Entry(entry)
-            }
-        } catch {
-            throw .failed(
-                "The record of nonces \(path.quoted) is damaged: \(error.words).",
-                hint: "Restore it. If you move it away instead, older manifests are not detected."
-            )
-        }
+    private static func read(_ folder: RecordFolder, in session: any ToolSession) throws(CommandFailure) -> [Entry] {
+        try folder.read(name, in: session) { bytes in
+            try JSONValue(parsing: bytes).required("namespaces").elements().map { try Entry($0) }
+        } ?? []
     }
 }
 
@@ -84,16 +77,16 @@ extension NonceMemory {
     ///
     /// - Throws: ``CommandFailure`` for a lower nonce, a different manifest with the same nonce, a different quorum
     ///   key, and a level that the key cannot get.
-    package func check(_ manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+    package func check(_ manifest: CheckedManifest, in session: any ToolSession) throws(CommandFailure) {
         let offered = Entry(manifest)
         try levels(of: manifest, in: session).check(manifest, proposal: proposal(for: manifest))
         try check(objections(to: offered), name: offered.name, in: session)
     }
 
     /// The record of levels and machines for a manifest's key, which is in the same directory.
-    package func levels(of manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) -> LevelMemory
+    package func levels(of manifest: CheckedManifest, in session: any ToolSession) throws(CommandFailure) -> LevelMemory
     {
-        try LevelMemory(of: manifest.quorumKey, directory: directory, in: session)
+        try LevelMemory(of: manifest.quorumKey, directory: folder.path, in: session)
     }
 
     /// Whether exactly this manifest was accepted before.
@@ -109,7 +102,7 @@ extension NonceMemory {
     }
 
     /// Checks the name for a quorum key that is about to be created, which differs from every known one.
-    package func checkBirth(inNamespace name: String, in session: CommandSession) throws(CommandFailure) {
+    package func checkBirth(inNamespace name: String, in session: any ToolSession) throws(CommandFailure) {
         guard let known = entries.last(where: { $0.name.utf8.elementsEqual(name.utf8) }) else { return }
         try check([.otherKey(fingerprint: known.quorumKeyFingerprint)], name: name, in: session)
     }
@@ -117,7 +110,7 @@ extension NonceMemory {
     private func check(
         _ objections: [Objection],
         name: String,
-        in session: CommandSession?
+        in session: (any ToolSession)?
     ) throws(CommandFailure) {
         for objection in objections {
             guard objection.isAllowed(by: allowance) else {
@@ -126,7 +119,7 @@ extension NonceMemory {
                     hint: objection.hint
                 )
             }
-            session?.output.remark("Warning: \(objection.words).")
+            session?.reporter.remark("Warning: \(objection.words).")
         }
     }
 
@@ -184,7 +177,7 @@ extension NonceMemory {
     ///
     /// - Parameter present: for a proposal, the nonce of the manifest that counts until enough members approve.
     package mutating func remember(
-        _ manifest: CheckedManifest, proposedAfter present: UInt32? = nil, in session: CommandSession
+        _ manifest: CheckedManifest, proposedAfter present: UInt32? = nil, in session: any ToolSession
     ) throws(CommandFailure) {
         try change(Entry(manifest), in: session) { (memory, known) throws(CommandFailure) in
             var agreed = Entry(manifest)
@@ -203,7 +196,7 @@ extension NonceMemory {
     }
 
     /// Records that the members have finished the proposal, if it is one of these manifests.
-    mutating func finishProposal(among confirmed: [CheckedManifest], in session: CommandSession) throws(CommandFailure)
+    mutating func finishProposal(among confirmed: [CheckedManifest], in session: any ToolSession) throws(CommandFailure)
     {
         guard let finished = confirmed.first(where: knows), proposal(for: finished) != nil else { return }
         try change(Entry(finished), in: session) { _, known in
@@ -213,7 +206,7 @@ extension NonceMemory {
 
     /// Goes back from a proposal to the manifest that counts, but never behind what counted before the proposal.
     package mutating func forgetProposal(
-        keeping present: CheckedManifest, in session: CommandSession
+        keeping present: CheckedManifest, in session: any ToolSession
     ) throws(CommandFailure) {
         try change(Entry(present), in: session) { (_, known) throws(CommandFailure) in
             guard let before = known?.proposedAfter, before <= present.nonce else {
@@ -229,16 +222,15 @@ extension NonceMemory {
     /// Replaces the entry of a quorum key. Reads the record again under a lock, because another command may have
     /// changed it.
     private mutating func change(
-        _ key: Entry, in session: CommandSession, to next: (NonceMemory, Entry?) throws(CommandFailure) -> Entry
+        _ key: Entry, in session: any ToolSession, to next: (NonceMemory, Entry?) throws(CommandFailure) -> Entry
     ) throws(CommandFailure) {
-        try Directory.make(directory)
-        let lock = try FileLock(Directory.path(of: Self.lockName, in: directory))
+        let lock = try folder.lock(file: Self.lockName)
         defer { lock.release() }
-        entries = try Self.read(path, in: session)
+        entries = try Self.read(folder, in: session)
         let entry = try next(self, entries.first { $0.isFor(key) })
         entries = entries.filter { !$0.isFor(key) } + [entry]
         let json = JSONValue.fields(["namespaces": .array(entries.map(\.json))])
-        try StagedFile((json.compact() + [UInt8(ascii: "\n")]).span, for: path, mode: 0o600).publish(replacing: true)
+        try folder.write(json.compact() + [UInt8(ascii: "\n")], to: Self.name)
     }
 }
 

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+package import Session
 import TextFormats
 
 /// A manifest as a member gets it: alone, in its envelope, or in a gateway's answer.
@@ -34,12 +35,12 @@ package struct OfferedManifest: Sendable {
     ///
     /// - Parameter toApprove: whether a quorum file gives its newest manifest, even if that is only a proposal.
     package static func read(
-        _ name: String, toApprove: Bool = false, in session: CommandSession
+        _ name: String, toApprove: Bool = false, in session: any ToolSession
     ) throws(CommandFailure) -> OfferedManifest {
         let bytes = try MemberFiles.read(name, "manifest", in: session)
         guard let json = try json(bytes), QuorumFile.isOne(json) else { return try OfferedManifest(bytes) }
         let file = try QuorumFile(bytes, in: session)
-        var offered = OfferedManifest((toApprove ? file.newest : file.presentManifest(in: session)).envelope)
+        var offered = try OfferedManifest((toApprove ? file.newest : file.presentManifest(in: session)).envelope)
         if toApprove {
             offered.file = file
             offered.proposedAfter = file.nonceBeforeProposal

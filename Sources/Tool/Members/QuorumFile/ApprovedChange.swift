@@ -3,6 +3,7 @@
 
 package import Protocol
 package import Quorum
+package import Session
 package import TextFormats
 
 /// A change of members that waits for approvals.

@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+package import Session
 package import TextFormats
 
 /// A member's signed statement that their key opened their share. Only the holder of the same secret key can sign it.

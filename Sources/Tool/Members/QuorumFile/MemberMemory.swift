@@ -3,6 +3,7 @@
 
 import Primitives
 import Quorum
+package import Session
 import TextFormats
 
 /// The last finished change of members that this user has seen for a quorum key. It keeps a member who stayed from
@@ -18,41 +19,45 @@ struct MemberMemory {
     }
 
     /// New records go to the first.
-    private let directories: [String]
+    private let folders: [RecordFolder]
 
     /// - Parameter state: the directory of `--state`, which counts beside the usual one.
-    init(of quorumKey: QuorumPublicKey, state: String? = nil, in session: CommandSession) {
-        directories = [state, session.stateDirectory].compactMap(\.self).map {
-            Directory.path(of: "members-\(Hex.encode(quorumKey.fingerprint))", in: $0)
+    init(of quorumKey: QuorumPublicKey, state: String? = nil, in session: any ToolSession) {
+        folders = [state, session.stateDirectory].compactMap(\.self).map {
+            RecordFolder(
+                Directory.path(of: "members-\(Hex.encode(quorumKey.fingerprint))", in: $0), of: "record of members",
+                remedy: "Move that file away, then run renclave status with your newest quorum file.")
         }
     }
 
-    private var records: [Record] {
-        directories.flatMap(Directory.files).compactMap { name in
-            let parts = name.split(separator: "-")
-            guard parts.count == 2, let nonce = UInt32(parts[0]) else { return nil }
-            return Record(nonce: nonce, digest: String(parts[1]))
+    private func records() throws(CommandFailure) -> [Record] {
+        var records: [Record] = []
+        for folder in folders {
+            for name in try folder.names() {
+                let parts = name.split(separator: "-").map(String.init)
+                guard parts.count == 2, let nonce = UInt32(parts[0]), Hex.decode(parts[1])?.count == SHA256.byteCount
+                else { throw folder.damage(in: name) }
+                records.append(Record(nonce: nonce, digest: parts[1]))
+            }
         }
+        return records
     }
 
     /// Whether a manifest is from before the last change, or has other members than that change gave.
-    func isOutdated(_ manifest: CheckedManifest) -> Bool {
-        let records = records
+    func isOutdated(_ manifest: CheckedManifest) throws(CommandFailure) -> Bool {
+        let records = try records()
         guard let last = records.map(\.nonce).max() else { return false }
         return manifest.nonce < last || !records.contains(Record(nonce: last, digest: Self.digest(of: manifest)))
     }
 
     /// Records the last change of a file. A command that only reads must work without a place to write, so it warns.
-    func remember(_ file: QuorumFile, in session: CommandSession) {
-        guard let manifest = file.lastChange?.manifest.checked, let directory = directories.first else { return }
-        let path = Directory.path(of: "\(manifest.nonce)-\(Self.digest(of: manifest))", in: directory)
-        guard !MemberFiles.exists(path) else { return }
+    func remember(_ file: QuorumFile, in session: any ToolSession) {
+        guard let manifest = file.lastChange?.manifest.checked, let folder = folders.first else { return }
+        let name = "\(manifest.nonce)-\(Self.digest(of: manifest))"
         do {
-            try Directory.make(directory)
-            try StagedFile(Span(), for: path, mode: 0o600).publish(replacing: false)
+            if try !folder.has(name) { try folder.write([], to: name) }
         } catch {
-            guard !MemberFiles.exists(path) else { return }
-            session.output.remark("Warning: The change of members cannot be remembered. \(error.sentence)")
+            session.reporter.remark("Warning: The change of members cannot be remembered. \(error.sentence)")
         }
     }
 
@@ -66,21 +71,21 @@ struct MemberMemory {
 
 extension QuorumFile {
     /// Reads the bytes of a file, and remembers its last change of members.
-    package init(_ bytes: [UInt8], in session: CommandSession) throws(CommandFailure) {
+    package init(_ bytes: [UInt8], in session: any ToolSession) throws(CommandFailure) {
         try self.init(bytes)
         rememberMembers(in: session)
     }
 
     /// - Parameter state: the directory of `--state`.
-    package func rememberMembers(state: String? = nil, in session: CommandSession) {
+    package func rememberMembers(state: String? = nil, in session: any ToolSession) {
         MemberMemory(of: genesis.manifest.quorumKey, state: state, in: session).remember(self, in: session)
     }
 
     /// The present manifest, after a warning if the user has seen later members.
-    package func presentManifest(in session: CommandSession) -> ApprovedManifest {
+    package func presentManifest(in session: any ToolSession) throws(CommandFailure) -> ApprovedManifest {
         let manifest = present.manifest
-        if MemberMemory(of: manifest.checked.quorumKey, in: session).isOutdated(manifest.checked) {
-            session.output.remark(
+        if try MemberMemory(of: manifest.checked.quorumKey, in: session).isOutdated(manifest.checked) {
+            session.reporter.remark(
                 "Warning: This quorum file is from before a change of members that you have seen. Use the new one.")
         }
         return manifest

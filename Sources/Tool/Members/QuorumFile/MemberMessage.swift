@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import GatewayAccess
 package import Protocol
 package import Quorum
+package import Session
 import TextFormats
 
 /// What a member gives to a quorum: an approval, a share for a waiting enclave, or the answer to a drill. It is not

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+import GatewayAccess
 package import Quorum
 package import Rules
+package import Session
 
 /// A member or an approver, and their secret key.
 package struct OwnKey: Sendable {
@@ -47,7 +49,7 @@ package protocol OwnKeyChoices {
 
 extension OwnKeyChoices {
     /// Reads the key, which must belong to a member.
-    package func read(for members: CheckedMembers, in session: CommandSession) throws(CommandFailure) -> OwnKey {
+    package func read(for members: CheckedMembers, in session: any ToolSession) throws(CommandFailure) -> OwnKey {
         let keys = try readAll(for: [members], in: session)
         guard let member = keys.first else { throw .noOwnKey }
         return member
@@ -56,14 +58,14 @@ extension OwnKeyChoices {
     /// Reads the key.
     ///
     /// - Returns: nil if no option names a member, and this machine has no member's key.
-    package func find(for members: CheckedMembers, in session: CommandSession) throws(CommandFailure) -> OwnKey? {
+    package func find(for members: CheckedMembers, in session: any ToolSession) throws(CommandFailure) -> OwnKey? {
         try readAll(for: [members], in: session).first
     }
 
     /// Reads all keys of one member in several sets. A member who renewed their key has two.
     ///
     /// - Returns: nothing if no option names a member, and this machine has no member's key.
-    package func readAll(for sets: [CheckedMembers], in session: CommandSession) throws(CommandFailure) -> [OwnKey] {
+    package func readAll(for sets: [CheckedMembers], in session: any ToolSession) throws(CommandFailure) -> [OwnKey] {
         let people = sets.flatMap(\.people)
         if let key { return [try read(key, of: people, in: session)] }
         var entries = try MemberKeyring(in: session).entries(of: people, in: session)
@@ -90,7 +92,7 @@ extension OwnKeyChoices {
     }
 
     private func read(
-        _ path: String, of people: [(String, QuorumPublicKey)], in session: CommandSession
+        _ path: String, of people: [(String, QuorumPublicKey)], in session: any ToolSession
     ) throws(CommandFailure) -> OwnKey {
         let pair = try KeyFile.read(path, passphraseFile: passphraseFile, in: session)
         guard let owner = people.first(where: { $0.1 == pair.publicKey })?.0 else {
@@ -112,7 +114,7 @@ extension OwnKeyChoices {
 
     /// The name under which a member proposes or drops rules. It proves nothing, so no key is opened unless the options
     /// name only that.
-    package func name(among members: CheckedMembers, in session: CommandSession) throws(CommandFailure) -> String {
+    package func name(among members: CheckedMembers, in session: any ToolSession) throws(CommandFailure) -> String {
         if let alias { return alias }
         if key != nil { return try read(for: members, in: session).alias }
         let names = Set(try MemberKeyring(in: session).entries(of: members.people, in: session).map(\.alias))
@@ -128,13 +130,14 @@ extension OwnKeyChoices {
     }
 
     /// A member of the manifest set. Without a manifest, the options must say who it is.
-    package func approver(under manifest: CheckedManifest?, in session: CommandSession) throws(CommandFailure) -> OwnKey
-    {
+    package func approver(
+        under manifest: CheckedManifest?, in session: any ToolSession
+    ) throws(CommandFailure) -> OwnKey {
         if let manifest { return try read(for: manifest.manifestSet, in: session) }
         guard let key, let alias else {
             throw .misuse("Name your quorum file with --quorum, or use --key and --alias.")
         }
-        session.output.remark("Not compared: the quorum key. Use --manifest.")
+        session.reporter.remark("Not compared: the quorum key. Use --manifest.")
         return OwnKey(alias: alias, pair: try KeyFile.read(key, passphraseFile: passphraseFile, in: session))
     }
 }
@@ -146,7 +149,7 @@ extension OwnKeyChoices {
     ///
     /// - Parameter rules: only tell the name that belongs to a key, so they may be unverified, old or missing.
     package func person(
-        among members: CheckedMembers, orIn rules: SigningRules?, in session: CommandSession
+        among members: CheckedMembers, orIn rules: SigningRules?, in session: any ToolSession
     ) throws(CommandFailure) -> OwnKey {
         func isMember(_ name: String?) -> Bool { members.people.contains { $0.0 == name } }
         if isMember(alias) { return try read(for: members, in: session) }
@@ -172,7 +175,7 @@ extension OwnKeyChoices {
                 "This key belongs to none of the members.",
                 hint: "If the rules have it in \"approvers\", add --as with your name there.")
         }
-        session.output.remark(
+        session.reporter.remark(
             "You sign as \(name.quoted), who is no member. That counts only if the rules have this name and key in "
                 + "\"approvers\". For another name, use --as.")
         return OwnKey(alias: name, pair: pair)

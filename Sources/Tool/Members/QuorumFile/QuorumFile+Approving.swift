@@ -4,6 +4,7 @@
 import Contract
 import Protocol
 package import Quorum
+package import Session
 import TextFormats
 
 extension QuorumFile {

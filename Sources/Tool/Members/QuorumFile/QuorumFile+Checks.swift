@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Attestation
+import GatewayAccess
 package import Quorum
+package import Session
 
 extension QuorumFile {
     /// Checks that an enclave made the quorum key, and that a manifest is for a trusted release.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import GatewayAccess
 import Quorum
+package import Session
 package import TextFormats
 
 // MARK: - Reading
@@ -16,7 +18,7 @@ extension QuorumFile {
     package static func isOne(_ json: JSONValue) -> Bool { json.member(mark) != nil }
 
     /// Reads a quorum file, or a ceremony of an earlier release: its folder, or the answer to the genesis.
-    package static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> QuorumFile {
+    package static func read(_ path: String, in session: any ToolSession) throws(CommandFailure) -> QuorumFile {
         if MemberFiles.isDirectory(path) { return try read(CeremonyDirectory(path: path), in: session) }
         return try QuorumFile(MemberFiles.read(path, "quorum file", in: session), in: session)
     }
@@ -55,7 +57,7 @@ extension QuorumFile {
     }
 
     private static func read(
-        _ directory: CeremonyDirectory, in session: CommandSession
+        _ directory: CeremonyDirectory, in session: any ToolSession
     ) throws(CommandFailure) -> QuorumFile {
         let answer = try MemberFiles.read(directory.genesisPath, "genesis", in: session)
         var file = try QuorumFile(StoredGenesis(answer), [directory.read(in: session).manifest.envelope])
@@ -84,7 +86,7 @@ extension QuorumFile {
     /// release stays as it is; the result is a quorum file beside it.
     ///
     /// - Returns: the path of the quorum file.
-    package mutating func save(to source: String, in session: CommandSession) throws(CommandFailure) -> String {
+    package mutating func save(to source: String, in session: any ToolSession) throws(CommandFailure) -> String {
         guard !MemberFiles.isStandardInput(source) else {
             throw .failed("The quorum file cannot be saved to standard input. Nothing was saved.", hint: "Name a file.")
         }
@@ -95,7 +97,7 @@ extension QuorumFile {
         if MemberFiles.exists(path) { try merged.add(QuorumFile.read(path, in: session)) }
         merged.document = document
         try StagedFile(merged.text.span, for: path, mode: 0o644).publish(replacing: MemberFiles.exists(path))
-        if isEarlier { session.output.remark("Use \(path) from now on. It has everything from \(source).") }
+        if isEarlier { session.reporter.remark("Use \(path) from now on. It has everything from \(source).") }
         merged.isEarlier = false
         self = merged
         return path
@@ -106,5 +108,22 @@ extension QuorumFile {
         var name = source
         while name.hasSuffix("/") { name.removeLast() }
         return (name.hasSuffix(".json") ? String(name.dropLast(5)) : name) + ".quorum"
+    }
+}
+
+extension Profile {
+    /// The bytes of its quorum file; nil if it has none.
+    ///
+    /// - Throws: ``CommandFailure`` if the file is gone, or has another key.
+    package func quorumFile(in session: any ToolSession) throws(CommandFailure) -> [UInt8]? {
+        guard let quorum else { return nil }
+        let subject = "\(quorum.path), the quorum file of the profile \(name.quoted),"
+        let hint = "Put your copy back, or run: renclave profile add \(name.shellWord) --quorum FILE"
+        guard MemberFiles.exists(quorum.path) else { throw .failed("\(subject) is missing.", hint: hint) }
+        let bytes = try MemberFiles.read(quorum.path, "quorum file", in: session)
+        guard try QuorumFile(bytes).genesis.manifest.quorumKey.fingerprint == quorum.key else {
+            throw .failed("\(subject) has been replaced by that of another key.", hint: hint)
+        }
+        return bytes
     }
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import GatewayAccess
 package import Protocol
 package import Quorum
+package import Session
 import TextFormats
 
 /// Everything about a quorum key that its members need, in one file without secrets: the genesis with the encrypted
@@ -121,15 +123,6 @@ extension CheckedManifest {
     /// Whether both have the same people and thresholds, in both sets.
     package func hasMembers(of other: CheckedManifest) -> Bool {
         manifestSet.set == other.manifestSet.set && shareSet.set == other.shareSet.set
-    }
-
-    /// Whether both are for the same program, with the same measurements. Servers may be other machines.
-    package func hasBuild(of other: CheckedManifest) -> Bool {
-        var enclave = manifest.enclave
-        if level.isServer, other.level.isServer {
-            enclave.awsRootCertificate = other.manifest.enclave.awsRootCertificate
-        }
-        return enclave == other.manifest.enclave && manifest.pivot == other.manifest.pivot
     }
 
     package var nonce: UInt32 { manifest.namespace.nonce }

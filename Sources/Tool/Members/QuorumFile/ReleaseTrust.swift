@@ -3,7 +3,9 @@
 
 package import Attestation
 import FoundationEssentials
+package import GatewayAccess
 package import Quorum
+package import Session
 
 /// Which enclaves a command with a quorum file trusts.
 package struct ReleaseTrust: Sendable {
@@ -25,7 +27,7 @@ package struct ReleaseTrust: Sendable {
     /// - Throws: ``CommandFailure`` if the root is not trusted, or if the tool came without the measurements of a
     ///   release and no option names them.
     package init(
-        of root: RootFingerprint, _ options: some AttestationChoices, in session: CommandSession
+        of root: RootFingerprint, _ options: some AttestationChoices, in session: any ToolSession
     ) throws(CommandFailure) {
         isTrial = KnownRoot(root) != .nitro
         let policy: AttestationPolicy
@@ -48,7 +50,7 @@ package struct ReleaseTrust: Sendable {
     ///
     /// A server reports its own measurements, so they only catch a mistake. A tool without any works too.
     package init(
-        of machines: [Machine], _ options: some AttestationChoices, in session: CommandSession
+        of machines: [Machine], _ options: some AttestationChoices, in session: any ToolSession
     ) throws(CommandFailure) {
         isTrial = false
         var policy = try options.read(in: session)
@@ -72,13 +74,13 @@ package struct ReleaseTrust: Sendable {
     }
 
     /// Says so if a server's build is compared with no release.
-    package func remarkUncomparedBuild(on output: CommandOutput) {
+    package func remarkUncomparedBuild(on output: any Reporter) {
         guard !vouching.machines.isEmpty, vouching.policy.measurements.isEmpty else { return }
         output.remark("Not compared: the build. This tool came without \(Self.serverFile); name one with --policy.")
     }
 
     /// The same, after a remark if it is a trial.
-    package func remarked(on output: CommandOutput) -> ReleaseTrust {
+    package func remarked(on output: any Reporter) -> ReleaseTrust {
         if isTrial { output.remark(Self.trialNote) }
         return self
     }
@@ -92,7 +94,7 @@ package struct ReleaseTrust: Sendable {
 
     /// For the enclaves of a manifest.
     package init(
-        of manifest: CheckedManifest, _ options: some AttestationChoices, in session: CommandSession
+        of manifest: CheckedManifest, _ options: some AttestationChoices, in session: any ToolSession
     ) throws(CommandFailure) {
         guard !manifest.level.isServer else {
             try self.init(of: manifest.machines, options, in: session)
@@ -103,7 +105,7 @@ package struct ReleaseTrust: Sendable {
     }
 
     /// The policy of the release that this tool belongs to.
-    private static func shipped(in session: CommandSession) throws(CommandFailure) -> AttestationPolicy {
+    private static func shipped(in session: any ToolSession) throws(CommandFailure) -> AttestationPolicy {
         guard let path = session.environment(variable) ?? installed(file), MemberFiles.exists(path) else {
             throw .failed(
                 "This tool came without the measurements of a release, so it cannot recognise the enclave.",

@@ -5,6 +5,7 @@ import Contract
 import GatewayAPI
 import Protocol
 package import Quorum
+import Session
 package import TextFormats
 
 /// The encrypted shares of a quorum key from one time that it was split.

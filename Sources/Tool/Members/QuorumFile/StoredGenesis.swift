@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+package import Session
 package import TextFormats
 
 /// A gateway's answer to a genesis, unchanged, and what it says.

@@ -2,9 +2,11 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
 import Protocol
 package import Quorum
 package import Rules
+package import Session
 
 /// The freeze by a person who holds no share, and whose entry in the rules has `may_freeze`.
 package struct ApproverFreeze: Sendable {
@@ -13,7 +15,8 @@ package struct ApproverFreeze: Sendable {
     private let address: GatewayAddress
     private let quorumKey: QuorumPublicKey
 
-    package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: CommandSession) async throws {
+    package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession) async throws
+    {
         guard let held = await ApprovedRules.held(at: address, in: session) else {
             throw CommandFailure.failed(
                 "The gateway shows no rules: its enclave is locked, or it cannot be reached.",
@@ -26,7 +29,7 @@ package struct ApproverFreeze: Sendable {
     }
 
     /// - Returns: the fresh statuses of the instance and its peers.
-    package func send(as person: OwnKey, in session: CommandSession) async throws -> [ProvenRun] {
+    package func send(as person: OwnKey, in session: any ToolSession) async throws -> [ProvenRun] {
         let (call, nonce) = (BudgetCalls.freezeByApprover, try AttestationNonce.fresh())
         var object = JSONObject()
         object.write(BudgetCalls.rulesHash, rules.hash)

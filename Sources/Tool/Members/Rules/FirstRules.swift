@@ -4,6 +4,7 @@
 package import Intent
 package import Networks
 package import Quorum
+package import Session
 package import TextFormats
 
 /// The document that `renclave rules new` writes.
@@ -24,7 +25,7 @@ package struct FirstRules {
     ///   - coin: its symbol; nil for that of the network.
     package init(
         for manifest: CheckedManifest, caller: JSONValue, name: String, on network: Network, chainID: ChainID?,
-        coin: String?, in session: CommandSession
+        coin: String?, in session: any ToolSession
     ) throws(CommandFailure) {
         if let chainID, !network.hasCoin(on: chainID) { throw .unknownCoin(of: chainID) }
         let hasManyCoins = network.family.hasManyCoins
@@ -38,7 +39,7 @@ package struct FirstRules {
         let small = #""max_value": "\#(value) \#(symbol)", "max_fee": "\#(fee) \#(symbol)""#
         text = """
             {
-            \(Self.opening(for: manifest, in: session))
+            \(try Self.opening(for: manifest, in: session))
               "callers": [\(caller.line)],
               "assets": [\(coin)],
               "addresses": [],
@@ -53,24 +54,26 @@ package struct FirstRules {
     }
 
     /// The lines before `callers`.
-    static func opening(for manifest: CheckedManifest, in session: CommandSession) -> String {
+    package static func opening(
+        for manifest: CheckedManifest, in session: any ToolSession
+    ) throws(CommandFailure) -> String {
         let fingerprint = manifest.quorumKey.fingerprint
         return """
               "format": "\(format)",
               "quorum_key": "\(Hex.encode(fingerprint))",
               "namespace": \(JSONValue.string(manifest.manifest.namespace.name).line),
-              "version": \(RulesMemory(quorumKey: fingerprint, in: session).nextVersion(in: session)),
+              "version": \(try RulesMemory(quorumKey: fingerprint, in: session).nextVersion()),
               "valid_until": "\(day(after: days, in: session))",
             """
     }
 
     /// A day such as `2027-06-30`, this many days from now.
-    package static func day(after days: Int, in session: CommandSession) -> String {
+    package static func day(after days: Int, in session: any ToolSession) -> String {
         String(Moment(milliseconds: session.clock().milliseconds + Int64(days) * 86_400_000).text.prefix(10))
     }
 
     /// The rule by which members approve all else.
-    static func lastRule(_ subjects: String, on network: Network, for manifest: CheckedManifest) -> String {
+    package static func lastRule(_ subjects: String, on network: Network, for manifest: CheckedManifest) -> String {
         """
         {"name": "anything else", \(subjects),
              "allows": \(anyTransaction(on: network).spaced), "approvals": \(manifest.manifestSet.threshold)}
@@ -78,12 +81,12 @@ package struct FirstRules {
     }
 
     /// The value of `allows` in that rule.
-    static func anyTransaction(on network: Network) -> JSONValue {
+    package static func anyTransaction(on network: Network) -> JSONValue {
         .array((network.family.readsDeployments ? ["unread", "deploy"] : ["unread"]).map(JSONValue.string))
     }
 
     /// Amounts for small payments, and a fee that a usual transaction stays below.
-    static func limits(on network: Network) -> (value: String, fee: String) {
+    package static func limits(on network: Network) -> (value: String, fee: String) {
         switch network.family {
         case .evm: ("0.1", "0.01")
         case .solana: ("1", "0.01")
@@ -97,12 +100,12 @@ package struct FirstRules {
 
 extension Network {
     /// False for Noble and the other chains that `cosmos` stands for: all their assets are tokens, also for fees.
-    func hasCoin(on chain: ChainID) -> Bool { !family.admitsOtherPrefixes(onChain: chain.description) }
+    package func hasCoin(on chain: ChainID) -> Bool { !family.admitsOtherPrefixes(onChain: chain.description) }
 }
 
 extension CommandFailure {
     /// Rules in the network's coin would pay nothing on this chain.
-    static func unknownCoin(of chain: ChainID) -> Self {
+    package static func unknownCoin(of chain: ChainID) -> Self {
         .misuse(
             "The tool knows no coin of the chain \(chain).",
             hint: "Name the asset with --daily, --token, --contract and --decimals, or follow the example in "
@@ -112,7 +115,7 @@ extension CommandFailure {
 
 extension ChainID {
     /// As a document of rules has it, where a number has at most 64 bits.
-    var inRules: JSONValue {
+    package var inRules: JSONValue {
         guard let number else { return .string(description) }
         return .number(number.low)
     }

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
 package import Quorum
 import Rules
+package import Session
 
 /// One member's freeze of an instance and its peers, and who has signed for it.
 package struct FleetFreeze: Sendable {
@@ -19,18 +21,20 @@ package struct FleetFreeze: Sendable {
     private let address: GatewayAddress
     private let manifest: CheckedManifest
     private let memory: RulesMemory
-    private let session: CommandSession
+    private let session: any ToolSession
 
     private var isOnServers: Bool { !manifest.machines.isEmpty }
     private var frozenRuns: [ProvenRun] { runs.filter(\.status.isFrozen) }
 
     /// Asks which rules the fleet has. Servers can be frozen without any run.
-    package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: CommandSession) async throws {
+    package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession) async throws
+    {
         self.address = address
         self.manifest = manifest
         self.session = session
         memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
-        version = max(memory.highestWithProposals, UInt64(clamping: memory.voidVersion(in: session) ?? 0))
+        // A damaged record must not delay the emergency stop. `remember()` reports it afterwards.
+        version = max((try? memory.highestWithProposals) ?? 0, UInt64(clamping: (try? memory.voidVersion()) ?? 0))
         do {
             runs = try await ask { try await $0.runs(of: manifest.quorumKey) }
         } catch {
@@ -45,7 +49,7 @@ package struct FleetFreeze: Sendable {
         let (quorumKey, session) = (manifest.quorumKey, self.session)
         try await sendOrder(as: member)
         let history = try? await ask { try await FreezeHistory(of: quorumKey, runs: [], asking: $0, in: session) }
-        let highest = max(highestKnownVersion, history?.highestVersion ?? 0)
+        let highest = max(highestKnownVersion, (try? history?.highestVersion) ?? 0)
         if highest > version {
             version = highest
             try? await sendOrder(as: member)
@@ -58,7 +62,8 @@ package struct FleetFreeze: Sendable {
     /// Records the freeze, so that it goes with this member's next share.
     package func remember() throws(CommandFailure) {
         if let orderForServers { try memory.remember(freezeOrder: orderForServers) }
-        try memory.rememberFreeze(among: runs, in: session)
+        try memory.rememberFreeze(among: runs)
+        _ = try (memory.highestWithProposals, memory.voidVersion())
     }
 
     /// The listed machines that have signed that they store the freeze, or that they hold nothing.

@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Contract
+package import GatewayAccess
 package import Quorum
+package import Session
 
 /// What a member can know of freezes: from their own record, and from the statuses that gateways keep.
 package struct FreezeHistory: Sendable {
@@ -13,19 +15,19 @@ package struct FreezeHistory: Sendable {
     private var orders: [SignedText]
 
     /// From the member's record alone.
-    init(of quorumKey: QuorumPublicKey, in session: CommandSession) {
+    init(of quorumKey: QuorumPublicKey, in session: any ToolSession) throws(CommandFailure) {
         memory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session)
-        statuses = [memory.freeze(in: session)].compactMap(\.self)
-        orders = [memory.freezeOrder(in: session)].compactMap(\.self)
+        statuses = try [memory.freeze()].compactMap(\.self)
+        orders = try [memory.freezeOrder()].compactMap(\.self)
     }
 
     /// Also asks the gateway and its peers. One of an earlier release tells nothing.
     ///
     /// - Parameter runs: fresh statuses.
     package init(
-        of quorumKey: QuorumPublicKey, runs: [ProvenRun], asking client: GatewayClient, in session: CommandSession
+        of quorumKey: QuorumPublicKey, runs: [ProvenRun], asking client: GatewayClient, in session: any ToolSession
     ) async throws(CommandFailure) {
-        self.init(of: quorumKey, in: session)
+        try self.init(of: quorumKey, in: session)
         statuses += runs
         let answer = try await client.call(BudgetCalls.offered)
         guard answer.status != 404 else { return }
@@ -41,18 +43,25 @@ package struct FreezeHistory: Sendable {
 
     /// The highest version that the member has approved, or that a run is known to have had.
     package var highestVersion: UInt64 {
-        max(memory.highest, statuses.map { UInt64($0.status.rulesVersion) }.max() ?? 0)
+        get throws(CommandFailure) {
+            try max(memory.highest, statuses.map { UInt64($0.status.rulesVersion) }.max() ?? 0)
+        }
     }
 
     /// The orders that no known status of a run has confirmed or overtaken.
     var openOrders: [SignedText] {
-        orders.filter { order in
-            guard let void = order.freezeOrder?.voidVersion else { return false }
-            let isConfirmed = statuses.contains { $0.status.isFrozen && $0.status.rulesVersion >= void }
-            let isLifted =
-                statuses.contains { $0.status.hasRules(above: void) } || memory.lastSightOfRules(above: void) != nil
-            return !isConfirmed && !isLifted
+        get throws(CommandFailure) {
+            var open: [SignedText] = []
+            for order in orders where try isOpen(order) { open.append(order) }
+            return open
         }
+    }
+
+    private func isOpen(_ order: SignedText) throws(CommandFailure) -> Bool {
+        guard let void = order.freezeOrder?.voidVersion else { return false }
+        let isConfirmed = statuses.contains { $0.status.isFrozen && $0.status.rulesVersion >= void }
+        if isConfirmed || statuses.contains(where: { $0.status.hasRules(above: void) }) { return false }
+        return try memory.lastSightOfRules(above: void) == nil
     }
 
     /// The highest freeze. Each restart repeats it, so its earliest status tells when it began.
@@ -64,10 +73,12 @@ package struct FreezeHistory: Sendable {
 
     /// The same, unless higher rules are known to have been in force after it.
     var standingFreeze: ProvenRun? {
-        guard let freeze else { return nil }
-        let (void, time) = (freeze.status.rulesVersion, freeze.status.time)
-        if statuses.contains(where: { $0.status.hasRules(above: void) && $0.status.time > time }) { return nil }
-        if let sight = memory.lastSightOfRules(above: void), sight > time { return nil }
-        return freeze
+        get throws(CommandFailure) {
+            guard let freeze else { return nil }
+            let (void, time) = (freeze.status.rulesVersion, freeze.status.time)
+            if statuses.contains(where: { $0.status.hasRules(above: void) && $0.status.time > time }) { return nil }
+            if let sight = try memory.lastSightOfRules(above: void), sight > time { return nil }
+            return freeze
+        }
     }
 }

@@ -3,8 +3,10 @@
 
 import Contract
 import GatewayAPI
+package import GatewayAccess
 import Primitives
 package import Rules
+package import Session
 import TextFormats
 
 /// A passkey, and whose it is said to be.
@@ -42,7 +44,7 @@ package struct NamedPasskey {
     }
 
     /// For `passkey` in an entry of `approvers`.
-    var json: JSONValue {
+    package var json: JSONValue {
         .fields([
             "origin": .string(passkey.origin), "id": .string(passkey.identifier), "public_key": .hex(passkey.point),
         ])

@@ -2,10 +2,12 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+import GatewayAccess
 import Primitives
 package import Quorum
 import RuleAnalysis
 package import Rules
+package import Session
 import TextFormats
 import Wallets
 
@@ -15,7 +17,7 @@ package struct RulesFile: Sendable {
     package let rules: SigningRules
     package let approvalsPath: String
 
-    package init(_ path: String, in session: CommandSession) throws(CommandFailure) {
+    package init(_ path: String, in session: any ToolSession) throws(CommandFailure) {
         let bytes = try Self.bytes(of: path, in: session)
         rules = try CommandFailure.explaining { try SigningRules(bytes) }
         approvalsPath = "\(path).approvals"
@@ -25,39 +27,40 @@ package struct RulesFile: Sendable {
     ///
     /// - Throws: all their mistakes at once.
     package init(
-        draft path: String, under manifest: CheckedManifest?, in session: CommandSession
+        draft path: String, under manifest: CheckedManifest?, in session: any ToolSession
     ) throws(CommandFailure) {
         rules = try SigningRules.draft(Self.bytes(of: path, in: session), under: manifest, in: session)
         approvalsPath = "\(path).approvals"
     }
 
-    static func bytes(of path: String, in session: CommandSession) throws(CommandFailure) -> [UInt8] {
+    /// Reads the file without parsing it.
+    package static func bytes(of path: String, in session: any ToolSession) throws(CommandFailure) -> [UInt8] {
         guard !MemberFiles.isStandardInput(path) else { throw .misuse("Name the file of the rules.") }
         return try MemberFiles.read(path, "file of rules", in: session)
     }
 
     /// Refuses rules that no enclave of this quorum would accept, or that could not be met.
-    package func check(against manifest: CheckedManifest, in session: CommandSession) throws(CommandFailure) {
+    package func check(against manifest: CheckedManifest, in session: any ToolSession) throws(CommandFailure) {
         try CommandFailure.requireNone(of: rules.objectionsToEnd(in: session) + rules.objections(under: manifest))
     }
 
     /// Writes the warnings and notes about the rules.
     ///
     /// - Returns: whether every rule can decide something.
-    package func remarkOnOrder(to output: CommandOutput) -> Bool {
+    package func remarkOnOrder(to output: any Reporter) -> Bool {
         let remarks = rules.remarks
         for remark in remarks.all { output.remark(remark) }
         return remarks.areRulesReachable
     }
 
     /// All approvals in the file, also those of earlier versions.
-    package func approvals(in session: CommandSession) throws(CommandFailure) -> [RulesApproval] {
+    package func approvals(in session: any ToolSession) throws(CommandFailure) -> [RulesApproval] {
         try lines(in: session).map(\.approval)
     }
 
     /// Says so if members approved this text with other line ends, as git or an editor leaves them.
     package func changedLineEnds(
-        under manifest: CheckedManifest, in session: CommandSession
+        under manifest: CheckedManifest, in session: any ToolSession
     ) throws(CommandFailure) -> String? {
         let approvals = try approvals(in: session)
         let wasApproved = rules.bytes.withOtherLineEnds.contains { text in
@@ -70,19 +73,19 @@ package struct RulesFile: Sendable {
 
     /// The approvals of grants that stand beside those of these rules.
     package func grantOffers(
-        under manifest: CheckedManifest, in session: CommandSession
+        under manifest: CheckedManifest, in session: any ToolSession
     ) throws(CommandFailure) -> [GrantOffer] {
         let valid = rules.valid(try approvals(in: session), under: manifest)
         return try lines(in: session).filter { valid.contains($0.approval) }.compactMap(\.grant)
     }
 
-    private func lines(in session: CommandSession) throws(CommandFailure) -> [ApprovalLine] {
+    private func lines(in session: any ToolSession) throws(CommandFailure) -> [ApprovalLine] {
         MemberFiles.exists(approvalsPath) ? try ApprovalLine.all(in: approvalsPath, in: session) : []
     }
 
     /// Adds an approval, in place of the member's earlier ones.
     package func add(
-        _ approval: RulesApproval, grant: GrantOffer?, in session: CommandSession
+        _ approval: RulesApproval, grant: GrantOffer?, in session: any ToolSession
     ) throws(CommandFailure) {
         let lock = try FileLock(directoryOf: approvalsPath)
         defer { lock.release() }
@@ -103,7 +106,7 @@ private struct ApprovalLine {
             .compact()
     }
 
-    static func all(in file: String, in session: CommandSession) throws(CommandFailure) -> [ApprovalLine] {
+    static func all(in file: String, in session: any ToolSession) throws(CommandFailure) -> [ApprovalLine] {
         let lines = try MemberFiles.read(file, "approval", in: session).split(separator: 0x0A).map(Array.init)
         do {
             return try lines.filter { !$0.withoutLayout.isEmpty }.map { line in
@@ -120,7 +123,7 @@ private struct ApprovalLine {
 extension OperationApproval {
     /// Reads files with one approval on each line.
     package static func all(
-        in files: [String], in session: CommandSession
+        in files: [String], in session: any ToolSession
     ) throws(CommandFailure) -> [OperationApproval] {
         var approvals: [OperationApproval] = []
         for file in files { approvals += try ApprovalLine.all(in: file, in: session).map(\.approval.signed) }
@@ -133,7 +136,7 @@ extension SigningRules {
     ///
     /// - Throws: all their mistakes at once.
     static func draft(
-        _ bytes: [UInt8], under manifest: CheckedManifest?, in session: CommandSession
+        _ bytes: [UInt8], under manifest: CheckedManifest?, in session: any ToolSession
     ) throws(CommandFailure) -> SigningRules {
         try RulesMistakes.read(bytes, under: manifest) {
             $0.objectionsToEnd(in: session) + $0.objections(toDraftUnder: manifest)
@@ -142,7 +145,7 @@ extension SigningRules {
 
     /// Says so if the grant for the budgets needs more members than the rules do.
     package func remarkOnGrant(
-        under manifest: CheckedManifest?, by command: String = "renclave rules approve", to output: CommandOutput
+        under manifest: CheckedManifest?, by command: String = "renclave rules approve", to output: any Reporter
     ) {
         guard !budgets.isEmpty, let set = manifest?.manifestSet, set.neededForGrant > set.threshold else { return }
         output.remark(
@@ -155,23 +158,6 @@ extension SigningRules {
     package var remarks: (all: [String], areRulesReachable: Bool) {
         let review = review(quote: \.quoted)
         return (assetRemarks + walletWarnings + review.remarks, review.areAllReachable)
-    }
-
-    /// One approval of these very rules for each member who has given one.
-    package func valid(_ approvals: [RulesApproval], under manifest: CheckedManifest) -> [RulesApproval] {
-        manifest.valid(approvals, ofRules: hash)
-    }
-}
-
-extension CheckedManifest {
-    /// Of a member's approvals, the one that lifts the most freezes.
-    fileprivate func valid(_ approvals: [RulesApproval], ofRules hash: [UInt8]) -> [RulesApproval] {
-        let ordered = approvals.sorted { $0.liftsFreeze ?? .max > $1.liftsFreeze ?? .max }
-        return manifestSet.people.compactMap { alias, key in
-            ordered.first {
-                $0.memberAlias == alias && (try? key.verify($0.signed.signature, of: $0.message(forHash: hash))) != nil
-            }
-        }
     }
 }
 

@@ -5,13 +5,14 @@ import Contract
 import Quorum
 import RuleAnalysis
 import Rules
+import Session
 import TextFormats
 
 /// All mistakes of a document.
 ///
 /// The enclave's reader stops at the first one. So this notes it, repairs it in a copy, and reads again. What only
 /// follows from an earlier mistake, or from its repair, is repaired without a note. The copy is never shown or written.
-struct RulesMistakes {
+package struct RulesMistakes {
     private typealias Path = JSONDraft.Path
 
     private static let mostRounds = 300
@@ -38,7 +39,7 @@ struct RulesMistakes {
     ///
     /// - Parameter objections: what else speaks against rules that can be read.
     /// - Throws: all mistakes and objections, as one failure.
-    static func read(
+    package static func read(
         _ bytes: [UInt8], under manifest: CheckedManifest?, objections: (SigningRules) -> [CommandFailure]
     ) throws(CommandFailure) -> SigningRules {
         if let rules = try? SigningRules(bytes) {

@@ -2,48 +2,54 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import GatewayAccess
 package import Quorum
 package import Rules
+package import Session
 import TextFormats
 
 /// Brings the rules back into an enclave that members unlock. The key is loaded in any case, so what goes wrong here is
 /// a remark, not a failure.
 package struct RulesRestoring: Sendable {
     package let address: GatewayAddress
-    package let session: CommandSession
+    package let session: any ToolSession
 
-    package init(address: GatewayAddress, session: CommandSession) {
+    package init(address: GatewayAddress, session: any ToolSession) {
         self.address = address
         self.session = session
     }
 
     /// The rules that this member has approved or seen last.
-    package func own(under manifest: CheckedManifest) -> ApprovedRules? { memory(of: manifest).newest(in: session) }
+    package func own(under manifest: CheckedManifest) throws(CommandFailure) -> ApprovedRules? {
+        try memory(of: manifest).newest()
+    }
 
     /// The newest rules that this member knows, or that enough members have approved and left with the gateway.
-    package func newest(under manifest: CheckedManifest) async -> SigningRules? {
+    package func newest(under manifest: CheckedManifest) async throws(CommandFailure) -> SigningRules? {
         let offered = try? await GatewayClient.withClient(of: address, in: session) { await offers(of: $0) }
         let complete = (offered ?? []).filter {
             $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.isComplete(under: manifest)
         }
-        let newest = (complete + [own(under: manifest)].compactMap(\.self)).map(\.rules).max { $0.version < $1.version }
-        return newest.flatMap { $0.version >= memory(of: manifest).lowestAllowed(in: session) ? $0 : nil }
+        let (own, lowest) = try (own(under: manifest), memory(of: manifest).lowestAllowed())
+        let newest = (complete + [own].compactMap(\.self)).map(\.rules).max { $0.version < $1.version }
+        return newest.flatMap { $0.version >= lowest ? $0 : nil }
     }
 
     /// The freeze that this member has seen, unless they have seen it lifted.
-    package func ownFreeze(under manifest: CheckedManifest) -> SignedText? {
-        let history = FreezeHistory(of: manifest.quorumKey, in: session)
-        return history.openOrders.first ?? history.standingFreeze?.signed
+    package func ownFreeze(under manifest: CheckedManifest) throws(CommandFailure) -> SignedText? {
+        let history = try FreezeHistory(of: manifest.quorumKey, in: session)
+        if let order = try history.openOrders.first { return order }
+        return try history.standingFreeze?.signed
     }
 
     /// Leaves rules and freezes with the gateway, for the member who completes the key and may know less.
     ///
     /// - Parameter others: the shares of members who do not reach the gateway.
-    package func offer(under manifest: CheckedManifest, with others: [RemoteShare] = []) async {
-        for freeze in (others.map(\.freeze) + [ownFreeze(under: manifest)]).compactMap(\.self) {
+    package func offer(under manifest: CheckedManifest, with others: [RemoteShare] = []) async throws(CommandFailure) {
+        for freeze in (others.map(\.freeze) + [try ownFreeze(under: manifest)]).compactMap(\.self) {
             await leave(freeze.json, at: BudgetCalls.offerFreeze)
         }
-        for rules in (others.map(\.rules) + [own(under: manifest)]).compactMap(\.self) {
+        for rules in (others.map(\.rules) + [try own(under: manifest)]).compactMap(\.self) {
             await leave(rules.json, at: RulesCalls.offer)
         }
     }
@@ -66,12 +72,13 @@ package struct RulesRestoring: Sendable {
                 return void != nil
             }
         } catch {
-            session.output.remark("Warning: The rules are not loaded. \((error as? CommandFailure)?.sentence ?? "")")
-            session.output.remark(
+            session.reporter.remark("Warning: The rules are not loaded. \((error as? CommandFailure)?.sentence ?? "")")
+            session.reporter.remark(
                 "Let the other members run renclave unlock too, or approve a higher version and run: "
                     + "renclave rules load FILE"
             )
-            await offer(under: manifest)
+            // If the record itself is the cause, the warning has named it.
+            try? await offer(under: manifest)
             return false
         }
     }
@@ -81,34 +88,34 @@ package struct RulesRestoring: Sendable {
         guard let machine = try await EnclaveStanding.ask(client).machine, machine.awaitsFloor else { return }
         let answer = try await client.call(MachineCalls.resume, Array("{}".utf8))
         guard answer.status == 200 else { throw answer.refusal(from: address) }
-        if machine.hasUnlockedItself { session.output.remark("The server has stopped waiting for a peer.") }
+        if machine.hasUnlockedItself { session.reporter.remark("The server has stopped waiting for a peer.") }
     }
 
     private func remarkOnFreeze(of void: Int64) {
-        session.output.remark(
+        session.reporter.remark(
             "Note: A member or an approver has frozen version \(void) of the rules, "
                 + "so none are loaded, and nothing is signed.")
-        session.output.remark(
+        session.reporter.remark(
             "To end the freeze, members run renclave rules approve FILE with version \(void + 1) or higher, and then "
                 + "renclave rules load FILE. If such rules were already in force, only load them again.")
-        session.output.suggest("Or through the inbox: renclave rules propose FILE")
+        session.reporter.suggest("Or through the inbox: renclave rules propose FILE")
     }
 
     private func load(under manifest: CheckedManifest, with client: GatewayClient) async throws(CommandFailure) {
         let memory = memory(of: manifest)
         let standing = try await EnclaveStanding.ask(client)
         // Offers outlive the enclave, and anyone may have left one. So they never decide the version.
-        let version = max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))
+        let version = try max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))
         guard version > UInt64(clamping: standing.rulesVersion ?? 0) else {
             guard standing.rulesVersion == nil, !standing.signsEverything else { return }
-            session.output.remark("Note: The enclave signs nothing until it has rules: renclave rules load FILE")
-            return session.output.suggest("To write the first ones: renclave rules new --quorum QUORUM.quorum")
+            session.reporter.remark("Note: The enclave signs nothing until it has rules: renclave rules load FILE")
+            return session.reporter.suggest("To write the first ones: renclave rules new --quorum QUORUM.quorum")
         }
         let offered = await offers(of: client).filter {
             $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.rules.version == version
         }
         // An earlier offer may be a forgotten text with the same version.
-        guard var wanted = memory.approved(version: version, in: session) ?? offered.last else {
+        guard var wanted = try memory.approved(version: version) ?? offered.last else {
             throw .failed("A member has approved or seen version \(version), but its text is not at hand.")
         }
         for offer in offered { wanted.add(offer) }
@@ -121,8 +128,8 @@ package struct RulesRestoring: Sendable {
         }
         let answer = try await client.call(RulesCalls.load, wanted.json)
         guard answer.status == 200 else { throw answer.refusal(from: address) }
-        session.output.remark("Version \(version) of the rules is in force.")
-        try memory.rememberInForce(wanted, in: session)
+        session.reporter.remark("Version \(version) of the rules is in force.")
+        try memory.rememberInForce(wanted)
     }
 
     /// Shows the enclave the highest freeze that anyone knows of.
@@ -134,18 +141,18 @@ package struct RulesRestoring: Sendable {
         let quorumKey = manifest.quorumKey
         let runs = try await EnclaveStanding.ask(client).isFrozen ? client.runs(of: quorumKey) : []
         var history = try await FreezeHistory(of: quorumKey, runs: runs, asking: client, in: session)
-        for order in history.openOrders {
+        for order in try history.openOrders {
             // Anyone may have left an order with a gateway, so only the refusal of this member's own is a failure.
             do throws(CommandFailure) {
                 history.add(try await client.freeze(by: order, evidence: [], of: quorumKey))
             } catch {
-                if order == memory(of: manifest).freezeOrder(in: session) { throw error }
+                if try order == memory(of: manifest).freezeOrder() { throw error }
             }
         }
         guard let freeze = history.freeze else { return nil }
-        try memory(of: manifest).rememberFreeze(among: [freeze], in: session)
+        try memory(of: manifest).rememberFreeze(among: [freeze])
         history.add(try await client.freeze(by: nil, evidence: [freeze.signed], of: quorumKey))
-        return history.standingFreeze?.status.rulesVersion
+        return try history.standingFreeze?.status.rulesVersion
     }
 
     private func memory(of manifest: CheckedManifest) -> RulesMemory {

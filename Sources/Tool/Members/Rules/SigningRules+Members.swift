@@ -2,13 +2,15 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAccess
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 extension SigningRules {
     /// One objection if the rules have ended, otherwise none.
-    func objectionsToEnd(in session: CommandSession) -> [CommandFailure] {
+    package func objectionsToEnd(in session: any ToolSession) -> [CommandFailure] {
         CommandFailure.of { try requireValid(at: session.clock().milliseconds) }
     }
 
@@ -30,7 +32,7 @@ extension SigningRules {
 
     /// The same, and what an enclave would silently leave out, or count under the wrong name. That speaks only against
     /// new rules: approved ones must still load after a change of members.
-    func objections(toDraftUnder manifest: CheckedManifest?) -> [CommandFailure] {
+    package func objections(toDraftUnder manifest: CheckedManifest?) -> [CommandFailure] {
         guard let manifest else { return [] }
         let members = manifest.manifestSet
         var all = objections(under: manifest)

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import GatewayAccess
 package import Intent
 import Networks
 import Protocol
 import RuleAnalysis
 package import Rules
+package import Session
 import TextFormats
 import Wallets
 
@@ -71,12 +73,12 @@ extension SigningRules {
 
 extension Names.KnownWallet {
     /// The network of an imported key; nil for any other wallet.
-    var onlyNetwork: Network? {
+    package var onlyNetwork: Network? {
         if case .sealed(let text, _) = source { WalletSeal.network(ofKey: text) } else { nil }
     }
 
     /// Its entry for `wallets`.
-    var json: JSONValue {
+    package var json: JSONValue {
         switch source {
         case .sealed(let text, let identifier):
             .fields(["name": .string(name), "wallet": .string(text), "wallet_id": .hex(identifier)])

@@ -3,6 +3,7 @@
 
 package import Contract
 package import Quorum
+package import Session
 import TextFormats
 
 /// The valid approvals of one operation, one for each member.
@@ -30,7 +31,7 @@ package struct ApprovalCollection: Sendable {
     /// Adds an approval from a file.
     ///
     /// - Throws: ``CommandFailure`` with the file's name, if it is not a valid approval of this operation.
-    package mutating func add(_ path: String, in session: CommandSession) throws(CommandFailure) {
+    package mutating func add(_ path: String, in session: any ToolSession) throws(CommandFailure) {
         let bytes = try MemberFiles.read(path, "approval", in: session)
         let approval: OperationApproval
         do {

@@ -7,6 +7,7 @@ import Intent
 import Protocol
 package import Quorum
 import Rules
+package import Session
 package import TextFormats
 import Wallets
 

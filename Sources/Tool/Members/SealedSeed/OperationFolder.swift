@@ -5,6 +5,7 @@ package import Contract
 import Glibc
 package import Quorum
 import SecretMemory
+package import Session
 import TextFormats
 
 /// A folder for an operation that waits for approvals: the recipient's secret key, the operation for the members, and
@@ -49,7 +50,7 @@ package struct OperationFolder: Sendable {
     ///
     /// - Throws: ``CommandFailure``, also if another user could have put the files there: the recipient's key would be
     ///   theirs too.
-    package func read(in session: CommandSession) throws(CommandFailure) -> Content? {
+    package func read(in session: any ToolSession) throws(CommandFailure) -> Content? {
         guard MemberFiles.exists(operationPath) else { return nil }
         guard MemberFiles.isPrivate(path) else {
             throw .failed(
@@ -63,12 +64,12 @@ package struct OperationFolder: Sendable {
 
     /// Saves a request. An earlier one for the same recipient is replaced, with its approvals, which are not valid for
     /// the new one.
-    package func save(_ content: Content, in session: CommandSession) throws(CommandFailure) {
+    package func save(_ content: Content, in session: any ToolSession) throws(CommandFailure) {
         if MemberFiles.exists(operationPath) {
             removeApprovals()
             return try StagedFile(content.operation.json.span, for: operationPath, mode: 0o644).publish(replacing: true)
         }
-        let batch = FileBatch(force: false, remarkingOn: session.output)
+        let batch = FileBatch(force: false, remarkingOn: session.reporter)
         try batch.makeDirectory(path)
         try KeyFile.text(of: content.recipient, passphrase: nil).withBytes { text throws(CommandFailure) in
             try batch.stage(text, for: keyPath, mode: 0o600)
@@ -82,7 +83,8 @@ package struct OperationFolder: Sendable {
         for approval in approvals {
             let path = Directory.path(of: Self.approvalName(of: approval.memberAlias), in: path)
             guard !MemberFiles.exists(path) else { continue }
-            try StagedFile(approval.file.span, for: path, mode: 0o644).publish(replacing: false)
+            try StagedFile(approval.file.span, for: path, mode: 0o644).publish(
+                replacing: false, conflict: CommandFailure.alreadyThere)
         }
     }
 

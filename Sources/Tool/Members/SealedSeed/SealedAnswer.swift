@@ -2,9 +2,11 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAccess
 import Primitives
 package import Quorum
 import SecretMemory
+package import Session
 import TextFormats
 
 /// The answer of `POST /generate-seed` to a request with a recipient.

@@ -3,11 +3,13 @@
 
 import Chains
 package import Contract
+package import GatewayAccess
 import Intent
 import Primitives
 import Protocol
 package import Quorum
 import Rules
+package import Session
 import TextFormats
 
 /// Requests an encrypted phrase from an enclave, and opens and checks the answer.

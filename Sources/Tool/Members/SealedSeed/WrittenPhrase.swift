@@ -4,6 +4,7 @@
 import Primitives
 import Quorum
 package import SecretMemory
+package import Session
 import TextFormats
 
 /// A seed phrase as people keep it: numbered, in columns, with commas or quotation marks, on several lines, or as
@@ -166,7 +167,7 @@ extension WrittenPhrase {
 
 extension WrittenPhrase {
     /// Reads a file, or standard input for `-`. Without either, it asks at the terminal.
-    package init(from file: String?, in session: CommandSession) throws(CommandFailure) {
+    package init(from file: String?, in session: any ToolSession) throws(CommandFailure) {
         let written = try Self.text(from: file, in: session, isWhole: Self.isWhole)
         self = try written.withBytes { written throws(CommandFailure) in try WrittenPhrase(written) }
     }
@@ -175,7 +176,7 @@ extension WrittenPhrase {
     ///
     /// - Parameter isWhole: whether the typed lines are complete.
     package static func text(
-        from file: String?, in session: CommandSession, isWhole: (borrowing Span<UInt8>) -> Bool
+        from file: String?, in session: any ToolSession, isWhole: (borrowing Span<UInt8>) -> Bool
     ) throws(CommandFailure) -> SecretBytes {
         guard file != nil || session.input.isTerminal else {
             throw .misuse("Name the file that holds the phrase, or - for standard input.")

@@ -4,6 +4,7 @@
 import Primitives
 package import Quorum
 import SecretMemory
+package import Session
 
 /// Decrypted shares of several members. Errors count their files from 1, in the order of the command line.
 package struct GivenShares: ~Copyable {
@@ -12,7 +13,7 @@ package struct GivenShares: ~Copyable {
     /// Reads the shares.
     ///
     /// - Parameter names: paths, or `-` for standard input; at least two, which errors do not repeat.
-    package init(reading names: [String], in session: CommandSession) throws(CommandFailure) {
+    package init(reading names: [String], in session: any ToolSession) throws(CommandFailure) {
         var shares = try CommandFailure.making("shares") { () throws(QuorumError) in
             try ShareCollection(capacity: names.count, shareBytes: ShareCollection.seedShareBytes)
         }

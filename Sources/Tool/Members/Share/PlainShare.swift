@@ -3,6 +3,7 @@
 
 import Quorum
 package import SecretMemory
+package import Session
 import TextFormats
 
 /// A decrypted share of a master seed: 33 raw bytes, 66 hexadecimal characters, or a JSON array of 33 integers.

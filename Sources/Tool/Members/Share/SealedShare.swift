@@ -4,6 +4,7 @@
 import Primitives
 package import Quorum
 package import SecretMemory
+package import Session
 import TextFormats
 
 /// A share that is encrypted for its member, with the expected content if known.

@@ -5,6 +5,7 @@ import Contract
 package import GatewayAPI
 import Protocol
 import Quorum
+package import Session
 import TextFormats
 
 /// Reads shares from files for the call that sends them to an enclave.
@@ -22,7 +23,7 @@ package struct ShareInjectFiles: Sendable {
     package init(
         reading names: [String],
         sealed: [(name: String, alias: String)] = [],
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) {
         var shares: [OfferedShare] = []
         var arePlain = false
@@ -51,7 +52,7 @@ package struct ShareInjectFiles: Sendable {
     private static func sealedShare(
         _ name: String,
         _ alias: String,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> OfferedShare {
         let whose = "sealed share of \(alias.quoted)"
         guard MemberFiles.exists(name) else { throw .failed("The file of the \(whose) does not exist.") }

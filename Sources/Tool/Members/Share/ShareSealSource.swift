@@ -4,6 +4,7 @@
 import Primitives
 package import Quorum
 package import SecretMemory
+package import Session
 
 /// Reads a member's share, so that it can be sealed for an enclave.
 package struct ShareSealSource: Sendable {
@@ -36,7 +37,7 @@ package struct ShareSealSource: Sendable {
     package func read(
         _ name: String,
         expecting answer: CeremonyAnswer?,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> SecretBytes {
         let contents = try MemberFiles.readSecret(name, "share", warning: false, in: session)
         let envelope = contents.withBytes { contents in
@@ -68,7 +69,7 @@ package struct ShareSealSource: Sendable {
     private func check(
         _ share: borrowing SecretBytes,
         expecting answer: CeremonyAnswer?,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) {
         let identifier = share.withBytes { Int($0[0]) }
         guard let place = manifest.shareSet.index(ofAlias: alias) else {
@@ -79,7 +80,7 @@ package struct ShareSealSource: Sendable {
         }
         let member = QuorumMember(alias: alias, publicKey: pair.publicKey.bytes)
         guard let hash = answer?.shareHash(of: member) else {
-            session.output.remark(
+            session.reporter.remark(
                 "Warning: This share cannot be checked against the manifest's quorum key. To check it, use --genesis "
                     + "instead of --share.")
             return

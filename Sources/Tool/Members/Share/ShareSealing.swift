@@ -7,6 +7,7 @@ import Primitives
 import Protocol
 package import Quorum
 package import SecretMemory
+package import Session
 import TextFormats
 
 /// A share that its member sealed for one enclave, with the member's approval: an element of `shares` in a request to
@@ -36,9 +37,9 @@ package struct ShareSealing: Sendable {
         pair: MemberKey,
         ephemeralKey: QuorumPublicKey,
         manifest: CheckedManifest,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) {
-        let version = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).lowestAllowed(in: session)
+        let version = try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).lowestAllowed()
         let envelope = try CommandFailure.making("sealed share") { () throws(QuorumError) in
             try share.withBytes { (share) throws(QuorumError) in
                 try Envelope.seal(share, to: ephemeralKey, entropy: EntropySource(), memory: .guarded)

@@ -3,6 +3,7 @@
 
 package import AuditReader
 import Glibc
+package import Session
 
 /// The lines of a file, read piece by piece.
 package final class AuditFileLines {

@@ -3,6 +3,7 @@
 
 import AuditLog
 import Rules
+import Session
 import TextFormats
 
 /// What a member's record says about the grant that a new one replaces. Audit logs must agree with it.

@@ -5,6 +5,7 @@ import AuditLog
 import Contract
 import Intent
 package import Rules
+import Session
 import TextFormats
 
 /// What an audit log says that the budgets have spent, in the slots in which an enclave counts it.

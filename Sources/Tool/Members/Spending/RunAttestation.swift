@@ -3,7 +3,9 @@
 
 import Attestation
 package import AuditLog
+package import GatewayAccess
 package import Quorum
+package import Session
 
 /// Verifies the attestation with which a run begins in an audit log.
 package struct RunAttestation: Sendable {
@@ -12,10 +14,10 @@ package struct RunAttestation: Sendable {
 
     /// - Parameter manifests: all that the members have stood behind, the present one last. Each names its own build.
     package init(
-        under manifests: [CheckedManifest], _ accepted: any AttestationChoices, in session: CommandSession
+        under manifests: [CheckedManifest], _ accepted: any AttestationChoices, in session: any ToolSession
     ) throws {
         guard let newest = manifests.last else { throw CommandFailure.noQuorumFile }
-        vouching = try ReleaseTrust(of: newest, accepted, in: session).remarked(on: session.output).anyBuild()
+        vouching = try ReleaseTrust(of: newest, accepted, in: session).remarked(on: session.reporter).anyBuild()
         self.manifests = manifests
     }
 

@@ -8,6 +8,7 @@ import GatewayAPI
 import Protocol
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// Verifies the entries since a time, and counts what they charged. Files may come in any order, and may overlap.

@@ -4,7 +4,9 @@
 import AuditReader
 import Contract
 import GatewayAPI
+package import GatewayAccess
 import Protocol
+package import Session
 import TextFormats
 
 /// Reads what the budgets' window needs of audit logs, from files and through a gateway.
@@ -22,7 +24,8 @@ package struct WindowReader {
     private var hasNamedPeers = false
 
     /// - Parameter window: the longest of the budgets, in milliseconds.
-    package init(window: Int64, after lastGrant: LastGrant, _ attestation: RunAttestation, in session: CommandSession) {
+    package init(window: Int64, after lastGrant: LastGrant, _ attestation: RunAttestation, in session: any ToolSession)
+    {
         self.lastGrant = lastGrant
         check = WindowCheck(window: window, at: session.clock().milliseconds, attestation)
     }
@@ -50,7 +53,7 @@ package struct WindowReader {
     }
 
     /// Adds the logs of a gateway and its peers. What cannot be fetched is noted as missing.
-    package mutating func fetch(from address: GatewayAddress, in session: CommandSession) async {
+    package mutating func fetch(from address: GatewayAddress, in session: any ToolSession) async {
         do {
             try await GatewayClient.withClients(of: [address], in: session) { try await fetch(with: $0[0]) }
         } catch {

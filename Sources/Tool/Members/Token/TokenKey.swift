@@ -4,15 +4,16 @@
 import Primitives
 import Quorum
 import SecretMemory
+package import Session
 
 /// A member's key on a hardware token: two P-256 keys, one that signs and one that decrypts.
 package struct TokenKey: Sendable {
     /// Where the key is.
     package let file: TokenKeyFile
-    private let session: CommandSession
+    private let session: any ToolSession
 
     /// Checks the PIN and that the token has the key, so that a command fails before it does anything.
-    init(_ file: TokenKeyFile, in session: CommandSession) throws(CommandFailure) {
+    init(_ file: TokenKeyFile, in session: any ToolSession) throws(CommandFailure) {
         self.file = file
         self.session = session
         let found = try withLogin { (token) throws(CommandFailure) in try token.publicKey(file.ids) }
@@ -55,7 +56,7 @@ package struct TokenKey: Sendable {
     private func withLogin<Value: Sendable>(
         _ operation: (TokenSession) throws(CommandFailure) -> Value
     ) throws(CommandFailure) -> Value {
-        try session.tokens.withLogin(to: file.token, module: file.module, in: session, operation)
+        try HardwareTokens.withLogin(to: file.token, module: file.module, in: session, operation)
     }
 }
 
@@ -72,10 +73,10 @@ extension TokenKey {
     ///   - choice: the token's label or serial number; nil if only one is plugged in.
     ///   - existing: nil to create keys, which get the label.
     package static func enroll(
-        module: String, token choice: String?, existing: TokenKeyIDs?, label: String, in session: CommandSession
+        module: String, token choice: String?, existing: TokenKeyIDs?, label: String, in session: any ToolSession
     ) throws(CommandFailure) -> TokenKeyFile {
-        let name = try choose(choice, among: session.tokens.names(module: module))
-        let file = try session.tokens.withLogin(to: name, module: module, writes: existing == nil, in: session) {
+        let name = try choose(choice, among: HardwareTokens.names(module: module, in: session))
+        let file = try HardwareTokens.withLogin(to: name, module: module, writes: existing == nil, in: session) {
             (token) throws(CommandFailure) in
             let ids = if let existing { existing } else { try generate(on: token, label: label) }
             return TokenKeyFile(module: module, token: name, ids: ids, publicKey: try token.publicKey(ids))

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Session
 import TextFormats
 
 extension MemberKeyring {
     /// The user's keys on tokens, for all quorums, with the paths of their files.
-    package func keysOnTokens(in session: CommandSession) -> [(path: String, file: TokenKeyFile)] {
+    package func keysOnTokens(in session: any ToolSession) -> [(path: String, file: TokenKeyFile)] {
         publicKeyFiles().map { "\($0.dropLast(".pub".count)).secret" }.compactMap { path in
             KeyFile.onToken(path, in: session).map { (path, $0) }
         }
@@ -18,7 +19,7 @@ extension TokenKeyFile {
 
     /// Loading a module runs its code, beside other members' keys. So a file alone must not choose it: the user has
     /// joined with it, or names it.
-    func requireChosenModule(in session: CommandSession) throws(CommandFailure) {
+    func requireChosenModule(in session: any ToolSession) throws(CommandFailure) {
         let named = session.environment(Self.variable)?.split(separator: ":").map(String.init) ?? []
         if named.contains(module) { return }
         let own = (try? MemberKeyring(in: session))?.keysOnTokens(in: session) ?? []

@@ -2,15 +2,8 @@
 // Copyright (c) the renclave authors
 
 package import Quorum
+package import Session
 import TextFormats
-
-/// How a token calls itself.
-package struct TokenName: Hashable, Sendable, CustomStringConvertible {
-    let label: String
-    let serial: String
-
-    package var description: String { "\(label.quoted) (serial number \(serial.quoted))" }
-}
 
 /// The IDs (`CKA_ID`) of a member's two keys on a token.
 package struct TokenKeyIDs: Equatable, Sendable, CustomStringConvertible {

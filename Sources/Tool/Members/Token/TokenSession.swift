@@ -5,6 +5,7 @@ import CPKCS11
 import Primitives
 import Quorum
 import SecretMemory
+import Session
 import TextFormats
 
 /// A login to a token, for one operation.

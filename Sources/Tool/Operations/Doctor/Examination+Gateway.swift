@@ -5,6 +5,8 @@ import Attestation
 import CClock
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Session
 import TextFormats
 
 /// The points about the way to the gateway, and about its clock.

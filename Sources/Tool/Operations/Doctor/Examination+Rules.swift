@@ -3,9 +3,12 @@
 
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Members
 import Quorum
 import RuleAnalysis
 import Rules
+import Session
 import TextFormats
 
 /// The points about rules and budgets.
@@ -48,7 +51,12 @@ extension Examination {
 
     private func term(of rules: SigningRules) -> Finding {
         if let ending = ending(at: rules.validUntil) { return ending }
-        let seen = RulesMemory(quorumKey: rules.quorumKey, in: session).highest
+        let seen: UInt64
+        do {
+            seen = try RulesMemory(quorumKey: rules.quorumKey, in: session).highest
+        } catch {
+            return .unchecked(after: error)
+        }
         guard seen <= rules.version else {
             return .warning(
                 "Version \(rules.version) is in force, but you have seen version \(seen).",

@@ -3,7 +3,10 @@
 
 import Attestation
 import Contract
+package import GatewayAccess
+package import Members
 import Quorum
+package import Session
 import TextFormats
 
 /// Finds out whether an installation is fit for money. It calls one gateway, and writes nothing.
@@ -12,7 +15,7 @@ package struct Examination {
 
     let client: GatewayClient
     let quorum: QuorumFile?
-    let session: CommandSession
+    let session: any ToolSession
     private let status: Result<GatewayStatus, CommandFailure>
 
     /// nil if the gateway or its enclave does not respond.
@@ -20,7 +23,7 @@ package struct Examination {
     var manifest: CheckedManifest? { quorum?.present.manifest.checked }
 
     /// Asks the gateway for its status.
-    package init(of client: GatewayClient, under quorum: QuorumFile?, in session: CommandSession) async throws {
+    package init(of client: GatewayClient, under quorum: QuorumFile?, in session: any ToolSession) async throws {
         self.client = client
         self.quorum = quorum
         self.session = session

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Session
+
 /// What `renclave doctor` has found out about one point.
 package struct Finding: Sendable {
     /// Only a failure makes an installation unfit.

@@ -3,6 +3,8 @@
 
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Session
 import TextFormats
 
 /// What a gateway reports about its own setup, and what that means.
@@ -25,7 +27,7 @@ struct GatewaySetup {
     private let webhookFormat: WebhookFormat?
 
     /// nil if the gateway does not tell.
-    static func ask(_ client: GatewayClient, in session: CommandSession) async -> GatewaySetup? {
+    static func ask(_ client: GatewayClient, in session: any ToolSession) async -> GatewaySetup? {
         let (call, start) = (Service.Information.call, session.clock())
         guard let answer = try? await client.call(call, option: true), answer.status == 200,
             let report = try? JSONBody(answer: answer.body, call)[Service.Information.keys.installation]

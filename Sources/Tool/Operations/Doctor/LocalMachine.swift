@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Attestation
+import GatewayAccess
+import Session
 import TextFormats
 
 /// This machine, if the examined enclave runs on it.
@@ -13,12 +15,12 @@ struct LocalMachine {
 
     /// Whether `server init` has set up that enclave, so that the files and units here are its own.
     private let isInstalled: Bool
-    private let session: CommandSession
+    private let session: any ToolSession
 
     /// nil if the enclave runs elsewhere. Its root decides, because a tunnel also has an address on loopback.
     ///
     /// - Parameter isLocal: whether the user says that it runs here.
-    init?(running enclave: EnclaveReport?, at address: GatewayAddress, isLocal: Bool, in session: CommandSession) {
+    init?(running enclave: EnclaveReport?, at address: GatewayAddress, isLocal: Bool, in session: any ToolSession) {
         if let root = enclave?.root {
             isInstalled = (try? Machine.read(ServerFiles.machine, in: session))?.root.bytes == root
         } else {

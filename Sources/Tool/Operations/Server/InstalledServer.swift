@@ -3,32 +3,34 @@
 
 package import Contract
 package import GatewayAPI
+import GatewayAccess
 import Primitives
 package import Quorum
+package import Session
 import TAPNetwork
 import TextFormats
 
 /// This machine's server after `renclave server init`, and what root can change about it.
 package struct InstalledServer {
-    private let session: CommandSession
+    private let session: any ToolSession
     private let units: ServerUnits
     private let card: PeerCard
 
-    package init(in session: CommandSession) throws(CommandFailure) {
+    package init(in session: any ToolSession) throws(CommandFailure) {
         try ServerFiles.lock()
         self.session = session
         units = try ServerUnits(in: session)
         card = try Self.card(in: session)
     }
 
-    static func card(in session: CommandSession) throws(CommandFailure) -> PeerCard {
+    static func card(in session: any ToolSession) throws(CommandFailure) -> PeerCard {
         guard MemberFiles.exists(ServerFiles.peerCard) else {
             throw .failed("This machine is not set up as a server.", hint: "sudo renclave server init NAME")
         }
         return try PeerCard.read(ServerFiles.peerCard, in: session)
     }
 
-    static func tokens(in session: CommandSession) throws(CommandFailure) -> TokenList {
+    static func tokens(in session: any ToolSession) throws(CommandFailure) -> TokenList {
         TokenList(try MemberFiles.read(ServerFiles.tokens, "file of tokens", in: session))
     }
 
@@ -186,7 +188,7 @@ package struct InstalledServer {
         let existed = try ServerState.erase(in: ServerFiles.stateDirectory)
         if wasRunning { try await units.start() }
         if try UnitSettings(ServerFiles.settings, in: session)["EXPECTED_QUORUM_KEY"] != nil {
-            session.output.remark(
+            session.reporter.remark(
                 "Note: The gateway still expects the same key, and asks its peers for it. To end that: "
                     + "sudo renclave server peers --none")
         }

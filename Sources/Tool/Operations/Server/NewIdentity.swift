@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import GatewayAccess
 import MachineCreation
 import MachineIdentity
+import Members
 import SecretMemory
+package import Session
 
 /// A machine's identity that was just created. Its secret is in locked memory.
 package struct NewIdentity: ~Copyable {
@@ -32,7 +35,7 @@ package struct NewIdentity: ~Copyable {
 
     /// Writes `NAME.identity`, which is not encrypted, and `NAME.machine`.
     package static func write(
-        name: String, to directory: String, replacing: Bool, in session: CommandSession
+        name: String, to directory: String, replacing: Bool, in session: any ToolSession
     ) throws(CommandFailure) -> Machine {
         let place = Directory.path(of: name, in: directory)
         if !replacing, let path = ["\(place).identity", "\(place).machine"].first(where: MemberFiles.exists) {
@@ -47,7 +50,9 @@ package struct NewIdentity: ~Copyable {
         }
         let text = identity.machineFile
         let certificate = try StagedFile(text.span, for: "\(place).machine", mode: 0o644)
-        for file in [secret, certificate] { try file.publish(replacing: replacing) }
+        for file in [secret, certificate] {
+            try file.publish(replacing: replacing, conflict: CommandFailure.alreadyThere)
+        }
         return identity.machine
     }
 

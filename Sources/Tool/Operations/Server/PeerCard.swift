@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Contract
+import GatewayAccess
 import NIOSSL
+import Session
 import TextFormats
 
 /// `NAME.peer`: how other gateways reach and recognise a server's gateway. It has no secret.
@@ -27,7 +29,7 @@ struct PeerCard {
         return PeerCard(name: name, address: address, certificate: certificate, tokenHash: hash)
     }
 
-    static func read(_ path: String, in session: CommandSession) throws(CommandFailure) -> PeerCard {
+    static func read(_ path: String, in session: any ToolSession) throws(CommandFailure) -> PeerCard {
         guard let card = decode(try MemberFiles.read(path, "file", in: session)) else {
             throw .failed(
                 "\(path) is not a peer's file that this release can read.",

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import GatewayAccess
 import Glibc
+import Session
 import TAPNetwork
 
 /// The host and port at which others reach a server's gateway.

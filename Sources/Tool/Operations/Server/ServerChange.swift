@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Glibc
+import Session
 
 /// The files that one command writes. All are on the disk before the first gets its name, so bad input and a full
 /// disk change nothing.
@@ -18,7 +19,7 @@ struct ServerChange {
     private let administrator: UInt32
     private var staged: [StagedFile] = []
 
-    init(in session: CommandSession) throws(CommandFailure) {
+    init(in session: any ToolSession) throws(CommandFailure) {
         let users = try UnitSettings(ServerFiles.users, in: session)
         guard let user = users["ENCLAVE_ALLOWED_UIDS"].flatMap({ UInt32($0) }) else {
             throw .failed(
@@ -68,7 +69,7 @@ struct UnitSettings {
     private var lines = ["# Written by \"renclave server\". These settings override renclave.conf."]
 
     /// A missing file has no settings.
-    init(_ path: String, in session: CommandSession) throws(CommandFailure) {
+    init(_ path: String, in session: any ToolSession) throws(CommandFailure) {
         guard MemberFiles.exists(path) else { return }
         lines = try ServerFiles.text(of: path, in: session).split(whereSeparator: \.isNewline).map(String.init)
     }

@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import FoundationEssentials
+import GatewayAccess
 import Glibc
+import Session
 
 /// Where a server has its files. The units in `packaging/systemd` name some of them too.
 package enum ServerFiles {
@@ -21,7 +23,7 @@ package enum ServerFiles {
 
     static let administratorSettings = "/etc/renclave/renclave.conf"
     static let users = "/etc/renclave/uids.conf"
-    static let operatorToken = "/etc/renclave/token"
+    static let operatorToken = GatewayCredentials.installedFile
     static let peerCard = "/etc/renclave/peer"
     static let dropIn = "/etc/systemd/system/renclave-enclave.service.d/server.conf"
 
@@ -52,7 +54,7 @@ package enum ServerFiles {
         _ = try FileLock(directoryOf: settings)
     }
 
-    static func text(of path: String, in session: CommandSession) throws(CommandFailure) -> String {
+    static func text(of path: String, in session: any ToolSession) throws(CommandFailure) -> String {
         String(decoding: try MemberFiles.read(path, "file", in: session), as: UTF8.self)
     }
 

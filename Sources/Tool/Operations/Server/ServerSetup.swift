@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 package import Contract
+package import GatewayAccess
 import Glibc
+package import Session
 
 /// Turns the installed services into those of a server.
 package struct ServerSetup {
@@ -22,7 +24,7 @@ package struct ServerSetup {
 
     private let name: String
     private let identity: Identity
-    private let session: CommandSession
+    private let session: any ToolSession
     package var usesTPM = true
     package var unlocksItself = false
     package var mayStopEnclave = false
@@ -31,7 +33,7 @@ package struct ServerSetup {
     package var address: ServerAddress?
     package var invited: [(name: String, role: Role)] = []
 
-    package init(name: String, identity: Identity, in session: CommandSession) {
+    package init(name: String, identity: Identity, in session: any ToolSession) {
         self.name = name
         self.identity = identity
         self.session = session
@@ -60,7 +62,7 @@ package struct ServerSetup {
         // The links of the units must outlast a power cut too.
         sync()
         if let earlier, earlier.certificate != card.certificate || earlier.address.gateway != card.address.gateway {
-            session.output.remark(
+            session.reporter.remark(
                 "Note: Address or certificate have changed. Peers need the new \(name).peer, and everyone else a new "
                     + "invitation: sudo renclave server invite NAME --renew")
         }

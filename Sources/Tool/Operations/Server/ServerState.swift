@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Glibc
+package import Session
 
 /// The file in which a server's enclave stores its state. The tool cannot read it.
 package enum ServerState {

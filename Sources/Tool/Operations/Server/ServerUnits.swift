@@ -2,6 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Attestation
+import GatewayAccess
+import Session
 
 /// The systemd services of this machine's enclave and gateway.
 struct ServerUnits {
@@ -9,9 +11,9 @@ struct ServerUnits {
     private static let gateway = "renclave-host.service"
     private static let logs = "sudo journalctl -e -u renclave-enclave -u renclave-host -u renclave-identity"
 
-    private let session: CommandSession
+    private let session: any ToolSession
 
-    init(in session: CommandSession) throws(CommandFailure) {
+    init(in session: any ToolSession) throws(CommandFailure) {
         guard MemberFiles.isDirectory("/run/systemd/system") else {
             throw .failed("systemd does not run here.", hint: "For a container, use --directory.")
         }
@@ -82,9 +84,8 @@ struct ServerUnits {
     }
 
     /// The units' gateway, and a session in which no variable or profile of the user names another.
-    private func localGateway() throws(CommandFailure) -> (GatewayAddress, CommandSession) {
-        let local = CommandSession(
-            environment: { _ in nil }, input: session.input, output: session.output, timeLimit: session.timeLimit)
+    private func localGateway() throws(CommandFailure) -> (GatewayAddress, any ToolSession) {
+        let local = session.withoutEnvironment
         if MemberFiles.exists(Invitation.installedFile) {
             return (try Invitation.read(Invitation.installedFile, in: session).address, local)
         }

@@ -3,6 +3,7 @@
 
 import Glibc
 import SecretMemory
+import Session
 
 /// A program of the operating system, with its arguments. No shell reads them, and secrets pass only through pipes.
 struct SystemProgram {

@@ -3,7 +3,9 @@
 
 package import Contract
 import GatewayAPI
+import Glibc
 import Primitives
+package import Session
 import TextFormats
 
 /// A `TokensFile` while it is edited. It keeps comments and invalid lines.
@@ -48,4 +50,30 @@ package struct TokenList {
 
     /// nil for a comment or an invalid line.
     private static func holder(in line: String) -> TokensFile.Holder? { TokensFile(Array(line.utf8)).holders.first }
+}
+
+extension TokenList {
+    /// Creates a token, and adds its hash to a gateway's file.
+    package static func create(
+        _ name: String, _ role: Role, inFile file: String, in session: any ToolSession
+    ) throws -> String {
+        var added = TokenList()
+        let token = try added.create(name, role)
+        let before = MemberFiles.exists(file) ? try MemberFiles.read(file, "file of tokens", in: session) : []
+        guard !TokenList(before).has(name) else {
+            throw CommandFailure.failed(
+                "\(file) already has a token for \(name).", hint: "Delete its line to revoke it, or use another name.")
+        }
+        let gap = before.last ?? 0x0A == 0x0A ? "" : "\n"
+        let line = gap + added.text
+        // Appending keeps the file's owner, and works in a container that has the file mounted. Both texts are copied
+        // for the calls.
+        let descriptor = unsafe open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o644)
+        guard descriptor >= 0, unsafe write(descriptor, line, line.utf8.count) == line.utf8.count,
+            close(descriptor) == 0
+        else {
+            throw CommandFailure.system("\(file) cannot be written", errno)
+        }
+        return token
+    }
 }

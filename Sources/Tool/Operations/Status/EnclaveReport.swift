@@ -3,6 +3,7 @@
 
 package import Contract
 import GatewayAPI
+package import GatewayAccess
 import TextFormats
 
 /// The parts of the answer to `GET /enclave/info` that a person needs. Unknown words of later versions are shown

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import GatewayAccess
+import Members
 package import Quorum
+package import Session
 import TextFormats
 
 /// The status of several gateways and their enclaves, requested at the same time.
@@ -33,7 +36,7 @@ package struct FleetStatus: Sendable {
         _ addresses: [GatewayAddress],
         expecting expectation: FleetKey.Expectation,
         under history: [CheckedManifest] = [],
-        in session: CommandSession
+        in session: any ToolSession
     ) async throws -> FleetStatus {
         let answers = try await withThrowingTaskGroup(of: (Int, Result<GatewayStatus, CommandFailure>).self) { group in
             for (index, address) in addresses.enumerated() {
@@ -52,7 +55,7 @@ package struct FleetStatus: Sendable {
     private static func answer(
         of address: GatewayAddress,
         _ history: [CheckedManifest],
-        in session: CommandSession
+        in session: any ToolSession
     ) async throws -> Result<GatewayStatus, CommandFailure> {
         do {
             return .success(

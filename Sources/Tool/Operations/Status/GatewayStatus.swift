@@ -4,8 +4,11 @@
 import Attestation
 import Contract
 import GatewayAPI
+package import GatewayAccess
 package import Intent
+package import Members
 package import Quorum
+package import Session
 import TextFormats
 
 /// The status of a gateway and its enclave.
@@ -66,7 +69,7 @@ package struct GatewayStatus: Sendable {
 
     /// Compares the enclave's machine and level with the user's manifests, unless it holds another key.
     mutating func comparePlace(
-        with history: [CheckedManifest], _ client: GatewayClient, in session: CommandSession
+        with history: [CheckedManifest], _ client: GatewayClient, in session: any ToolSession
     ) async {
         guard let own = history.last, let enclave else { return }
         if let key = enclave.key, key.fingerprint != Hex.encode(own.quorumKey.fingerprint) { return }

@@ -16,7 +16,7 @@ package enum Directory {
     }
 
     /// The parents of a directory from the top, then the directory itself.
-    static func wayTo(_ path: String) -> [String] {
+    package static func wayTo(_ path: String) -> [String] {
         var way: [String] = []
         for part in path.split(separator: "/") {
             let above = way.last ?? (path.hasPrefix("/") ? "/" : "")

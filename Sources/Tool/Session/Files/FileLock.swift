@@ -4,7 +4,7 @@
 import Glibc
 
 /// A lock that one process at a time can hold (flock(2)). It ends with the process.
-struct FileLock {
+package struct FileLock {
     private let number: CInt
 
     /// Waits for the lock.
@@ -15,7 +15,7 @@ struct FileLock {
     }
 
     /// Waits for the lock of the directory that a file is in.
-    init(directoryOf path: String) throws(CommandFailure) {
+    package init(directoryOf path: String) throws(CommandFailure) {
         try self.init(opening: StagedFile.directory(of: path), O_RDONLY | O_DIRECTORY)
     }
 
@@ -33,7 +33,7 @@ struct FileLock {
     }
 
     /// Releases the lock. Do not use it afterwards.
-    func release() {
+    package func release() {
         close(number)
     }
 }

@@ -52,7 +52,7 @@ package enum MemberFiles {
         _ name: String,
         _ content: String,
         isNamed: Bool = true,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> [UInt8] {
         let place = isStandardInput(name) ? " on standard input" : isNamed ? " \(name)" : ""
         let label = "The \(content)\(place)"
@@ -65,7 +65,7 @@ package enum MemberFiles {
         }
     }
 
-    private static func contents(of name: String, in session: CommandSession) throws(SecretInputError) -> [UInt8] {
+    private static func contents(of name: String, in session: any ToolSession) throws(SecretInputError) -> [UInt8] {
         if isStandardInput(name) { return try session.input.read(limit: limit) }
         let file = try ReadableFile(name)
         defer { file.close() }
@@ -82,7 +82,7 @@ package enum MemberFiles {
         _ name: String,
         _ content: String,
         warning: Bool = true,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(CommandFailure) -> SecretBytes {
         if warning { warnIfOpenToOthers(name, content, in: session) }
         do throws(SecretInputError) {
@@ -95,13 +95,13 @@ package enum MemberFiles {
     }
 
     /// Warns if the group or other users have any permission on a file that holds a secret.
-    package static func warnIfOpenToOthers(_ name: String, _ content: String, in session: CommandSession) {
+    package static func warnIfOpenToOthers(_ name: String, _ content: String, in session: any ToolSession) {
         guard !isStandardInput(name), isOpenToOthers(name) else { return }
-        session.output.remark("Warning: Other users may have access to the \(content). Run chmod 600 on its file.")
+        session.reporter.remark("Warning: Other users may have access to the \(content). Run chmod 600 on its file.")
     }
 
     /// Whether it is a regular file on which the group or other users have any permission.
-    static func isOpenToOthers(_ path: String) -> Bool {
+    package static func isOpenToOthers(_ path: String) -> Bool {
         guard let status = status(of: path), status.st_mode & S_IFMT == S_IFREG else { return false }
         guard status.st_mode & 0o077 != 0 else { return false }
         // systemd 257 gives a credential to root, and admits the service's user through an access control list.
@@ -137,18 +137,18 @@ package enum MemberFiles {
     }
 
     /// Whether it is a regular file, or a link to one.
-    static func isRegular(_ path: String) -> Bool {
+    package static func isRegular(_ path: String) -> Bool {
         status(of: path).map { $0.st_mode & S_IFMT == S_IFREG } ?? false
     }
 
     /// Whether it is a directory of this user, and no other user has any permission on it.
-    static func isPrivate(_ path: String) -> Bool {
+    package static func isPrivate(_ path: String) -> Bool {
         status(of: path).map { $0.st_mode & S_IFMT == S_IFDIR && $0.st_mode & 0o077 == 0 && $0.st_uid == geteuid() }
             ?? false
     }
 
     /// When it was last written, in milliseconds since 1970; nil if it is missing.
-    static func timeOfChange(_ path: String) -> Int64? {
+    package static func timeOfChange(_ path: String) -> Int64? {
         status(of: path).map { Int64($0.st_mtim.tv_sec) &* 1000 &+ Int64($0.st_mtim.tv_nsec / 1_000_000) }
     }
 

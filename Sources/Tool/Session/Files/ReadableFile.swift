@@ -5,17 +5,18 @@ import Glibc
 package import SecretMemory
 
 /// A file opened for reading.
-struct ReadableFile {
-    let descriptor: FileDescriptor
+package struct ReadableFile {
+    package let descriptor: FileDescriptor
 
-    init(_ path: String) throws(SecretInputError) {
+    package init(_ path: String) throws(SecretInputError) {
         // The path is copied for the call.
         let number = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY)
         guard number >= 0 else { throw .unreadable(errno) }
         descriptor = FileDescriptor(number: number)
     }
 
-    func close() {
+    /// Closes it. Don't use it afterwards.
+    package func close() {
         _ = Glibc.close(descriptor.number)
     }
 }

@@ -40,7 +40,7 @@ package final class StagedFile {
     }
 
     /// Sets its owner, and its permissions whatever the umask is. The group stays.
-    func give(to owner: UInt32, mode: UInt32) throws(CommandFailure) {
+    package func give(to owner: UInt32, mode: UInt32) throws(CommandFailure) {
         guard fchmod(number, mode) == 0, fchown(number, owner, gid_t.max) == 0 else {
             throw .system("\(path) cannot be given to its user", errno)
         }
@@ -48,22 +48,26 @@ package final class StagedFile {
 
     /// Gives the file its name.
     ///
-    /// - Parameter replacing: whether to replace an existing file, in one step; if false, it is not touched.
-    ///
+    /// - Parameters:
+    ///   - replacing: whether to replace an existing file, in one step; if false, it is not touched.
+    ///   - conflict: the error for a path whose file is not replaced.
     /// - Throws: ``CommandFailure``, also if the name belongs to something other than a regular file.
-    package func publish(replacing: Bool) throws(CommandFailure) {
+    package func publish(
+        replacing: Bool,
+        conflict: (String) -> CommandFailure = { .failed("\($0) already exists. Nothing was written.") }
+    ) throws(CommandFailure) {
         if replacing { try MemberFiles.demandReplaceable(path) }
         let isPublished = replacing ? replace() : addName()
         guard isPublished else {
             let code = errno
             guard code == EEXIST, !replacing else { throw .system("\(path) cannot be written", code) }
-            throw .alreadyThere(path)
+            throw conflict(path)
         }
         Self.syncDirectory(of: path)
     }
 
     /// Whether another path leads to the same place, however it is spelled.
-    func isPlaced(at other: String) -> Bool {
+    package func isPlaced(at other: String) -> Bool {
         guard Self.name(of: path).elementsEqual(Self.name(of: other)) else { return false }
         let (own, directory) = (Self.directory(of: path), Self.directory(of: other))
         return own.utf8.elementsEqual(directory.utf8)
@@ -84,7 +88,7 @@ package final class StagedFile {
     }
 
     /// Reserves the new name with an empty file, which fails if the name is taken. Then it renames the file to it.
-    static func move(_ old: String, toFree path: String) -> Bool {
+    package static func move(_ old: String, toFree path: String) -> Bool {
         let claimed = unsafe Glibc.open(path, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY | O_CLOEXEC, 0o600)
         guard claimed >= 0 else { return false }
         close(claimed)
@@ -175,7 +179,7 @@ extension StagedFile {
     }
 
     /// Writes the new name to the disk. If that fails, the system does it later.
-    static func syncDirectory(of path: String) {
+    package static func syncDirectory(of path: String) {
         let number = unsafe Glibc.open(directory(of: path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard number >= 0 else { return }
         _ = fsync(number)

@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import TextFormats
+package import TextFormats
 
 /// A JSON object whose field `renclave_NOUN` has its version. Errors repeat nothing of it, because it holds tokens.
-struct VersionedFormat {
+package struct VersionedFormat {
     let noun: String
     let fields: [String]
-    let version = 1
+    package let version = 1
 
-    var mark: String { "renclave_\(noun)" }
+    /// - Parameter fields: all that an object may have, beside the one with its version.
+    package init(noun: String, fields: [String]) {
+        self.noun = noun
+        self.fields = fields
+    }
 
-    static func json(in bytes: [UInt8]) throws(CommandFailure) -> JSONValue {
+    package var mark: String { "renclave_\(noun)" }
+
+    /// Parses a file. The error names only the place of a mistake.
+    package static func json(in bytes: [UInt8]) throws(CommandFailure) -> JSONValue {
         do {
             return try JSONValue(parsing: bytes)
         } catch {
@@ -20,7 +27,7 @@ struct VersionedFormat {
     }
 
     /// Refuses other files, later versions and unknown fields: a misspelled `certificate` would widen the trust.
-    func check(_ json: JSONValue) throws(CommandFailure) {
+    package func check(_ json: JSONValue) throws(CommandFailure) {
         guard case .object(let members) = json, let written = json.member(mark), case .integer = written else {
             throw .failed("It is another kind of file: it has no number in \"\(mark)\".")
         }
@@ -35,13 +42,14 @@ struct VersionedFormat {
 
 extension JSONValue {
     /// The text in a field; nil if it is missing or `null`.
-    func optionalText(_ name: String) throws(CommandFailure) -> String? {
+    package func optionalText(_ name: String) throws(CommandFailure) -> String? {
         guard let value = member(name), value != .null else { return nil }
         guard case .string(let text) = value else { throw .failed("The field \"\(name)\" must be a text.") }
         return text
     }
 
-    func requiredText(_ name: String) throws(CommandFailure) -> String {
+    /// The text of a field that must be present.
+    package func requiredText(_ name: String) throws(CommandFailure) -> String {
         guard let text = try optionalText(name) else { throw .failed("The field \"\(name)\" is missing.") }
         return text
     }

@@ -9,15 +9,21 @@ import Contract
 /// place must not appear in an error.
 package struct CommandFailure: Error, Equatable {
     /// A line below the sentence, such as `hint`.
-    struct Detail: Equatable {
-        let label: String
-        let text: String
+    package struct Detail: Equatable {
+        package let label: String
+        package let text: String
+
+        /// A line below the sentence, such as a hint.
+        package init(label: String, text: String) {
+            self.label = label
+            self.text = text
+        }
     }
 
     package let status: CommandStatus
     /// One sentence.
     package let sentence: String
-    let details: [Detail]
+    package let details: [Detail]
 
     private init(_ status: CommandStatus, _ sentence: String, _ details: [Detail]) {
         self.status = status
@@ -36,7 +42,7 @@ package struct CommandFailure: Error, Equatable {
     }
 
     /// The gateway refused; the details come from it.
-    static func refused(_ sentence: String, details: [Detail]) -> Self {
+    package static func refused(_ sentence: String, details: [Detail]) -> Self {
         Self(.failed, sentence, details)
     }
 }

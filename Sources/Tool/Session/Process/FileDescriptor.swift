@@ -48,20 +48,6 @@ package struct FileDescriptor: Sendable {
             if code != EINTR { throw .unreadable(code) }
         }
     }
-
-    /// Writes the whole text.
-    package func write(_ text: String) throws(OutputError) {
-        var rest = Array(text.utf8)[...]
-        while !rest.isEmpty {
-            // As above, for the slice's memory.
-            let written = unsafe rest.withUnsafeBytes { unsafe Glibc.write(number, $0.baseAddress, $0.count) }
-            if written >= 0 {
-                rest = rest.dropFirst(written)
-            } else if errno != EINTR {
-                throw OutputError()
-            }
-        }
-    }
 }
 
 extension [UInt8] {

@@ -28,7 +28,7 @@ package enum SecretOrigin: Equatable, Sendable {
     package func read(
         prompt: String,
         isWhole: (borrowing Span<UInt8>) -> Bool = { _ in true },
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(SecretInputError) -> SecretBytes {
         let secret = try contents(prompt: prompt, isWhole: isWhole, in: session)
         guard secret.count > 0 else { throw .empty }
@@ -38,7 +38,7 @@ package enum SecretOrigin: Equatable, Sendable {
     private func contents(
         prompt: String,
         isWhole: (borrowing Span<UInt8>) -> Bool,
-        in session: CommandSession
+        in session: any ToolSession
     ) throws(SecretInputError) -> SecretBytes {
         switch self {
         case .file(let path):
@@ -48,9 +48,7 @@ package enum SecretOrigin: Equatable, Sendable {
         case .standardInput where !session.input.isTerminal:
             return try session.input.secret(limit: Self.limit)
         case .standardInput, .terminal:
-            session.output.prompt(prompt)
-            defer { session.output.endPrompt() }
-            return try session.input.hiddenText(limit: Self.limit, isWhole: isWhole)
+            return try session.askForSecret(prompt, limit: Self.limit, isWhole: isWhole)
         }
     }
 }

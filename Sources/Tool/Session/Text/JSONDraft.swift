@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import TextFormats
+package import TextFormats
 
 /// A JSON text that is changed in place, so that all else stays as its author wrote it, byte for byte.
-struct JSONDraft {
-    enum Step: Equatable, ExpressibleByStringLiteral {
+package struct JSONDraft {
+    /// The name of a member, or the index of an element.
+    package enum Step: Equatable, ExpressibleByStringLiteral {
         case member(String)
         case element(Int)
 
-        init(stringLiteral name: String) { self = .member(name) }
+        package init(stringLiteral name: String) { self = .member(name) }
     }
 
-    typealias Path = [Step]
+    /// Leads from the root to a value.
+    package typealias Path = [Step]
 
     /// A member or an element.
     private struct Item {
@@ -24,10 +26,10 @@ struct JSONDraft {
         var end: Int { value.range.upperBound }
     }
 
-    private(set) var bytes: [UInt8]
+    package private(set) var bytes: [UInt8]
 
     /// - Returns: nil unless the text is a JSON object.
-    init?(_ bytes: [UInt8]) {
+    package init?(_ bytes: [UInt8]) {
         guard bytes.beginsAsObject, (try? JSONValue.oneLine(bytes)) != nil else { return nil }
         self.bytes = bytes
     }
@@ -35,18 +37,19 @@ struct JSONDraft {
     // MARK: Reading
 
     /// Whether there is a value other than `null`.
-    func has(_ path: Path) -> Bool { value(at: path).map { $0.kind != .null } ?? false }
+    package func has(_ path: Path) -> Bool { value(at: path).map { $0.kind != .null } ?? false }
 
     /// The steps to all members or elements.
-    func steps(in path: Path) -> [Step] { value(at: path).map(items)?.map(\.step) ?? [] }
+    package func steps(in path: Path) -> [Step] { value(at: path).map(items)?.map(\.step) ?? [] }
 
-    func string(at path: Path) -> String? { value(at: path).flatMap(string) }
+    /// nil unless the value is a string.
+    package func string(at path: Path) -> String? { value(at: path).flatMap(string) }
 
     /// The value if it is a string, or else all strings inside it.
-    func strings(at path: Path) -> [String] { value(at: path).map(strings) ?? [] }
+    package func strings(at path: Path) -> [String] { value(at: path).map(strings) ?? [] }
 
     /// The first object in a list of the document whose field has this text.
-    func entry(in list: String, with field: String = "name", _ text: String) -> Path? {
+    package func entry(in list: String, with field: String = "name", _ text: String) -> Path? {
         steps(in: [.member(list)]).map { [.member(list), $0] }.first { string(at: $0 + [.member(field)]) == text }
     }
 
@@ -82,7 +85,7 @@ struct JSONDraft {
     // MARK: Changing
 
     /// Replaces a member's value, or adds the member.
-    mutating func set(_ name: String, to new: JSONValue, in object: Path = []) {
+    package mutating func set(_ name: String, to new: JSONValue, in object: Path = []) {
         if let old = value(at: object + [.member(name)]) {
             bytes.replaceSubrange(old.range, with: new.spaced.utf8)
         } else if let container = value(at: object) {
@@ -91,7 +94,7 @@ struct JSONDraft {
     }
 
     /// Adds an element to a member that is a list, or makes that list.
-    mutating func append(_ element: JSONValue, to name: String, in object: Path = []) {
+    package mutating func append(_ element: JSONValue, to name: String, in object: Path = []) {
         guard let list = value(at: object + [.member(name)]), list.kind == .array else {
             return set(name, to: .array([element]), in: object)
         }
@@ -99,13 +102,13 @@ struct JSONDraft {
     }
 
     /// Puts a value before an element of a list, if that is present. It is set off as that element is.
-    mutating func insert(_ element: JSONValue, before path: Path) {
+    package mutating func insert(_ element: JSONValue, before path: Path) {
         guard let start = value(at: path)?.range.lowerBound else { return }
         bytes.insert(contentsOf: Array(element.spaced.utf8) + separator(before: start), at: start)
     }
 
     /// Removes a member or an element, if present.
-    mutating func remove(_ path: Path) {
+    package mutating func remove(_ path: Path) {
         guard let container = value(at: Array(path.dropLast())) else { return }
         let items = items(of: container)
         guard let place = items.firstIndex(where: { $0.step == path.last }) else { return }
@@ -119,7 +122,7 @@ struct JSONDraft {
     }
 
     /// Gives a member another name.
-    mutating func rename(_ path: Path, to name: String) {
+    package mutating func rename(_ path: Path, to name: String) {
         guard let container = value(at: Array(path.dropLast())),
             let item = items(of: container).first(where: { $0.step == path.last })
         else { return }
@@ -143,7 +146,7 @@ struct JSONDraft {
 
 extension JSONValue {
     /// The value on one line, with a space after each colon and comma.
-    var spaced: String {
+    package var spaced: String {
         switch self {
         case .array(let elements): return "[\(elements.map(\.spaced).joined(separator: ", "))]"
         case .object(let members):

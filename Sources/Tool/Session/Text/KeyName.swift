@@ -15,7 +15,7 @@ package struct KeyName: Sendable {
     /// - Returns: nil if the text breaks ``rule``. Dots are excluded because QuorumOS ends the alias at the first dot.
     package init?(_ text: String) {
         let ends: [Unicode.Scalar?] = [text.unicodeScalars.first, text.unicodeScalars.last]
-        guard (1...Self.limit).contains(text.utf8.count), CommandOutput.printable(text).utf8.elementsEqual(text.utf8),
+        guard (1...Self.limit).contains(text.utf8.count), TerminalText.printable(text).utf8.elementsEqual(text.utf8),
             !text.utf8.contains(where: { $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: ".") }),
             ends.allSatisfy({ $0 != "-" && $0 != " " })
         else { return nil }

@@ -15,7 +15,7 @@ extension String {
 
     /// The text in quotation marks, with an escape for everything that is not ASCII. Use it to show two texts that
     /// differ, so that they never look the same.
-    var spelled: String {
+    package var spelled: String {
         quoted { $0.isASCII && $0.isPlain }
     }
 

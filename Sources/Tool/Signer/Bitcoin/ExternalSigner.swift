@@ -2,10 +2,11 @@
 // Copyright (c) the renclave authors
 
 import Chains
-package import Client
 import Contract
+package import GatewayAccess
 package import Networks
 import Protocol
+import Session
 package import TextFormats
 import Wallets
 

@@ -2,13 +2,14 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Contract
+import GatewayAccess
 import Intent
 import Logging
 import Networks
 import Primitives
 import Protocol
+import Session
 import TextFormats
 import Wallets
 

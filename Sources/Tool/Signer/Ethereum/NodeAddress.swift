@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
+import GatewayAccess
 import HTTPClient
 import NIOHTTP1
 import Protocol
+package import Session
 import TextFormats
 
 /// The URL of an Ethereum node, and the headers for it. All but the host may hold a key, so messages name only that.

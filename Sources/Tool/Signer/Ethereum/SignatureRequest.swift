@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import GatewayAccess
 
 /// A call of `POST /sign` that is ready to be sent, alone or in a batch.
 struct SignatureRequest<Value>: Sendable {

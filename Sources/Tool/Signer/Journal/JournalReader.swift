@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
+package import Session
 
 /// Reads a journal without a signer and without a node, also while a signer uses it.
 package struct JournalReader: Sendable {

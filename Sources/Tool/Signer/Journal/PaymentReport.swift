@@ -2,8 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Intent
+import Session
 import TextFormats
 
 /// A payment as `GET payments/ID` tells it.

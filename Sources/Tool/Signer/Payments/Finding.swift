@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import TextFormats
 
 /// What the node has said about the transactions with one nonce.

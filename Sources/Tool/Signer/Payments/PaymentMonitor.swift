@@ -2,9 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Intent
 import Logging
+import Session
 import Synchronization
 import TextFormats
 

@@ -2,8 +2,8 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Contract
+import GatewayAccess
 import Intent
 import LocalServer
 import Logging

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
+import GatewayAccess
 import Logging
 import TextFormats
 

@@ -2,11 +2,11 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Contract
 import Intent
 import LocalServer
 import Logging
+import Session
 import TextFormats
 
 /// Sends payments so that each is mined at most once, whatever fails. `docs/guides/payments.md` has the promise. It

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
+package import Session
 import TextFormats
 
 /// The payments in a file with the columns `id`, `to`, `amount` and perhaps `note`.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
 import Contract
+package import Session
 package import TextFormats
 
 /// A payment as a signer or its journal reports it.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Client
+import GatewayAccess
 import HTTPClient
+package import Session
 package import TextFormats
 
 /// Calls the routes `payments` of a signer. Its URL has the token, so no message names more than the host.

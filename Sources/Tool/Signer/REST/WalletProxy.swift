@@ -2,9 +2,9 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Contract
 import GatewayAPI
+import GatewayAccess
 import LocalServer
 import Networks
 import Primitives

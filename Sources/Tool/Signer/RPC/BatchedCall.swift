@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
+import GatewayAccess
 import LocalServer
 
 /// A signing call of a JSON-RPC batch, after the gateway was asked for all of them together.

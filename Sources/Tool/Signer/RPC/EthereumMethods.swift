@@ -2,12 +2,12 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Client
 import Contract
 import Intent
 import LocalServer
 import Networks
 import Protocol
+import Session
 import TextFormats
 
 /// The methods of JSON-RPC that the signer answers itself.

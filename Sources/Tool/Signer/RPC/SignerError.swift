@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
+import GatewayAccess
 import Protocol
+import Session
 import TextFormats
 
 /// Why a call has no result. JSON-RPC and REST write it in their own forms.

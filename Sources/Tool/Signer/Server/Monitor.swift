@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
 import CoreMetrics
 import Logging
 import Prometheus
+import Session
 
 /// Counts calls, and logs those that fail. Neither gets a path or a body.
 struct Monitor: Sendable {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
+import GatewayAccess
 import LocalServer
 import NIOHTTP1
 import Protocol

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
+import GatewayAccess
 import Quorum
 import Rules
+import Session
 import Synchronization
 import TextFormats
 

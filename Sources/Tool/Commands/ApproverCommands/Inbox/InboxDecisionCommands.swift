@@ -2,15 +2,19 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+import MemberCommands
+import Members
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// `renclave inbox approve`
-struct InboxApproveCommand: MemberCommand {
+struct InboxApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve", abstract: "Show an operation or a proposal that waits, and approve it.",
         discussion: """
@@ -41,13 +45,14 @@ struct InboxApproveCommand: MemberCommand {
             let exchange = GrantExchange(
                 address: try decision.gateway.address(in: session), manifest: manifests.present, among: manifests.all,
                 session: session)
-            try await approve(proposal, at: exchange)
+            try await approve(proposal, at: exchange, in: session)
         }
         return .done
     }
 
-    private func approve(_ proposal: RulesProposal, at exchange: GrantExchange) async throws {
-        let (manifest, session) = (exchange.manifest, exchange.session)
+    private func approve(_ proposal: RulesProposal, at exchange: GrantExchange, in session: CommandSession) async throws
+    {
+        let manifest = exchange.manifest
         let rules = try proposal.draft(under: manifest, in: session)
         let proven = try await ProvenRules(at: exchange.address, under: manifest, in: session)
         if proven.areInForce(rules) {
@@ -59,9 +64,10 @@ struct InboxApproveCommand: MemberCommand {
                 "\(drop.name.quoted) has dropped this proposal: \(drop.reason.quoted)",
                 hint: RulesProposal.howToRepeat(proposal.identifier))
         }
-        let review = ProposalReview(rules: rules, proven: proven, options: reading, exchange: exchange)
+        let review = ProposalReview(
+            rules: rules, proven: proven, options: reading, exchange: exchange, session: session)
         try review.requireApprovable()
-        await review.show(proposal)
+        try await review.show(proposal)
         try review.confirm(isGiven: decision.yes)
         try await review.approve(proposal, as: decision.member.approver(under: manifest, in: session))
     }
@@ -93,7 +99,7 @@ struct InboxApproveCommand: MemberCommand {
 }
 
 /// `renclave inbox reject`
-struct InboxRejectCommand: MemberCommand {
+struct InboxRejectCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "reject", abstract: "Show an operation or a proposal that waits, and reject it.",
         discussion: """
@@ -153,8 +159,6 @@ struct InboxRejectCommand: MemberCommand {
 
 /// Which entry is decided, and by whom.
 struct InboxDecisionOptions: ParsableArguments {
-    private static let digits = 32
-
     @Argument(help: "The id of the request or the proposal, or its first digits.")
     var id: String
 
@@ -165,15 +169,9 @@ struct InboxDecisionOptions: ParsableArguments {
     @Flag(help: "Do not ask. Needs the whole id, which stands for the text.")
     var yes = false
 
-    static func requireDigits(_ id: String) throws {
-        guard (1...Self.digits).contains(id.utf8.count), id.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
-            throw ValidationError("The id has up to \(Self.digits) hexadecimal digits. renclave inbox lists the ids.")
-        }
-    }
-
     func validate() throws {
-        try Self.requireDigits(id)
-        guard !yes || id.count == Self.digits else {
+        try InboxIdentifier.requireDigits(id)
+        guard !yes || id.count == InboxIdentifier.digits else {
             throw ValidationError("--yes needs the whole id. Otherwise the gateway could choose what you sign.")
         }
     }

@@ -2,13 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Console
 import Contract
 import GatewayAPI
+import Operations
+import Session
 
 /// `renclave inbox invite`
-struct InboxInviteCommand: MemberCommand {
+struct InboxInviteCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "invite", abstract: "Print the link and QR code with which a person sets up a passkey.",
         discussion: """
@@ -38,18 +40,5 @@ struct InboxInviteCommand: MemberCommand {
         try invitation.show(token: token, on: session.output)
         if token == nil { session.output.remark("The link has no token. If the gateway needs one, add --tokens FILE.") }
         return .done
-    }
-}
-
-extension ConsoleInvitation {
-    /// From a command line.
-    init(_ name: String, console: String) throws {
-        guard let address = ConsoleAddress(console) else {
-            throw ValidationError("--console must be \(ConsoleAddress.rule).")
-        }
-        guard let invitation = Self(for: name, to: address) else {
-            throw ValidationError("The name must have \(Self.nameRule).")
-        }
-        self = invitation
     }
 }

@@ -2,12 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Members
+import Session
 
 /// `renclave inbox`
-struct InboxListCommand: MemberCommand {
+struct InboxListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List what waits for approvals, the oldest first.",
         discussion: "The list is reported by the gateway. renclave inbox show has the whole text that you would sign.",

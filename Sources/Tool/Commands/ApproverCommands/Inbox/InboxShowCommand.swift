@@ -2,14 +2,18 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+import MemberCommands
+import Members
 import Quorum
 import Rules
+import Session
 
 /// `renclave inbox show`
-struct InboxShowCommand: MemberCommand {
+struct InboxShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show all of a request or a proposal, and decide nothing.",
         discussion: """
@@ -32,7 +36,7 @@ struct InboxShowCommand: MemberCommand {
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
-        try InboxDecisionOptions.requireDigits(id)
+        try InboxIdentifier.requireDigits(id)
     }
 
     func run(in session: CommandSession) async throws -> CommandStatus {
@@ -74,7 +78,7 @@ struct InboxShowCommand: MemberCommand {
         guard !json else { return try printObject(in: session) { proposal.write(to: &$0) } }
         let proven = try await ProvenRules(at: address, under: manifest, in: session)
         var lines: [String] = []
-        await ProposalPage(rules: rules, proven: proven, manifest: manifest, session: session)
+        try await ProposalPage(rules: rules, proven: proven, manifest: manifest, session: session)
             .show(proposal, whole: whole) { lines.append($0) }
         var end = InboxPage(for: session.output)
         end.addState(of: proposal)

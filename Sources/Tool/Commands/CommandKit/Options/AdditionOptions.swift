@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
-import Client
+package import ArgumentParser
+package import Members
 import Quorum
+package import Session
 
 /// What other members sent, the same option on every command with a quorum file.
-struct AdditionOptions: ParsableArguments {
+package struct AdditionOptions: ParsableArguments {
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp(
@@ -14,12 +15,12 @@ struct AdditionOptions: ParsableArguments {
                 + "another copy of the quorum file.",
             valueName: "line-or-file"),
         completion: .file())
-    var add: [String] = []
+    package var add: [String] = []
 
     /// Adds everything to a file.
     ///
     /// - Returns: the sealed shares, which are for a waiting enclave and are not kept.
-    func apply(
+    package func apply(
         to file: inout QuorumFile, in session: CommandSession
     ) throws(CommandFailure) -> [RemoteShare] {
         var shares: [RemoteShare] = []
@@ -55,4 +56,7 @@ struct AdditionOptions: ParsableArguments {
         try file.add(QuorumFile(bytes, in: session))
         return nil
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
+package import ArgumentParser
 import Attestation
-import Client
+import GatewayAccess
 import Primitives
 import TextFormats
 
 /// Which attestation documents are accepted: the same options on every command that verifies a document.
-struct AttestationOptions: AttestationChoices, ParsableArguments {
+package struct AttestationOptions: AttestationChoices, ParsableArguments {
     @Option(
         parsing: .singleValue,
         help: ArgumentHelp(
@@ -16,15 +16,18 @@ struct AttestationOptions: AttestationChoices, ParsableArguments {
             valueName: "file"),
         completion: .file()
     )
-    var root: [String] = []
+    package var root: [String] = []
 
     @Option(
         help: ArgumentHelp(
             "Accept only documents that match a policy file: measurements, max_age_seconds, roots.", valueName: "file"),
         completion: .file()
     )
-    var policy: String?
+    package var policy: String?
 
     /// All files that are read.
-    var files: [String?] { root + [policy] }
+    package var files: [String?] { root + [policy] }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

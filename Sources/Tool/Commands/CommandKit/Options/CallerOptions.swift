@@ -1,31 +1,32 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
-import Client
+package import ArgumentParser
 import Contract
+package import GatewayAccess
 import Primitives
-import Quorum
+package import Quorum
 import Rules
 import SecretMemory
+import Session
 import TextFormats
 
 /// As which caller a command signs its calls.
-struct CallerOptions: ParsableArguments {
+package struct CallerOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp("Sign as the caller with this key, NAME.pem. (default: RENCLAVE_CALLER)", valueName: "file"),
         completion: .file())
-    var caller: String?
+    package var caller: String?
 
     private func file(in session: CommandSession) -> String? { caller ?? session.environment("RENCLAVE_CALLER") }
 
     /// The caller's name in the rules, which is that of its file.
-    func name(in session: CommandSession) -> String? {
+    package func name(in session: CommandSession) -> String? {
         file(in: session)?.split(separator: "/").last.map { String($0.dropLast(".pem".count)) }
     }
 
     /// nil if no caller is named.
-    func signer(
+    package func signer(
         under manifest: @autoclosure () throws -> CheckedManifest?, in session: CommandSession
     ) throws -> CallerKey.Signer? {
         guard let file = file(in: session) else { return nil }
@@ -35,4 +36,7 @@ struct CallerOptions: ParsableArguments {
         let key = try CommandFailure.explaining { try CallerKey(file: file, in: session) }
         return { [clock = session.clock] in try key.authorization(of: $0, $1, quorumKey: quorumKey, at: clock()) }
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
-import Client
+package import ArgumentParser
+package import GatewayAccess
 import Primitives
+package import Session
 import TAPNetwork
 import TextFormats
 
 /// Which gateway a command calls. Every command has the same option.
-struct GatewayOptions: ParsableArguments {
+package struct GatewayOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The gateway's address. (default: \(GatewayAddress.variable), else your profile's, else "
@@ -16,9 +17,10 @@ struct GatewayOptions: ParsableArguments {
             valueName: "url"
         )
     )
-    var url: String?
+    package var url: String?
 
-    func validate() throws {
+    /// Refuses options that are invalid, or that contradict each other.
+    package func validate() throws {
         // The error does not repeat the address, because it may contain a password.
         if let url, GatewayAddress(url) == nil {
             throw ValidationError("--url \(GatewayAddress.rule).")
@@ -28,7 +30,7 @@ struct GatewayOptions: ParsableArguments {
     /// The address from the option, else from the environment, else from the profile, else the default.
     ///
     /// - Throws: A misuse if `RENCLAVE_URL` is not a valid address, or if several profiles fit.
-    func address(in session: CommandSession) throws(CommandFailure) -> GatewayAddress {
+    package func address(in session: CommandSession) throws(CommandFailure) -> GatewayAddress {
         guard let text = url ?? session.environment(GatewayAddress.variable) else {
             return try Profiles(in: session).standardInvitation()?.address ?? .standard
         }
@@ -41,7 +43,7 @@ struct GatewayOptions: ParsableArguments {
     /// The same address, after a warning if secrets would be sent unencrypted over a network.
     ///
     /// - Parameter secrets: What is sent, such as "the words".
-    func address(sending secrets: String, in session: CommandSession) throws(CommandFailure) -> GatewayAddress {
+    package func address(sending secrets: String, in session: CommandSession) throws(CommandFailure) -> GatewayAddress {
         let address = try address(in: session)
         if !address.isEncrypted, !address.isLoopback {
             session.output.remark(
@@ -50,16 +52,19 @@ struct GatewayOptions: ParsableArguments {
         }
         return address
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }
 
 extension CommandSession {
     /// The session in which a command's `--url` stands in for `RENCLAVE_URL`. So all its groups of options choose the
     /// same profile, and none takes the quorum file of one gateway to another.
-    func addressed(by command: any MemberCommand) -> CommandSession {
+    func addressed(by command: any ToolCommand) -> CommandSession {
         guard let url = Self.gatewayOptions(in: command)?.url else { return self }
         return CommandSession(
             environment: { [environment] name in name == GatewayAddress.variable ? url : environment(name) },
-            input: input, output: output, timeLimit: timeLimit, clock: clock, tap: tap, tokens: tokens)
+            input: input, output: output, timeLimit: timeLimit, clock: clock, tap: tap, pins: pins)
     }
 
     private static func gatewayOptions(in value: Any) -> GatewayOptions? {
@@ -72,8 +77,9 @@ extension CommandSession {
 }
 
 /// Which quorum key enclaves must hold. Every command that checks several enclaves has the same option.
-struct ExpectedKeyOptions: ParsableArguments {
-    static let variable = "EXPECTED_QUORUM_KEY"
+package struct ExpectedKeyOptions: ParsableArguments {
+    /// The environment variable that replaces the option.
+    package static let variable = "EXPECTED_QUORUM_KEY"
 
     @Option(
         help: ArgumentHelp(
@@ -82,7 +88,8 @@ struct ExpectedKeyOptions: ParsableArguments {
     )
     var expectKey: String?
 
-    func validate() throws {
+    /// Refuses options that are invalid, or that contradict each other.
+    package func validate() throws {
         guard expectKey.map({ Self.fingerprint($0) != nil }) ?? true else {
             throw ValidationError("--expect-key \(Self.rule).")
         }
@@ -91,7 +98,7 @@ struct ExpectedKeyOptions: ParsableArguments {
     /// 64 hexadecimal characters in lower case; nil if no key is expected.
     ///
     /// - Throws: A misuse if `EXPECTED_QUORUM_KEY` is not a valid fingerprint.
-    func fingerprint(in session: CommandSession) throws(CommandFailure) -> String? {
+    package func fingerprint(in session: CommandSession) throws(CommandFailure) -> String? {
         guard let text = expectKey ?? session.environment(Self.variable) else { return nil }
         guard let fingerprint = Self.fingerprint(text) else { throw .misuse("\(Self.variable) \(Self.rule).") }
         return fingerprint
@@ -102,4 +109,7 @@ struct ExpectedKeyOptions: ParsableArguments {
     private static func fingerprint(_ text: String) -> String? {
         Hex.decode(text).flatMap { $0.count == SHA256.byteCount ? Hex.encode($0) : nil }
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

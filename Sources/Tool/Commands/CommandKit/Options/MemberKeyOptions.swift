@@ -1,31 +1,32 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
-import Client
-import Quorum
+package import ArgumentParser
+package import Members
+package import Quorum
+package import Session
 
 /// A member's secret key and name. Every command that signs has the same options.
-struct MemberKeyOptions: ParsableArguments {
+package struct MemberKeyOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp("Your secret key, or - for standard input.", valueName: "file"),
         completion: .file()
     )
-    var key: String
+    package var key: String
 
     @Option(
         help: ArgumentHelp("Read the passphrase of the key from a file.", valueName: "file"),
         completion: .file()
     )
-    var passphraseFile: String?
+    package var passphraseFile: String?
 
     @Option(help: ArgumentHelp("Your name in the manifest.", valueName: "name"))
-    var alias: String
+    package var alias: String
 
     /// Reads the key and checks that it belongs to the member with this alias.
     ///
     /// - Parameter role: what the members are, such as "manifest set".
-    func read(
+    package func read(
         for members: CheckedMembers,
         _ role: String,
         in session: CommandSession
@@ -39,4 +40,7 @@ struct MemberKeyOptions: ParsableArguments {
         }
         return pair
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

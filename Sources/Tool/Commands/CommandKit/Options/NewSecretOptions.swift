@@ -1,44 +1,46 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
-import Client
-import SecretMemory
+package import ArgumentParser
+import Members
+package import SecretMemory
+package import Session
 
 /// How a command writes the secrets that it creates. All such commands have the same options.
-struct NewSecretOptions: ParsableArguments {
+package struct NewSecretOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Encrypt new secret keys with the passphrase in a file, or - for standard input.", valueName: "file"
         ),
         completion: .file()
     )
-    var passphraseFile: String?
+    package var passphraseFile: String?
 
     @Flag(help: "Ask for a passphrase, twice, without showing it.")
-    var passphrasePrompt = false
+    package var passphrasePrompt = false
 
     @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
-    var force = false
+    package var force = false
 
-    func validate() throws {
+    /// Refuses options that are invalid, or that contradict each other.
+    package func validate() throws {
         guard passphraseFile == nil || !passphrasePrompt else {
             throw ValidationError("Use either --passphrase-file or --passphrase-prompt, not both.")
         }
     }
 
     /// Fails early if a passphrase must be asked for but there is no terminal.
-    func demandTerminal(in session: CommandSession) throws(CommandFailure) {
+    package func demandTerminal(in session: CommandSession) throws(CommandFailure) {
         if passphrasePrompt { try NewPassphrase.demandTerminal(in: session) }
     }
 
     /// The passphrase for key files, if one is requested.
-    func passphrase(in session: CommandSession) throws(CommandFailure) -> SecretBytes? {
+    package func passphrase(in session: CommandSession) throws(CommandFailure) -> SecretBytes? {
         try Self.passphrase(file: passphraseFile, prompt: passphrasePrompt, in: session)
     }
 
     /// The passphrase for a member's key. At a terminal it is asked for, unless the member refuses it.
-    static func memberPassphrase(
+    package static func memberPassphrase(
         file: String?, isRefused: Bool, in session: CommandSession
     ) throws(CommandFailure) -> SecretBytes? {
         guard !isRefused else { return nil }
@@ -63,12 +65,12 @@ struct NewSecretOptions: ParsableArguments {
     }
 
     /// Refuses an existing file that may not be replaced.
-    func demandRoom(for path: String) throws(CommandFailure) {
+    package func demandRoom(for path: String) throws(CommandFailure) {
         try Self.demandRoom(for: path, force: force)
     }
 
     /// Refuses an existing file that may not be replaced, before the command asks for or writes anything.
-    static func demandRoom(for path: String, force: Bool) throws(CommandFailure) {
+    package static func demandRoom(for path: String, force: Bool) throws(CommandFailure) {
         if MemberFiles.isStandardInput(path) {
             throw .misuse("Name a file to write to. This command cannot write to standard output (-).")
         }
@@ -76,4 +78,7 @@ struct NewSecretOptions: ParsableArguments {
         if !force, MemberFiles.exists(path) { throw .alreadyThere(path) }
         try MemberFiles.demandReplaceable(path)
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

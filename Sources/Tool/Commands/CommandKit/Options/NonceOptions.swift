@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
-import Client
+package import ArgumentParser
+import Members
 import Quorum
 
 /// Where a member's record of nonces is.
-struct StateOptions: StateChoice, ParsableArguments {
+package struct StateOptions: StateChoice, ParsableArguments {
     @Option(
         help: ArgumentHelp(
             """
@@ -17,18 +17,24 @@ struct StateOptions: StateChoice, ParsableArguments {
         ),
         completion: .directory
     )
-    var state: String?
+    package var state: String?
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }
 
 /// The options for a member's record of nonces, the same on every command.
-struct NonceOptions: NonceChoices, ParsableArguments {
-    @OptionGroup var place: StateOptions
+package struct NonceOptions: NonceChoices, ParsableArguments {
+    @OptionGroup package var place: StateOptions
 
     @Flag(help: "Allow former members, a lower nonce, another manifest with the same nonce, and another quorum key.")
-    var rollback = false
+    package var rollback = false
 
     @Flag(help: "Allow a different quorum key for a namespace that you know.")
     var newQuorumKey = false
 
-    var state: String? { place.state }
+    package var state: String? { place.state }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

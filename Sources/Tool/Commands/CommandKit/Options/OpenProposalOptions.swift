@@ -2,22 +2,26 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
-import Quorum
+package import GatewayAccess
+import Members
+package import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// What a member who gives a share says of a proposal that they have approved, and that may never have been loaded.
-struct OpenProposalOptions: ParsableArguments {
+package struct OpenProposalOptions: ParsableArguments {
     @Flag(
         inversion: .prefixedNo,
         help: "Say that the proposals that you approved were never loaded, so older rules may return. (default: ask)")
     var skipProposals: Bool?
 
     /// Lets the member's record have the version that must go with their share.
-    func settle(at address: GatewayAddress?, under manifest: CheckedManifest, in session: CommandSession) async throws {
+    package func settle(
+        at address: GatewayAddress?, under manifest: CheckedManifest, in session: CommandSession
+    ) async throws {
         let open = try await OpenProposals(at: address, under: manifest, in: session)
-        for rules in open.all {
+        for rules in try open.all {
             let finding =
                 "You approved the proposal \(Hex.encode(rules.proposalIdentifier)), version \(rules.version). "
                 + open.reportedState(of: rules)
@@ -39,4 +43,7 @@ struct OpenProposalOptions: ParsableArguments {
         let question = "Was it never loaded, so that the rules before it may return?"
         return (try? Confirmation.ask(question, isGiven: false, in: session)) != nil
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
-import Client
+package import ArgumentParser
+import Members
+package import Session
 
 /// Where a command writes a result that is not secret. Every command has the same options.
-struct OutputOptions: ParsableArguments {
+package struct OutputOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp("Write to a file instead of standard output.", valueName: "file"),
         completion: .file()
     )
-    var output: String?
+    package var output: String?
 
     @Flag(help: "Write even if the file exists, and keep the existing one under another name.")
-    var force = false
+    package var force = false
 
-    func validate() throws {
+    /// Refuses options that are invalid, or that contradict each other.
+    package func validate() throws {
         guard output.map({ !MemberFiles.isStandardInput($0) }) ?? true else {
             throw ValidationError("--output needs a file name. To write to standard output, omit --output.")
         }
@@ -24,7 +26,7 @@ struct OutputOptions: ParsableArguments {
     /// Refuses a file that exists or cannot be replaced, before the command does anything that cannot be repeated.
     ///
     /// - Parameter name: as for ``write(_:name:telling:)``.
-    func checkFree(name: String? = nil) throws(CommandFailure) {
+    package func checkFree(name: String? = nil) throws(CommandFailure) {
         guard let path = path(name: name) else { return }
         try NewSecretOptions.demandRoom(for: path, force: force)
     }
@@ -33,7 +35,7 @@ struct OutputOptions: ParsableArguments {
     ///
     /// - Parameter name: the file's name, if the option names a directory.
     /// - Returns: the path of the file; nil if the result is for standard output.
-    func write(
+    package func write(
         _ contents: [UInt8],
         name: String? = nil,
         telling screen: CommandOutput
@@ -48,4 +50,7 @@ struct OutputOptions: ParsableArguments {
         guard let name, MemberFiles.isDirectory(output) else { return output }
         return Directory.path(of: name, in: output)
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

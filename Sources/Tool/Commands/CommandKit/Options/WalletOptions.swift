@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
-import Client
-import Protocol
+package import ArgumentParser
+package import Protocol
 
 /// Which wallet a command derives from the quorum key.
-struct WalletOptions: ParsableArguments {
+package struct WalletOptions: ParsableArguments {
     @Option(name: .customLong("type"), help: ArgumentHelp("The type of the wallet (seed_type).", valueName: "text"))
-    var seedType: String
+    package var seedType: String
 
     @Option(name: .customLong("data"), help: ArgumentHelp("Which wallet of this type (seed_data).", valueName: "text"))
-    var seedData: String
+    package var seedData: String
 
     @Option(help: ArgumentHelp("Bits of entropy, for 12, 15, 18, 21 or 24 words.", valueName: "bits"))
-    var strength = SeedStrength.bits256
+    package var strength = SeedStrength.bits256
 
-    func validate() throws { try Self.validate(type: seedType, data: seedData) }
+    /// Refuses options that are invalid, or that contradict each other.
+    package func validate() throws { try Self.validate(type: seedType, data: seedData) }
 
-    static func validate(type seedType: String, data seedData: String) throws {
+    /// Refuses a type or data that can't name a derived wallet.
+    package static func validate(type seedType: String, data seedData: String) throws {
         guard Limits.seedTypeBytes.contains(seedType.utf8.count) else {
             throw ValidationError("--type must have 1 to 128 bytes.")
         }
@@ -26,4 +27,7 @@ struct WalletOptions: ParsableArguments {
             throw ValidationError("--data must have at most 4096 bytes.")
         }
     }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
 }

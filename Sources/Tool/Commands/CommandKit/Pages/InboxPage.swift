@@ -1,31 +1,31 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
-import Contract
-import GatewayAPI
+package import Contract
+package import GatewayAPI
 import Intent
+import Members
 import Protocol
-import Quorum
-import Rules
+package import Quorum
+package import Rules
 import TextFormats
 
 /// Entries of the inbox for a person. A hostile gateway can put anything into any part of one. So only the tool's own
 /// headings begin at the left edge, and all else is escaped, indented, and broken before the terminal would break it.
-struct InboxPage {
+package struct InboxPage {
     private static let indent = "  "
     private static let stateHeading = "State, reported by the gateway"
     private static let walletLabels = ["Wallet", Screen.importedKey.label]
 
-    private(set) var lines: [String] = []
+    package private(set) var lines: [String] = []
     private let width: Int
 
-    init(for output: CommandOutput) {
+    package init(for output: CommandOutput) {
         width = max(output.width ?? 100, 40)
     }
 
     /// Adds an entry as the list shows it.
-    mutating func addOverview(of entry: InboxEntry) {
+    package mutating func addOverview(of entry: InboxEntry) {
         let text = entry.text
         var rows: [Statement] = [("Caller", text.caller), ("Rule", text.rule)]
         // The enclave's own lines about the wallet come first. A caller can give later ones the same labels.
@@ -43,7 +43,7 @@ struct InboxPage {
     }
 
     /// Adds all of an entry's text. A terminal shows the end of a long screen, so receivers and amounts come last.
-    mutating func addWhole(_ entry: InboxEntry) {
+    package mutating func addWhole(_ entry: InboxEntry) {
         let text = entry.text
         add("Request \(entry.name)", Self.terms(of: text) + Self.progress(of: entry))
         let note = Screen.rows(ofNote: text.note, paymentID: text.paymentID)
@@ -54,17 +54,17 @@ struct InboxPage {
     }
 
     /// Adds how far a request has come.
-    mutating func addState(of entry: InboxEntry) {
+    package mutating func addState(of entry: InboxEntry) {
         add(Self.stateHeading, [("", entry.state.rawValue)])
     }
 
     /// Adds how far a proposal has come.
-    mutating func addState(of proposal: RulesProposal) {
+    package mutating func addState(of proposal: RulesProposal) {
         add(Self.stateHeading, [("", proposal.state.rawValue)] + Self.drop(of: proposal))
     }
 
     /// Adds a proposal as the list shows it.
-    mutating func addOverview(of proposal: RulesProposal) {
+    package mutating func addOverview(of proposal: RulesProposal) {
         var rows: [Statement] = [("Proposal", "version \(proposal.version) of the rules")] + Self.origin(of: proposal)
         let changes = proposal.changes.map { ($0.permitsMore ? "PERMITS MORE: " : "") + $0.text }
         rows += changes.enumerated().map { ($0 == 0 ? "Their summary" : "", $1) }
@@ -78,7 +78,7 @@ struct InboxPage {
     }
 
     /// Adds what stands above the changes that a member approves.
-    mutating func addHead(
+    package mutating func addHead(
         of proposal: RulesProposal, as rules: SigningRules, approvals: [RulesApproval], under manifest: CheckedManifest
     ) {
         let progress = Self.progress(approvals, needed: manifest.manifestSet.threshold)

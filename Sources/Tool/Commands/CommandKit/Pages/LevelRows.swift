@@ -2,21 +2,23 @@
 // Copyright (c) the renclave authors
 
 import Attestation
-import Client
-import Quorum
+package import GatewayAccess
+import Members
+package import Quorum
+import Session
 import TextFormats
 
 // What every screen says about where a key is, and where it has been.
 extension LabelledLines {
     /// The level with its price.
-    mutating func addLevel(_ level: KeyLevel) {
+    package mutating func addLevel(_ level: KeyLevel) {
         add("Level", all: [level.words] + level.warnings)
     }
 
     /// The machines that may have the key without being listed.
     ///
     /// - Parameter history: manifests, the oldest first.
-    mutating func addFormerMachines(in history: [CheckedManifest]) {
+    package mutating func addFormerMachines(in history: [CheckedManifest]) {
         let former = history.formerMachines
         guard !former.isEmpty else { return }
         add("Has been on", "the server\(former.count == 1 ? "" : "s") \(former.names), where root could take the key")
@@ -41,12 +43,18 @@ extension LabelledLines {
 }
 
 /// What differs between two manifests, besides the members of the share set.
-struct ManifestDifference {
+package struct ManifestDifference {
     let old: CheckedManifest
-    let new: CheckedManifest
+    package let new: CheckedManifest
+
+    /// Compares two manifests.
+    package init(old: CheckedManifest, new: CheckedManifest) {
+        self.old = old
+        self.new = new
+    }
 
     /// For a person; empty if nothing changes.
-    var lines: [String] {
+    package var lines: [String] {
         var lines: [String] = []
         let before = old.manifest.enclave
         let after = new.manifest.enclave

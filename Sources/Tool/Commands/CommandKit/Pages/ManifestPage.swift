@@ -1,25 +1,27 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import GatewayAccess
+package import Members
 import Primitives
 import Quorum
+import Session
 import TextFormats
 
 /// Everything that a member is asked to approve: the complete manifest, for a person.
-struct ManifestPage {
+package struct ManifestPage {
     private let offered: OfferedManifest
     private let evidence: GenesisEvidence
     private var manifest: Manifest { offered.manifest }
 
     /// - Parameter evidence: the evidence for the genesis that the manifest came with.
-    init(_ offered: OfferedManifest, _ evidence: GenesisEvidence = .nothing) {
+    package init(_ offered: OfferedManifest, _ evidence: GenesisEvidence = .nothing) {
         self.offered = offered
         self.evidence = evidence
     }
 
     /// The lines, without line ends.
-    var lines: [String] {
+    package var lines: [String] {
         var rows = LabelledLines()
         rows.add("Manifest", "version \(manifest.version.number), hash \(Hex.encode(offered.hash))")
         rows.add("Namespace", "\(manifest.namespace.name.quoted), nonce \(manifest.namespace.nonce)")
@@ -34,7 +36,7 @@ struct ManifestPage {
     }
 
     /// The fingerprint of a key, or a note that the key is invalid.
-    static func fingerprint(_ key: [UInt8]) -> String {
+    package static func fingerprint(_ key: [UInt8]) -> String {
         guard let key = try? QuorumPublicKey(key) else { return "INVALID KEY: \(key.count) bytes" }
         return Hex.encode(key.fingerprint)
     }
@@ -125,5 +127,14 @@ extension BridgeConfig {
         case .server(let port, let host): "server, port \(port), host \(host.quoted)"
         case .client(let port, let host): "client, port \(port), " + (host.map { "host \($0.quoted)" } ?? "any host")
         }
+    }
+}
+
+extension ApprovalVerdict {
+    /// For a person.
+    package var line: String {
+        let fingerprint = ManifestPage.fingerprint(approval.member.publicKey)
+        let verdict = flaw.map { "INVALID: \($0.words)" } ?? "valid"
+        return "\(approval.member.alias.quoted) \(fingerprint)  \(verdict)"
     }
 }

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
-import Contract
+package import Contract
 import GatewayAPI
 import Protocol
 
 /// The answer to `POST /validate-seed`.
-enum PhraseVerdict: Equatable {
+package enum PhraseVerdict: Equatable {
     /// The strength is in bits.
     case valid(wordCount: Int, strength: Int, language: String)
     /// The position counts from 0.
     case invalid(wordCount: Int, reason: String, position: Int?, hint: String?)
 
-    var isValid: Bool {
+    package var isValid: Bool {
         switch self {
         case .valid: true
         case .invalid: false
@@ -23,7 +22,7 @@ enum PhraseVerdict: Equatable {
     /// The lines for the terminal: the verdict, and a hint if there is one.
     ///
     /// - Parameter looksShortened: whether every word that was sent has at most four letters.
-    func lines(looksShortened: Bool) -> [String] {
+    package func lines(looksShortened: Bool) -> [String] {
         switch self {
         case .valid(let wordCount, let strength, let language):
             return ["valid: \(wordCount) words, \(strength) bits, \(language)"]
@@ -53,7 +52,7 @@ enum PhraseVerdict: Equatable {
 }
 
 extension PhraseVerdict {
-    init(_ body: JSONBody) throws(RequestError) {
+    package init(_ body: JSONBody) throws(RequestError) {
         let keys = ValidateSeed.answer
         let wordCount = Int(try body[keys.wordCount])
         if try body[keys.isValid] {

@@ -2,28 +2,31 @@
 // Copyright (c) the renclave authors
 
 import Attestation
-import Client
-import Quorum
+package import GatewayAccess
+package import Members
+package import Quorum
+package import Session
 import TextFormats
 
 /// A manifest that a command has added to a quorum file, for the members to approve.
-struct Proposal {
-    static let jsonHelp = "Print one JSON object: quorum_file, quorum_key_fingerprint, manifest_hash, words."
+package struct Proposal {
+    /// The help text of `--json`.
+    package static let jsonHelp = "Print one JSON object: quorum_file, quorum_key_fingerprint, manifest_hash, words."
 
-    let path: String
-    let manifest: CheckedManifest
-    let words: SpokenWords
+    package let path: String
+    package let manifest: CheckedManifest
+    package let words: SpokenWords
 
-    init(_ manifest: CheckedManifest, in path: String) throws(CommandFailure) {
+    package init(_ manifest: CheckedManifest, in path: String) throws(CommandFailure) {
         self.path = path
         self.manifest = manifest
         words = try SpokenWords(of: manifest)
     }
 
     /// The line that `renclave approve` shows too.
-    var line: String { "Words  \(words.text)" }
+    package var line: String { "Words  \(words.text)" }
 
-    var json: String {
+    package var json: String {
         JSONValue.fields([
             "quorum_file": .string(path), "quorum_key_fingerprint": .hex(manifest.quorumKey.fingerprint),
             "manifest_hash": .hex(manifest.hash), "words": .string(words.text),
@@ -32,18 +35,29 @@ struct Proposal {
 }
 
 /// What a member must know about a quorum before they approve it: one screen.
-struct QuorumPage {
-    let file: QuorumFile
+package struct QuorumPage {
+    package let file: QuorumFile
     /// The manifest to approve.
-    let manifest: ApprovedManifest
+    package let manifest: ApprovedManifest
     /// The member who reads the page.
     let reader: String?
     /// What the reader has accepted before.
-    let memory: LevelMemory?
-    let words: SpokenWords
+    package let memory: LevelMemory?
+    package let words: SpokenWords
+
+    /// - Parameter words: those of the manifest.
+    package init(
+        file: QuorumFile, manifest: ApprovedManifest, reader: String?, memory: LevelMemory?, words: SpokenWords
+    ) {
+        self.file = file
+        self.manifest = manifest
+        self.reader = reader
+        self.memory = memory
+        self.words = words
+    }
 
     /// The lines, without line ends.
-    func lines() throws(CommandFailure) -> [String] {
+    package func lines() throws(CommandFailure) -> [String] {
         var rows = LabelledLines()
         let checked = manifest.checked
         rows.add("Quorum", checked.manifest.namespace.name.quoted)
@@ -110,11 +124,35 @@ struct QuorumPage {
 
 extension LabelledLines {
     /// Warns of machines that the key was created on, and that too few of the members have approved.
-    mutating func addCreators(_ machines: [Machine]) throws(CommandFailure) {
+    package mutating func addCreators(_ machines: [Machine]) throws(CommandFailure) {
         for machine in machines {
             add("Created on", "\(machine.name.quoted), APPROVED BY TOO FEW OF THESE MEMBERS")
             addBelow("It can have kept the key. Go on only if earlier members confirm its words:")
             addBelow(try machine.words().text)
         }
+    }
+}
+
+/// Who joins and who leaves between two manifests.
+package struct MemberDifference {
+    private let old: CheckedMembers
+    private let new: CheckedMembers
+
+    package init(from old: CheckedManifest, to new: CheckedManifest) {
+        (self.old, self.new) = (old.shareSet, new.shareSet)
+    }
+
+    /// For a person; empty if nothing changes.
+    package var lines: [String] {
+        let (before, after) = (old.set.members, new.set.members)
+        var lines = after.filter { !before.contains($0) }.map { member in
+            "\(member.alias.quoted) \(before.contains { $0.alias == member.alias } ? "renews their key" : "joins")"
+        }
+        lines += before.filter { member in !after.contains { $0.alias == member.alias } }
+            .map { "\($0.alias.quoted) leaves" }
+        if old.threshold != new.threshold {
+            lines.append("\(new.threshold) members are needed, instead of \(old.threshold)")
+        }
+        return lines
     }
 }

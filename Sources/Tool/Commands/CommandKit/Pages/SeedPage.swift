@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
+import Members
 import Protocol
+import Session
 import TextFormats
 
 extension GeneratedSeed {
     /// The page for the terminal.
     ///
     /// - Parameter width: of the terminal, in columns.
-    func page(showingEntropy: Bool, width: Int? = nil) -> [String] {
+    package func page(showingEntropy: Bool, width: Int? = nil) -> [String] {
         var facts = LabelledLines()
         facts.add(Self.firstFact, "\(strength.rawValue) bits")
         facts.add("Words", "\(wordCount)")
@@ -66,7 +67,7 @@ enum WordColumns {
 
 extension OpenedSeed {
     /// Prints the phrase, or the JSON.
-    func give(json isJSON: Bool, showingEntropy: Bool, to output: CommandOutput) throws {
+    package func give(json isJSON: Bool, showingEntropy: Bool, to output: CommandOutput) throws {
         if isJSON {
             try output.json(json)
         } else {

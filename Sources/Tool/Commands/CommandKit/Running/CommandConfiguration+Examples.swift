@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import ArgumentParser
+package import ArgumentParser
 
 extension CommandConfiguration {
     /// A command whose help ends with examples.
     ///
     /// - Parameter examples: Command lines of at most 77 columns, so that the help does not break them. A test gives
     ///   each to the parser.
-    init(
+    package init(
         commandName: String, abstract: String, usage: String? = nil, discussion: String = "", examples: [String],
         version: String = "", subcommands: [any ParsableCommand.Type] = [], groupedSubcommands: [CommandGroup] = [],
         defaultSubcommand: (any ParsableCommand.Type)? = nil

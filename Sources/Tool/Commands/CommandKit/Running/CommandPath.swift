@@ -2,8 +2,8 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
 import Contract
+import Session
 
 /// The first words of a command line, as far as they name commands.
 struct CommandPath {

@@ -2,10 +2,10 @@
 // Copyright (c) the renclave authors
 
 package import ArgumentParser
-package import Client
+package import Session
 
 /// A command that does something, unlike a noun, which only groups commands.
-protocol MemberCommand: ParsableCommand {
+package protocol ToolCommand: ParsableCommand {
     /// Runs the command, after `validate()`.
     ///
     /// - Returns: ``CommandStatus/failed`` also if the answer is "no", for example for an invalid phrase.
@@ -22,7 +22,7 @@ extension ParsableCommand {
             try refusePhrase(in: arguments)
             try CommandPath(root: Self.self).requireKnownCommand(in: arguments)
             var command = try parseAsRoot(arguments)
-            guard let member = command as? any MemberCommand else {
+            guard let member = command as? any ToolCommand else {
                 // A noun without a verb, and `help`, throw a help page.
                 try command.run()
                 return .done

@@ -2,8 +2,8 @@
 // Copyright (c) the renclave authors
 
 import CLinux
-package import Client
 import Glibc
+import Session
 
 extension CommandSession {
     /// The session of this process: its environment and standard streams, and a time limit of 15 seconds.
@@ -36,5 +36,21 @@ extension CommandSession {
         // The structure is ours and lives through the call.
         guard unsafe ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return nil }
         return Int(size.ws_col)
+    }
+}
+
+extension FileDescriptor {
+    /// Writes the whole text.
+    fileprivate func write(_ text: String) throws(OutputError) {
+        var rest = Array(text.utf8)[...]
+        while !rest.isEmpty {
+            // The pointer to the slice's memory is used only during the call.
+            let written = unsafe rest.withUnsafeBytes { unsafe Glibc.write(number, $0.baseAddress, $0.count) }
+            if written >= 0 {
+                rest = rest.dropFirst(written)
+            } else if errno != EINTR {
+                throw OutputError()
+            }
+        }
     }
 }

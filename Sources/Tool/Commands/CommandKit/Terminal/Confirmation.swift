@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Quorum
+package import Session
 import TextFormats
 
 /// Asks for confirmation at the terminal, unless `--yes` is given.
-enum Confirmation {
+package enum Confirmation {
     /// Fails early if confirmation is needed but there is no terminal.
     ///
     /// - Parameter isGiven: whether `--yes` is given.
-    static func demandPossible(isGiven: Bool, in session: CommandSession) throws(CommandFailure) {
+    package static func demandPossible(isGiven: Bool, in session: CommandSession) throws(CommandFailure) {
         guard isGiven || session.input.isTerminal else {
             throw .misuse(
                 "This command asks for confirmation, but there is no terminal.",
@@ -23,7 +23,7 @@ enum Confirmation {
     ///
     /// - Parameter question: such as "Approve this manifest?".
     /// - Throws: ``CommandFailure`` for any answer other than `yes`.
-    static func ask(_ question: String, isGiven: Bool, in session: CommandSession) throws(CommandFailure) {
+    package static func ask(_ question: String, isGiven: Bool, in session: CommandSession) throws(CommandFailure) {
         guard !isGiven else { return }
         session.output.prompt("\(question) Type yes to confirm: ")
         let answer = try? session.input.line(limit: SecretOrigin.limit)

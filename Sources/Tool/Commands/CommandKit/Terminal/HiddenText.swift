@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import SecretMemory
+import Session
 
 /// Text typed without echo, with a few editing keys.
 ///

@@ -1,37 +1,39 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
-import Intent
+package import Intent
 
 /// Lines with a label and a value. The values are aligned.
-struct LabelledLines {
+package struct LabelledLines {
     private var rows: [(label: String, value: String)] = []
     /// Longer labels are not aligned.
     private var widestLabel = Int.max
 
+    /// Starts without lines.
+    package init() {}
+
     /// Adds a line.
-    mutating func add(_ label: String, _ value: String) {
+    package mutating func add(_ label: String, _ value: String) {
         rows.append((label, value))
     }
 
     /// Adds a line for each value. Only the first has the label.
-    mutating func add(_ label: String, all values: [String]) {
+    package mutating func add(_ label: String, all values: [String]) {
         for (index, value) in values.enumerated() { add(index == 0 ? label : "", value) }
     }
 
     /// Adds an empty line.
-    mutating func addGap() {
+    package mutating func addGap() {
         rows.append(("", ""))
     }
 
     /// Adds a line without a label, aligned with the values.
-    mutating func addBelow(_ value: String) {
+    package mutating func addBelow(_ value: String) {
         rows.append(("", value))
     }
 
     /// The lines, without line ends.
-    var lines: [String] {
+    package var lines: [String] {
         let width = rows.map(\.label.displayWidth).filter { $0 <= widestLabel }.max() ?? 0
         return rows.map { $0.value.isEmpty ? $0.label : $0.label.padded(to: width) + "  " + $0.value }
     }
@@ -42,12 +44,12 @@ extension String {
     ///
     /// East Asian wide characters take two (Unicode Standard Annex 11). The word lists are in decomposed form (NFKD):
     /// combining marks, and the vowels and final consonants of a Hangul syllable, take none.
-    var displayWidth: Int {
+    package var displayWidth: Int {
         unicodeScalars.reduce(0) { $0 + Self.width(of: $1) }
     }
 
     /// The text, padded with spaces to a number of columns.
-    func padded(to columns: Int) -> String {
+    package func padded(to columns: Int) -> String {
         self + String(repeating: " ", count: max(0, columns - displayWidth))
     }
 
@@ -68,13 +70,13 @@ extension String {
 }
 
 extension LabelledLines {
-    init(_ rows: [(label: String, text: String)]) {
+    package init(_ rows: [(label: String, text: String)]) {
         self.init()
         for (label, text) in rows { add(label, text) }
     }
 
     /// The screen of an operation, whose labels a caller can make long.
-    init(screen rows: [Statement]) {
+    package init(screen rows: [Statement]) {
         self.init(rows)
         widestLabel = Screen.labelColumns
         if Screen.isCut(rows) { add("CUT", "This is not all that is signed. To see all, add --whole.") }

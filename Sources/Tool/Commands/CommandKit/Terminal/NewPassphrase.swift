@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
-import SecretMemory
+package import SecretMemory
+package import Session
 
 /// A passphrase for a new seed or key file.
-enum NewPassphrase {
+package enum NewPassphrase {
     /// Reads the passphrase, if one is requested, and points out what is easily overlooked in it.
     ///
     /// - Parameters:
     ///   - file: A path, or `-` for standard input.
     ///   - prompt: Whether to ask at the terminal.
     /// - Returns: UTF-8, not empty.
-    static func read(file: String?, prompt: Bool, in session: CommandSession) throws(CommandFailure) -> SecretBytes? {
+    package static func read(
+        file: String?, prompt: Bool, in session: CommandSession
+    ) throws(CommandFailure) -> SecretBytes? {
         let passphrase: SecretBytes
         switch file.map({ SecretOrigin($0) }) {
         case .standardInput where session.input.isTerminal:
@@ -34,7 +36,7 @@ enum NewPassphrase {
     /// Fails if there is no terminal to ask at.
     ///
     /// - Throws: a misuse.
-    static func demandTerminal(in session: CommandSession) throws(CommandFailure) {
+    package static func demandTerminal(in session: CommandSession) throws(CommandFailure) {
         guard session.input.isTerminal else {
             throw .misuse(
                 "--passphrase-prompt needs a terminal.",

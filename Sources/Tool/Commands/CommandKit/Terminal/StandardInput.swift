@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Glibc
 import SecretMemory
+import Session
 
 /// The standard input of this process.
 struct StandardInput: CommandInput {

@@ -2,10 +2,12 @@
 // Copyright (c) the renclave authors
 
 import Attestation
-import Client
+import CommandKit
 import FoundationEssentials
+import GatewayAccess
 import Primitives
 import Quorum
+import Session
 import SwiftASN1
 import TextFormats
 import X509

@@ -3,12 +3,14 @@
 
 import ArgumentParser
 import Attestation
-import Client
+import CommandKit
+import GatewayAccess
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave attestation show`
-struct AttestationShowCommand: MemberCommand {
+struct AttestationShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
         abstract: "Show the content of an attestation document without verifying it.",

@@ -3,12 +3,14 @@
 
 import ArgumentParser
 import Attestation
-import Client
+import CommandKit
+import GatewayAccess
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave attestation verify`
-struct AttestationVerifyCommand: MemberCommand {
+struct AttestationVerifyCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
         abstract: "Verify attestation documents.",

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Attestation
-import Client
+import CommandKit
+import GatewayAccess
 import Quorum
+import Session
 import TextFormats
 
 /// The result of verifying one document.

@@ -2,14 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave boot genesis`
-struct BootGenesisCommand: MemberCommand {
+struct BootGenesisCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "genesis",
         abstract: "Create a quorum key and save the result.",

@@ -2,14 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave boot standard`
-struct BootStandardCommand: MemberCommand {
+struct BootStandardCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "standard",
         abstract: "Prepare an enclave to receive the shares of an existing quorum key.",

@@ -2,8 +2,11 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Quorum
+import Session
 
 /// The options for the members' keys of a trial, the same on every command.
 struct TrialKeyOptions: ParsableArguments {

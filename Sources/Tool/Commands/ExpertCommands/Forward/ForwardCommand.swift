@@ -2,12 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave forward`
-struct ForwardCommand: MemberCommand {
+struct ForwardCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "forward",
         abstract: "Forward the quorum key from one enclave to others.",

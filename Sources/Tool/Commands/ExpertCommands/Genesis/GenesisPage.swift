@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
+import Members
 import Primitives
 import Quorum
+import Session
 import TextFormats
 
 /// What a member must know about a genesis before using it.

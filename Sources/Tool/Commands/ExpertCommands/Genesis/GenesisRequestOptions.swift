@@ -2,12 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import Members
 import Primitives
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// The fields of a genesis request besides its members.

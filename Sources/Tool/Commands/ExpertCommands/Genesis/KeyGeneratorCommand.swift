@@ -2,14 +2,16 @@
 // Copyright (c) the renclave authors
 
 package import ArgumentParser
-package import Client
+package import CommandKit
+import Members
 import Protocol
 import Quorum
 import SecretMemory
+package import Session
 import TextFormats
 
 /// `genesis_key_generator`: creates the members of a trial quorum and the request for its genesis.
-package struct KeyGeneratorCommand: MemberCommand {
+package struct KeyGeneratorCommand: ToolCommand {
     /// The name and the help page.
     package static let configuration = CommandConfiguration(
         commandName: "genesis_key_generator",
@@ -81,7 +83,7 @@ package struct KeyGeneratorCommand: MemberCommand {
         await run(arguments.first == "--" ? Array(arguments.dropFirst()) : arguments, in: session)
     }
 
-    func run(in session: CommandSession) async throws -> CommandStatus {
+    package func run(in session: CommandSession) async throws -> CommandStatus {
         try MemberFiles.demandOneStandardInput([content.drKey, writing.passphraseFile], writing: writtenPaths)
         try writing.demandTerminal(in: session)
         for path in writtenPaths { try writing.demandRoom(for: path) }

@@ -2,13 +2,16 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave manifest approve`
-struct ManifestApproveCommand: MemberCommand {
+struct ManifestApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve",
         abstract: "Show a complete manifest, then sign it.",

@@ -2,11 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
+import Session
 import TextFormats
 
 /// `renclave manifest hash`
-struct ManifestHashCommand: MemberCommand {
+struct ManifestHashCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "hash",
         abstract: "Print the hash of a manifest, which approvals sign.",

@@ -2,12 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave manifest join`
-struct ManifestJoinCommand: MemberCommand {
+struct ManifestJoinCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
         abstract: "Combine a manifest and its approvals into one envelope for a boot.",

@@ -2,8 +2,10 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
+import Session
 
 /// The argument for the file of a manifest.
 struct ManifestArgument: ParsableArguments {

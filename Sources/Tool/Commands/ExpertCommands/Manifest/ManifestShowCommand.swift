@@ -2,10 +2,12 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
+import Session
 
 /// `renclave manifest show`
-struct ManifestShowCommand: MemberCommand {
+struct ManifestShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
         abstract: "Show everything in a manifest.",

@@ -2,12 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave manifest verify`
-struct ManifestVerifyCommand: MemberCommand {
+struct ManifestVerifyCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
         abstract: "Check the approvals of a manifest.",
@@ -55,14 +57,5 @@ extension ManifestVerdict {
         rows.add("QuorumOS", quorumOSRefusal.map { "refuses it: \($0.quorumOSName) (\($0.words))" } ?? "accepts it")
         rows.add("Approved", isApproved ? "yes" : "NO")
         return rows.lines
-    }
-}
-
-extension ApprovalVerdict {
-    /// For a person.
-    var line: String {
-        let fingerprint = ManifestPage.fingerprint(approval.member.publicKey)
-        let verdict = flaw.map { "INVALID: \($0.words)" } ?? "valid"
-        return "\(approval.member.alias.quoted) \(fingerprint)  \(verdict)"
     }
 }

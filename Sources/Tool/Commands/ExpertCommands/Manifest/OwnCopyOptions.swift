@@ -2,11 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import MemberFormats
+import Members
 import Primitives
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// What a member knows independently of the server, to compare a manifest with.

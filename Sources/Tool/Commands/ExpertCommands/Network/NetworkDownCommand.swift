@@ -2,13 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Quorum
+import Session
 import TAPNetwork
 import TextFormats
 
 /// `renclave network down`
-struct NetworkDownCommand: MemberCommand {
+struct NetworkDownCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "down",
         abstract: "Remove what `renclave network up` created.",

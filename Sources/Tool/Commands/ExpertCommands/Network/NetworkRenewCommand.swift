@@ -2,11 +2,12 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Session
 import TAPNetwork
 
 /// `renclave network renew`
-struct NetworkRenewCommand: MemberCommand {
+struct NetworkRenewCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "renew",
         abstract: "Restore the NAT rules after another program removed them.",

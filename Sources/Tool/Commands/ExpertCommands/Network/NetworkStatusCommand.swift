@@ -2,11 +2,12 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Session
 import TAPNetwork
 
 /// `renclave network status`
-struct NetworkStatusCommand: MemberCommand {
+struct NetworkStatusCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show the state of the TAP interface.",

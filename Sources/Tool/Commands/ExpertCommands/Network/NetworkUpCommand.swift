@@ -2,13 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Quorum
+import Session
 import TAPNetwork
 import TextFormats
 
 /// `renclave network up`
-struct NetworkUpCommand: MemberCommand {
+struct NetworkUpCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "up",
         abstract: "Create the TAP interface that a guest attaches to.",

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Glibc
+import Session
 import TAPNetwork
 
 /// The step that failed.

@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import Session
 import TAPNetwork
 
 /// The TAP interface of a command: the same option on every command.

@@ -2,16 +2,19 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Primitives
 import Protocol
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// `renclave seed derive`
-struct SeedDeriveCommand: MemberCommand {
+struct SeedDeriveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "derive",
         abstract: "Get the seed phrase of a wallet that is derived from the quorum key.",

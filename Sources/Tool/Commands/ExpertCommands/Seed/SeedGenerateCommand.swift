@@ -2,12 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Protocol
+import Session
 
 /// `renclave seed generate`
-struct SeedGenerateCommand: MemberCommand {
+struct SeedGenerateCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "generate",
         abstract: "Create a new seed phrase in the enclave.",
@@ -97,7 +100,3 @@ struct SeedGenerateCommand: MemberCommand {
         }
     }
 }
-
-extension SeedLanguage: ExpressibleByArgument {}
-
-extension SeedStrength: ExpressibleByArgument {}

@@ -2,14 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Members
 import Protocol
 import SecretMemory
+import Session
 
 /// `renclave seed validate`
-struct SeedValidateCommand: MemberCommand {
+struct SeedValidateCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "validate",
         abstract: "Check the words and the checksum of a seed phrase.",

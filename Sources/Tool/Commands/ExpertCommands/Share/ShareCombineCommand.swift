@@ -2,13 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
 import SecretMemory
+import Session
 import TextFormats
 
 /// `renclave share combine`
-struct ShareCombineCommand: MemberCommand {
+struct ShareCombineCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "combine",
         abstract: "Rebuild the quorum key from decrypted shares, without an enclave.",

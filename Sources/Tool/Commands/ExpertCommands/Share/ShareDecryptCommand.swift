@@ -2,14 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Primitives
 import Protocol
 import Quorum
 import SecretMemory
+import Session
 
 /// `renclave share decrypt`
-struct ShareDecryptCommand: MemberCommand {
+struct ShareDecryptCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "decrypt",
         abstract: "Decrypt your share of a quorum key.",

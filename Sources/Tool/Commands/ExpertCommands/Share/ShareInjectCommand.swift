@@ -2,13 +2,16 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave share inject`
-struct ShareInjectCommand: MemberCommand {
+struct ShareInjectCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "inject",
         abstract: "Send members' shares to an enclave that waits for them.",

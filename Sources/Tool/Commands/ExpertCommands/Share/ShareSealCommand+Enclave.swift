@@ -2,10 +2,13 @@
 // Copyright (c) the renclave authors
 
 import Attestation
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Members
 import Quorum
+import Session
 import TextFormats
 
 extension ShareSealCommand {

@@ -2,16 +2,19 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
 import SecretMemory
+import Session
 import TextFormats
 
 /// `renclave share seal`
-struct ShareSealCommand: MemberCommand {
+struct ShareSealCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "seal",
         abstract: "Seal your share for an enclave.",

@@ -2,14 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// `renclave budget show`
-struct BudgetShowCommand: MemberCommand {
+struct BudgetShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show what each budget has left, when it returns, and who holds the grant.",
         discussion: "The gateway asks its peers too. With your quorum file, each run's signature is verified. "
@@ -30,7 +33,7 @@ struct BudgetShowCommand: MemberCommand {
             return (runs, await $0.grantKeeper(beside: runs, under: manifests, in: session))
         }
         if let key {
-            try RulesMemory(quorumKey: key.fingerprint, in: session).rememberFreeze(among: runs, in: session)
+            try RulesMemory(quorumKey: key.fingerprint, in: session).rememberFreeze(among: runs)
         } else {
             session.output.remark("Not verified: the enclaves' signatures. Use --quorum.")
         }
@@ -48,7 +51,7 @@ struct BudgetShowCommand: MemberCommand {
 }
 
 /// `renclave budget grant`
-struct BudgetGrantCommand: MemberCommand {
+struct BudgetGrantCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "grant", abstract: "Give an enclave the grant for the budgets, as a member.",
         discussion: """
@@ -102,6 +105,7 @@ struct BudgetGrantCommand: MemberCommand {
         try Confirmation.ask("Let one enclave spend these budgets?", isGiven: yes, in: session)
         let dialogue = GrantDialogue(
             lost: lost, isFirstGrant: firstGrant, logs: lost.logs, accepted: accepted, exchange: exchange,
+            session: session,
             situation: situation)
         let outcome = try await dialogue.approve(as: key, rulesVersion: UInt64(run.status.rulesVersion), until: end)
         if case .declined(let cause) = outcome {
@@ -138,7 +142,7 @@ struct BudgetGrantCommand: MemberCommand {
                 "No rules with budgets are in force.",
                 hint: "Run renclave rules approve FILE and renclave rules load FILE.")
         }
-        let highest = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest
+        let highest = try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest
         guard status.rulesVersion >= highest else {
             throw CommandFailure.failed(
                 "The enclave has version \(status.rulesVersion) of the rules, but you have seen version \(highest).",

@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// Gives a restarted enclave the grant for the budgets while members unlock it. The key is loaded in any case, so what
 /// goes wrong here is a remark, not a failure.
 struct GrantAtUnlock {
     let exchange: GrantExchange
+    let session: CommandSession
     let own: OwnKeyOptions
     let lost: LostGrantOptions
     let accepted: AttestationOptions
-
-    private var session: CommandSession { exchange.session }
 
     /// This member's approval; nil if the rules have no budgets, the grant exists, or the member does not confirm.
     ///
@@ -49,7 +51,8 @@ struct GrantAtUnlock {
             guard let member = try known ?? own.find(for: set, in: session), set.keys.contains(member.pair.publicKey)
             else { return nil }
             let dialogue = GrantDialogue(
-                lost: lost, logs: lost.logs, accepted: accepted, exchange: exchange, situation: situation,
+                lost: lost, logs: lost.logs, accepted: accepted, exchange: exchange, session: session,
+                situation: situation,
                 budgets: rules.budgets)
             return try await dialogue.approve(as: member, rulesVersion: rules.version, until: rules.validUntil)
                 .remarked(on: session.output)
@@ -74,8 +77,14 @@ struct GrantAtUnlock {
     }
 
     private func rulesWithBudgets() async -> SigningRules? {
-        let rules = await RulesRestoring(address: exchange.address, session: session).newest(under: exchange.manifest)
-        return rules.flatMap { !$0.budgets.isEmpty && $0.validUntil > session.clock().milliseconds ? $0 : nil }
+        do {
+            let restoring = RulesRestoring(address: exchange.address, session: session)
+            let rules = try await restoring.newest(under: exchange.manifest)
+            return rules.flatMap { !$0.budgets.isEmpty && $0.validUntil > session.clock().milliseconds ? $0 : nil }
+        } catch {
+            warn(of: error)
+            return nil
+        }
     }
 
     private func warn(of error: any Error) {

@@ -2,10 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// The answers to the two questions before a lost grant is replaced, the same for `unlock` and `budget grant`.
@@ -27,11 +30,10 @@ struct GrantDialogue: GrantQuestions {
     let logs: SpentOptions
     let accepted: AttestationOptions
     let exchange: GrantExchange
+    let session: CommandSession
     let situation: GrantSituation
     /// Of the rules that the grant is for, if the runs may not have them yet.
     var budgets: [Budget] = []
-
-    private var session: CommandSession { exchange.session }
 
     /// Lets a member approve a grant or its renewal, with the questions that this takes.
     func approve(as member: OwnKey, rulesVersion: UInt64, until end: Int64) async throws -> GrantApprover.Outcome {
@@ -79,7 +81,7 @@ struct GrantDialogue: GrantQuestions {
     func loss(assuming assumed: GrantTerms.Loss, after last: LastGrant) async throws -> GrantTerms.Loss? {
         let windows = budgets.map(\.identity.window) + situation.windows
         let question = SpentQuestion(
-            options: logs, windows: windows, lastGrant: last, exchange: exchange, accepted: accepted)
+            options: logs, windows: windows, lastGrant: last, exchange: exchange, session: session, accepted: accepted)
         return try await question.loss(assuming: assumed)
     }
 }

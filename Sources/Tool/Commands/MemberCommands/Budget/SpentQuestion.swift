@@ -2,9 +2,11 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// Where a new grant's figures come from, without a question.
@@ -43,9 +45,9 @@ struct SpentQuestion {
     let windows: [Int64]
     let lastGrant: LastGrant
     let exchange: GrantExchange
+    let session: CommandSession
     let accepted: AttestationOptions
 
-    private var session: CommandSession { exchange.session }
     private var output: CommandOutput { session.output }
     private var window: Int64 { windows.max() ?? Budget.Identity.windows.upperBound }
 

@@ -2,14 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave approve`
-struct ApproveCommand: MemberCommand {
+struct ApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve",
         abstract: "Check a quorum file, and approve it.",

@@ -2,11 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
+import Session
 
 /// `renclave ceremony forget`
-struct CeremonyForgetCommand: MemberCommand {
+struct CeremonyForgetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "forget",
         abstract: "Forget a release that you approved, and that the other members dropped.",
@@ -27,7 +29,7 @@ struct CeremonyForgetCommand: MemberCommand {
     func run(in session: CommandSession) async throws -> CommandStatus {
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let quorum = try QuorumFile.read(file, in: session)
-        let present = quorum.presentManifest(in: session).checked
+        let present = try quorum.presentManifest(in: session).checked
         var memory = try place.memory(after: quorum, in: session)
         guard let proposal = memory.proposal(for: present) else {
             throw CommandFailure.failed(

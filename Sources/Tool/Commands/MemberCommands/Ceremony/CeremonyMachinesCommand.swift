@@ -2,12 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave ceremony machines`
-struct CeremonyMachinesCommand: MemberCommand {
+struct CeremonyMachinesCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "machines",
         abstract: "Change or list the servers that may have a quorum key.",
@@ -39,7 +42,7 @@ struct CeremonyMachinesCommand: MemberCommand {
 
     func run(in session: CommandSession) async throws -> CommandStatus {
         var quorum = try QuorumFile.read(file, in: session)
-        let present = quorum.presentManifest(in: session).checked
+        let present = try quorum.presentManifest(in: session).checked
         try present.requireServer()
         guard !add.isEmpty || !remove.isEmpty else { return try await list(quorum, in: session) }
         let machines = try machines(after: present.machines, in: session)

@@ -2,13 +2,16 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave ceremony members`
-struct CeremonyMembersCommand: MemberCommand {
+struct CeremonyMembersCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "members",
         abstract: "Change who guards a quorum key. The key and its wallets stay the same.",
@@ -54,7 +57,7 @@ struct CeremonyMembersCommand: MemberCommand {
         let held = try? await GatewayClient.withClient(of: address, in: session) { [quorum] client in
             try await EnclaveMeeting.begin(with: client).manifestBeforeChange(in: quorum)
         }
-        let present = held ?? quorum.presentManifest(in: session)
+        let present = try held ?? quorum.presentManifest(in: session)
         guard present.checked.shareSet.set == quorum.present.manifest.checked.shareSet.set else {
             throw CommandFailure.failed(
                 "The enclave still has the members from before the last change.",
@@ -141,29 +144,5 @@ extension QuorumMember {
             throw .failed("The file \(path.quoted) must have the member's name, such as alice.pub.")
         }
         self.init(alias: name, publicKey: try PublicKeyFile.read(path, "public key", in: session).bytes)
-    }
-}
-
-/// Who joins and who leaves between two manifests.
-struct MemberDifference {
-    private let old: CheckedMembers
-    private let new: CheckedMembers
-
-    init(from old: CheckedManifest, to new: CheckedManifest) {
-        (self.old, self.new) = (old.shareSet, new.shareSet)
-    }
-
-    /// For a person; empty if nothing changes.
-    var lines: [String] {
-        let (before, after) = (old.set.members, new.set.members)
-        var lines = after.filter { !before.contains($0) }.map { member in
-            "\(member.alias.quoted) \(before.contains { $0.alias == member.alias } ? "renews their key" : "joins")"
-        }
-        lines += before.filter { member in !after.contains { $0.alias == member.alias } }
-            .map { "\($0.alias.quoted) leaves" }
-        if old.threshold != new.threshold {
-            lines.append("\(new.threshold) members are needed, instead of \(old.threshold)")
-        }
-        return lines
     }
 }

@@ -3,15 +3,18 @@
 
 import ArgumentParser
 import Attestation
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave ceremony start`
-struct CeremonyStartCommand: MemberCommand {
+struct CeremonyStartCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "start",
         abstract: "Create a quorum key for members who have joined.",
@@ -212,7 +215,8 @@ extension CeremonyStartCommand {
                 hint: "Do not trust this gateway. Ask its operators.")
         }
         let file = try QuorumFile(genesis.stored, [])
-        try StagedFile(file.text.span, for: path, mode: 0o644).publish(replacing: false)
+        try StagedFile(file.text.span, for: path, mode: 0o644).publish(
+            replacing: false, conflict: CommandFailure.alreadyThere)
         return file
     }
 

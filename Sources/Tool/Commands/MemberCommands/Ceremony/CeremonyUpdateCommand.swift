@@ -3,13 +3,16 @@
 
 import ArgumentParser
 import Attestation
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave ceremony update`
-struct CeremonyUpdateCommand: MemberCommand {
+struct CeremonyUpdateCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "update",
         abstract: "Prepare a quorum file for a new release of the enclave.",

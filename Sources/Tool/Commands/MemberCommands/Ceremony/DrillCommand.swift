@@ -2,12 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave drill`
-struct DrillCommand: MemberCommand {
+struct DrillCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
         abstract: "Show that your key still opens your share, and who else has shown it.",
@@ -43,7 +45,7 @@ struct DrillCommand: MemberCommand {
         try MemberFiles.demandOneStandardInput([file] + own.files)
         var quorum = try QuorumFile.read(file, in: session)
         _ = try additions.apply(to: &quorum, in: session)
-        let present = quorum.presentManifest(in: session)
+        let present = try quorum.presentManifest(in: session)
         if !reportOnly {
             let member = try own.read(for: present.checked.shareSet, in: session)
             try quorum.checkShare(of: member)

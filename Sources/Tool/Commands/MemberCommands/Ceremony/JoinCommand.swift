@@ -2,12 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave join`
-struct JoinCommand: MemberCommand {
+struct JoinCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
         abstract: "Create your key as a member of a quorum.",

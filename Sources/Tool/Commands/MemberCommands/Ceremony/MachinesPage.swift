@@ -2,9 +2,12 @@
 // Copyright (c) the renclave authors
 
 import Attestation
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// The machines of a quorum key, what each stores, and what is outstanding of a removal.

@@ -2,19 +2,22 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
 import Intent
 import KeyImport
+import Members
 import Protocol
 import Quorum
 import Rules
 import SecretMemory
 import SeedWords
+import Session
 import TextFormats
 import Wallets
 
 /// `renclave recover`
-struct RecoverCommand: MemberCommand {
+struct RecoverCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
         abstract: "Get the phrase or the key of a wallet from the members' keys, without any enclave.",

@@ -2,14 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave unlock`
-struct UnlockCommand: MemberCommand {
+struct UnlockCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "unlock",
         abstract: "Give your share to an enclave, so that it gets the quorum key.",
@@ -83,13 +86,13 @@ struct UnlockCommand: MemberCommand {
             exchange: GrantExchange(
                 address: address, manifest: quorum.present.manifest.checked, among: quorum.confirmed.map(\.checked),
                 session: session),
-            own: own, lost: lost, accepted: accepted)
+            session: session, own: own, lost: lost, accepted: accepted)
         switch try await unlocking.prepare(quorum) {
         case .loaded(let report):
             try say(report, to: session.output)
             _ = try await OpenProposals(at: address, under: quorum.present.manifest.checked, in: session)
             if !added.isEmpty {
-                await rules.offer(under: quorum.present.manifest.checked, with: added)
+                try await rules.offer(under: quorum.present.manifest.checked, with: added)
             }
             let isFrozen = await rules.load(under: quorum.present.manifest.checked)
             if !isFrozen { await grant.complete(by: nil, beside: added.compactMap(\.grant)) }
@@ -106,7 +109,7 @@ struct UnlockCommand: MemberCommand {
         _ rules: RulesRestoring,
         _ grant: GrantAtUnlock
     ) async throws -> CommandStatus {
-        let session = unlocking.session
+        let session = grant.session
         let member = try own.find(for: place.manifest.checked.shareSet, in: session)
         if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
         if member != nil {
@@ -114,7 +117,7 @@ struct UnlockCommand: MemberCommand {
             try await proposals.settle(at: rules.address, under: place.manifest.checked, in: session)
         }
         let shares = try place.shares(of: member, beside: added, nonces, in: session)
-        await rules.offer(under: place.manifest.checked, with: added)
+        try await rules.offer(under: place.manifest.checked, with: added)
         let result = shares.isEmpty ? nil : try await unlocking.give(shares, at: place)
         try save(place.quorum, isLoaded: result?.report != nil, in: session)
         let status = try tell(result, at: place, to: session.output)
@@ -130,7 +133,7 @@ struct UnlockCommand: MemberCommand {
 
     /// Prints the line of a member who does not reach the gateway.
     private func send(for place: QuorumUnlocking.Place, _ rules: RulesRestoring, _ grant: GrantAtUnlock) async throws {
-        let session = rules.session
+        let session = grant.session
         let member = try own.read(for: place.manifest.checked.shareSet, in: session)
         try confirm(place, in: session)
         try await proposals.settle(at: nil, under: place.manifest.checked, in: session)
@@ -138,9 +141,9 @@ struct UnlockCommand: MemberCommand {
         let approval = await grant.approval(by: member, setupKey: place.key)
         session.output.remark("The gateway cannot be reached. Send this line to the member who sent you the file:")
         let manifest = place.manifest.checked
-        var remote = RemoteShare(sealing: share, manifestHash: manifest.hash, rules: rules.own(under: manifest))
+        var remote = try RemoteShare(sealing: share, manifestHash: manifest.hash, rules: rules.own(under: manifest))
         remote.grant = approval
-        remote.freeze = rules.ownFreeze(under: manifest)
+        remote.freeze = try rules.ownFreeze(under: manifest)
         try session.output.lines([MemberMessage.share(remote).line])
     }
 

@@ -2,12 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave key generate`
-struct KeyGenerateCommand: MemberCommand {
+struct KeyGenerateCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "generate",
         abstract: "Create a member's key pair.",

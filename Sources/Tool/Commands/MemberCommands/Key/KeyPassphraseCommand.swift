@@ -2,11 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import SecretMemory
+import Session
 
 /// `renclave key passphrase`
-struct KeyPassphraseCommand: MemberCommand {
+struct KeyPassphraseCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "passphrase",
         abstract: "Set, change or remove the passphrase of a secret key.",

@@ -2,12 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
 import Glibc
+import Members
 import Quorum
+import Session
 
 /// `renclave key retire`
-struct KeyRetireCommand: MemberCommand {
+struct KeyRetireCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "retire",
         abstract: "Destroy your keys that open only old shares of a quorum key.",

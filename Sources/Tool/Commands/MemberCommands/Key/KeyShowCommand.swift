@@ -2,13 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Quorum
 import SecretMemory
+import Session
 import TextFormats
 
 /// `renclave key show`
-struct KeyShowCommand: MemberCommand {
+struct KeyShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
         abstract: "Show the public key and the fingerprint of a key.",

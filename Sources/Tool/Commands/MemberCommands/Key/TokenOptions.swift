@@ -2,7 +2,9 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
+import Session
 
 /// The hardware token on which a new member's key lives.
 struct TokenOptions: ParsableArguments {

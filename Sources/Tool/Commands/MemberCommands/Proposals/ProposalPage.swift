@@ -1,30 +1,40 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+package import CommandKit
 import Contract
-import GatewayAPI
-import Quorum
-import Rules
+package import GatewayAPI
+import GatewayAccess
+package import Members
+package import Quorum
+package import Rules
 
 /// What a person reads of a proposal, the same for `rules propose`, `inbox approve` and `inbox show`.
-struct ProposalPage {
+package struct ProposalPage {
     let rules: SigningRules
     let proven: ProvenRules
     let manifest: CheckedManifest
     let session: CommandSession
 
+    /// - Parameter rules: those of the proposal.
+    package init(rules: SigningRules, proven: ProvenRules, manifest: CheckedManifest, session: CommandSession) {
+        self.rules = rules
+        self.proven = proven
+        self.manifest = manifest
+        self.session = session
+    }
+
     /// A terminal shows the end of a long screen, so the change against the rules in force comes last.
-    func show(_ reported: RulesProposal, whole: Bool, say: (String) -> Void) async {
+    package func show(_ reported: RulesProposal, whole: Bool, say: (String) -> Void) async throws {
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
         var head = InboxPage(for: session.output)
         head.addHead(of: reported, as: rules, approvals: approved(in: reported), under: manifest)
         head.lines.forEach(say)
-        let predecessors = await memory.predecessors(of: rules, under: manifest, at: nil, in: session)
+        let predecessors = try await memory.predecessors(of: rules, under: manifest, at: nil)
         let comparison = RulesComparison(of: rules, with: predecessors.reversed())
         let isInForce = proven.areInForce(rules)
         // Of rules in force, only the member's own approval shows that they have read them.
-        let knowsRest = isInForce ? memory.hasApproved(proposal: rules, in: session) : proven.current != nil
+        let knowsRest = try isInForce ? memory.hasApproved(proposal: rules) : proven.current != nil
         let showsWhole = whole || !knowsRest
         if showsWhole { ([""] + comparison.lines + [""] + LabelledLines(rules.page).lines).forEach(say) }
         let known = showsWhole ? [] : proven.current?.remarks.all ?? []

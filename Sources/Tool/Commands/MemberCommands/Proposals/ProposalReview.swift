@@ -2,15 +2,18 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+package import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+package import Members
 import Quorum
-import Rules
+package import Rules
+import Session
 import TextFormats
 
 /// How a member reads and approves a proposal, the same for `rules propose` and `inbox approve`.
-struct ProposalOptions: ParsableArguments {
+package struct ProposalOptions: ParsableArguments {
     @Flag(help: "For a proposal: show all its rules, not only what changes.")
     var whole = false
 
@@ -22,19 +25,31 @@ struct ProposalOptions: ParsableArguments {
 
 /// One member's reading and approval of a proposal. What they read and sign comes from ``rules`` and ``proven``. The
 /// gateway's report adds only who proposes, and the approvals of others, which are verified.
-struct ProposalReview {
+package struct ProposalReview {
     let rules: SigningRules
     let proven: ProvenRules
     let options: ProposalOptions
     let exchange: GrantExchange
+    let session: CommandSession
 
-    private var session: CommandSession { exchange.session }
+    /// Prepares the review; it shows and signs nothing yet.
+    package init(
+        rules: SigningRules, proven: ProvenRules, options: ProposalOptions, exchange: GrantExchange,
+        session: CommandSession
+    ) {
+        self.rules = rules
+        self.proven = proven
+        self.options = options
+        self.exchange = exchange
+        self.session = session
+    }
+
     private var manifest: CheckedManifest { exchange.manifest }
     private var memory: RulesMemory { RulesMemory(quorumKey: rules.quorumKey, in: session) }
     private var page: ProposalPage { ProposalPage(rules: rules, proven: proven, manifest: manifest, session: session) }
 
     /// Refuses rules that could not be loaded, or that this member must not approve.
-    func requireApprovable() throws(CommandFailure) {
+    package func requireApprovable() throws(CommandFailure) {
         guard proven.areInForce(rules) || rules.version >= proven.lowestVersion else {
             throw .failed(
                 "This proposal has version \(rules.version), but the enclave takes only \(proven.lowestVersion) or "
@@ -44,12 +59,12 @@ struct ProposalReview {
     }
 
     /// Shows the proposal before the question.
-    func show(_ reported: RulesProposal) async {
-        await page.show(reported, whole: options.whole, say: session.output.remark)
+    package func show(_ reported: RulesProposal) async throws {
+        try await page.show(reported, whole: options.whole, say: session.output.remark)
     }
 
     /// - Parameter isGiven: whether an option stands for the answer.
-    func confirm(isGiven: Bool) throws(CommandFailure) {
+    package func confirm(isGiven: Bool) throws(CommandFailure) {
         guard proven.frozenVersion != nil else {
             return try Confirmation.ask(RulesApprovalOptions.question, isGiven: isGiven, in: session)
         }
@@ -63,7 +78,7 @@ struct ProposalReview {
     }
 
     /// Signs the rules and their grant. With enough approvals, it loads them and delivers the grant.
-    func approve(_ reported: RulesProposal, as member: OwnKey) async throws {
+    package func approve(_ reported: RulesProposal, as member: OwnKey) async throws {
         let (rules, lifts) = (rules, proven.liftsFreeze)
         let message = RulesApproval.message(forHash: rules.hash, liftsFreeze: lifts)
         let approval = RulesApproval(try member.approval(of: message), liftsFreeze: lifts)
@@ -115,7 +130,7 @@ struct ProposalReview {
 
 extension RulesProposal {
     /// How a proposal that is closed gets a successor.
-    static func howToRepeat(_ identifier: [UInt8]) -> String {
+    package static func howToRepeat(_ identifier: [UInt8]) -> String {
         "To propose it again with a higher version: renclave rules get again.json --proposal \(Hex.encode(identifier)) "
             + "&& renclave rules propose again.json"
     }

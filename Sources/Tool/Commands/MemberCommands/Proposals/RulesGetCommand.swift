@@ -2,13 +2,16 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import GatewayAPI
+import GatewayAccess
+import Members
 import Quorum
 import Rules
+import Session
 
 /// `renclave rules get`
-struct RulesGetCommand: MemberCommand {
+struct RulesGetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "get", abstract: "Write the rules in force, or those of a proposal, to a file.",
         discussion: "The enclave proves their version, and the members' approvals their text.",
@@ -27,7 +30,7 @@ struct RulesGetCommand: MemberCommand {
     @OptionGroup var gateway: GatewayOptions
 
     func validate() throws {
-        if let proposal { try InboxDecisionOptions.requireDigits(proposal) }
+        if let proposal { try InboxIdentifier.requireDigits(proposal) }
         guard !MemberFiles.isStandardInput(file) else { throw ValidationError("Name a file for the rules.") }
     }
 
@@ -55,7 +58,7 @@ struct RulesGetCommand: MemberCommand {
             return try found.rules(under: manifest)
         }
         if let current = try await ProvenRules(at: address, under: manifest, in: session).current { return current }
-        guard let last = ProvenRules.lastSeen(under: manifest, in: session) else {
+        guard let last = try ProvenRules.lastSeen(under: manifest, in: session) else {
             throw CommandFailure.failed(
                 "No rules are proven to be in force, and you have seen none.",
                 hint: "renclave inbox --all lists proposals for --proposal. renclave rules new writes the first rules.")

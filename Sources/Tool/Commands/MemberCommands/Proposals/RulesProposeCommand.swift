@@ -2,15 +2,19 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Members
 import Quorum
+import RuleEditing
 import Rules
+import Session
 import TextFormats
 
 /// `renclave rules propose`
-struct RulesProposeCommand: MemberCommand {
+struct RulesProposeCommand: ToolCommand {
     /// The gateway reports the versions of other proposals, so it could use up all versions.
     private static let largestStep: UInt64 = 1000
 
@@ -65,7 +69,8 @@ struct RulesProposeCommand: MemberCommand {
         let others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
         let rules = try numbered(written.rules, after: others, proven, under: manifest, in: session)
         let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
-        let review = ProposalReview(rules: rules, proven: proven, options: reading, exchange: exchange)
+        let review = ProposalReview(
+            rules: rules, proven: proven, options: reading, exchange: exchange, session: session)
         try review.requireApprovable()
         let proposal = try await GatewayClient.withClient(of: address, in: session) { [note] in
             try await $0.propose(rules, replacing: proven.current, by: name, note: note, under: manifest)
@@ -78,7 +83,7 @@ struct RulesProposeCommand: MemberCommand {
             session.output.remark(
                 "Warning: The proposal \(other.name) waits too. The rules that are loaded last replace all others.")
         }
-        await review.show(proposal)
+        try await review.show(proposal)
         guard try wantsToApprove(review, in: session) else { return .done }
         try await review.approve(proposal, as: member.approver(under: manifest, in: session))
         return .done
@@ -101,13 +106,13 @@ struct RulesProposeCommand: MemberCommand {
         _ rules: SigningRules, after others: [RulesProposal], _ proven: ProvenRules, under manifest: CheckedManifest,
         in session: CommandSession
     ) throws(CommandFailure) -> SigningRules {
-        let next = proven.nextVersion(for: rules, in: session)
+        let next = try proven.nextVersion(for: rules, in: session)
         let taken = others.map { UInt64($0.version) }.filter { $0 < max(next, rules.version) + Self.largestStep }
         let lowest = max(next, (taken.max() ?? 0) + 1)
         guard rules.version < lowest else { return rules }
         let isWaiting = others.contains { $0.identifier == rules.proposalIdentifier && $0.state == .waiting }
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
-        if isWaiting, (try? memory.demandNewest(rules, in: session)) != nil { return rules }
+        if isWaiting, (try? memory.demandNewest(rules)) != nil { return rules }
         if let current = proven.current, rules.version < current.version {
             session.output.remark(
                 "Warning: \(file) is older than version \(current.version), and undoes what that has changed. "

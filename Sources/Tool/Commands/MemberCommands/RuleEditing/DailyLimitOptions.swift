@@ -2,10 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Intent
+import Members
 import Networks
+import RuleEditing
 import Rules
+import Session
 import TextFormats
 
 /// Who may pay what on which chain, for `rules new` and `rules add limit`.

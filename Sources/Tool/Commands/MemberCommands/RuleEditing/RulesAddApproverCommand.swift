@@ -2,13 +2,17 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Quorum
+import RuleEditing
 import Rules
+import Session
 import TextFormats
 
 /// `renclave rules add approver`
-struct RulesAddApproverCommand: MemberCommand {
+struct RulesAddApproverCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approver", abstract: "Add a person whose approvals count under the rules with approvals.",
         discussion: """

@@ -2,13 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Intent
 import Networks
 import Primitives
 import Protocol
 import Quorum
+import RuleEditing
 import Rules
+import Session
 import TextFormats
 
 /// `renclave rules add …`
@@ -23,7 +25,7 @@ struct RulesAddCommand: ParsableCommand {
 }
 
 /// `renclave rules add receiver`
-struct RulesAddReceiverCommand: MemberCommand {
+struct RulesAddReceiverCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "receiver", abstract: "Name an address, and add it to the rules that list their receivers.",
         examples: ["renclave rules add receiver Acme 0x52908400098527886E0F7030069857D2E4169EE7"])
@@ -55,7 +57,7 @@ struct RulesAddReceiverCommand: MemberCommand {
 }
 
 /// `renclave rules add caller`
-struct RulesAddCallerCommand: MemberCommand {
+struct RulesAddCallerCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "caller", abstract: "Add a caller, and let it use the rules.",
         discussion: "Its key is NAME.pem, which is created if it is missing. A rule for exports needs --rule.",
@@ -93,7 +95,7 @@ struct RulesAddCallerCommand: MemberCommand {
 }
 
 /// `renclave rules add wallet`
-struct RulesAddWalletCommand: MemberCommand {
+struct RulesAddWalletCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "wallet", abstract: "Name a wallet, and let the rules use it.",
         discussion: "A wallet that a rule already covers only gets the name. A rule for exports needs --rule.",
@@ -138,7 +140,7 @@ struct RulesAddWalletCommand: MemberCommand {
 }
 
 /// `renclave rules add limit`
-struct RulesAddLimitCommand: MemberCommand {
+struct RulesAddLimitCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "limit", abstract: "Let a caller pay an asset, within a daily budget of its own.",
         discussion: """

@@ -2,12 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Members
 import Networks
+import RuleEditing
+import Session
 import TextFormats
 
 /// `renclave rules remove`
-struct RulesRemoveCommand: MemberCommand {
+struct RulesRemoveCommand: ToolCommand {
     enum Kind: String, CaseIterable, ExpressibleByArgument {
         case receiver, caller, wallet, approver, budget
     }
@@ -54,7 +57,7 @@ struct RulesRemoveCommand: MemberCommand {
 }
 
 /// `renclave rules budget`
-struct RulesBudgetCommand: MemberCommand {
+struct RulesBudgetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "budget", abstract: "Set the budget of an asset in the rules.",
         discussion: """
@@ -88,7 +91,7 @@ struct RulesBudgetCommand: MemberCommand {
 }
 
 /// `renclave rules renew`
-struct RulesRenewCommand: MemberCommand {
+struct RulesRenewCommand: ToolCommand {
     private static let mostDays = 36_500
 
     static let configuration = CommandConfiguration(

@@ -2,10 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
 import Intent
+import Members
 import RuleAnalysis
+import RuleEditing
 import Rules
+import Session
 import TextFormats
 
 /// Which file a command edits, and what every such command does around its own change.

@@ -2,17 +2,20 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Intent
+import Members
 import Networks
 import Primitives
 import Quorum
 import RuleAnalysis
+import RuleEditing
 import Rules
+import Session
 import TextFormats
 
 /// `renclave rules new`
-struct RulesNewCommand: MemberCommand {
+struct RulesNewCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "new", abstract: "Write a first document of rules for your quorum.",
         discussion: """
@@ -39,7 +42,7 @@ struct RulesNewCommand: MemberCommand {
                     ? "Edit it, or name another file."
                     : "To add to these rules, run renclave rules add limit with the same options.")
         }
-        warnOfEarlierRules(under: manifest, in: session)
+        try warnOfEarlierRules(under: manifest, in: session)
         let (caller, network) = (limit.caller, limit.network)
         let key = try CallerKeyFile(caller, in: session)
         guard let terms = try limit.terms(among: .none, in: session) else {
@@ -62,8 +65,8 @@ struct RulesNewCommand: MemberCommand {
         return .done
     }
 
-    private func warnOfEarlierRules(under manifest: CheckedManifest, in session: CommandSession) {
-        guard RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest > 0 else { return }
+    private func warnOfEarlierRules(under manifest: CheckedManifest, in session: CommandSession) throws {
+        guard try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).highest > 0 else { return }
         session.output.remark(
             "Warning: This quorum has rules already. These would replace them whole, with their callers. "
                 + "To change them instead, run: renclave rules get")

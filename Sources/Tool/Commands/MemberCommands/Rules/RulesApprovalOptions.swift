@@ -2,11 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Quorum
 import RuleAnalysis
 import Rules
+import Session
 
 /// What a member's approval of rules takes, the same for a file and for a proposal.
 struct RulesApprovalOptions: ParsableArguments {
@@ -21,7 +24,7 @@ struct RulesApprovalOptions: ParsableArguments {
     /// Refuses a version that this member must not approve.
     func requireNew(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
-        try memory.demandNewest(rules, in: session)
+        try memory.demandNewest(rules)
         if !allowJump { try memory.requireSmallStep(to: rules) }
     }
 
@@ -41,7 +44,8 @@ struct RulesApprovalOptions: ParsableArguments {
         let exchange = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
         let situation = await exchange.situation(with: others)
         let dialogue = GrantDialogue(
-            lost: nil, logs: logs, accepted: accepted, exchange: exchange, situation: situation, budgets: rules.budgets)
+            lost: nil, logs: logs, accepted: accepted, exchange: exchange, session: session, situation: situation,
+            budgets: rules.budgets)
         let outcome = try await dialogue.approve(as: member, rulesVersion: rules.version, until: rules.validUntil)
         return outcome.remarked(on: session.output).map { GrantOffer($0, run: situation.run(for: outcome)?.signed) }
     }

@@ -2,13 +2,16 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Quorum
 import Rules
+import Session
 
 /// `renclave rules approve`
-struct RulesApproveCommand: MemberCommand {
+struct RulesApproveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "approve", abstract: "Show rules in words, and sign them as a member.",
         discussion: """
@@ -39,7 +42,7 @@ struct RulesApproveCommand: MemberCommand {
         try approving.requireNew(rules, in: session)
         let address = try? gateway.address(in: session)
         let comparison = RulesComparison(
-            of: rules, with: await memory.predecessors(of: rules, under: manifest, at: address, in: session))
+            of: rules, with: try await memory.predecessors(of: rules, under: manifest, at: address))
         for line in comparison.lines + [""] + LabelledLines(rules.page).lines { session.output.remark(line) }
         _ = file.remarkOnOrder(to: session.output)
         rules.remarkOnGrant(under: manifest, to: session.output)
@@ -51,7 +54,7 @@ struct RulesApproveCommand: MemberCommand {
         try Confirmation.ask(RulesApprovalOptions.question, isGiven: yes, in: session)
         let approval = RulesApproval(try member.approval(of: rules.approvalMessage), liftsFreeze: nil)
         let others = try manifest.map { rules.valid(try file.approvals(in: session), under: $0) } ?? []
-        try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]), in: session)
+        try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]))
         let grant = try await approving.grant(
             for: rules, by: member, beside: manifest.map { try file.grantOffers(under: $0, in: session) } ?? [],
             under: own.manifests(in: session), at: address, in: session)

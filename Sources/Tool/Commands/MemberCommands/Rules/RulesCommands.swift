@@ -3,19 +3,22 @@
 
 import ArgumentParser
 import Chains
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import GatewayAccess
 import Intent
+import Members
 import Protocol
 import Quorum
 import RuleAnalysis
 import Rules
+import Session
 import TextFormats
 import Wallets
 
 /// `renclave rules check`
-struct RulesCheckCommand: MemberCommand {
+struct RulesCheckCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Find all mistakes in rules, or see which rule would decide a request.",
         discussion:
@@ -88,7 +91,7 @@ struct RulesCheckCommand: MemberCommand {
 }
 
 /// `renclave rules load`
-struct RulesLoadCommand: MemberCommand {
+struct RulesLoadCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "load", abstract: "Send approved rules to the enclave.",
         discussion: "It sends FILE and FILE.approvals. Instances that have this one in PEERS take the rules from it.")
@@ -131,7 +134,7 @@ struct RulesLoadCommand: MemberCommand {
         session.warnIfRulesEnd(at: file.rules.validUntil)
         session.output.suggest("Callers sign with renclave wallet sign. To check the installation: renclave doctor")
         if manifest != nil {
-            try RulesMemory(quorumKey: file.rules.quorumKey, in: session).rememberInForce(approved, in: session)
+            try RulesMemory(quorumKey: file.rules.quorumKey, in: session).rememberInForce(approved)
         }
         guard !file.rules.budgets.isEmpty else { return .done }
         let exchange = GrantExchange(address: address, manifest: members, among: nil, session: session)
@@ -142,7 +145,7 @@ struct RulesLoadCommand: MemberCommand {
 }
 
 /// `renclave rules show`
-struct RulesShowCommand: MemberCommand {
+struct RulesShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show the rules that the enclave holds, and who approved them.",
         discussion:
@@ -194,22 +197,14 @@ struct RulesShowCommand: MemberCommand {
         if let runs, !runs.isEmpty {
             session.output.remark(
                 "Warning: These rules are frozen. Nothing is signed until a higher version is loaded.")
-            try memory.rememberFreeze(among: runs, in: session)
+            try memory.rememberFreeze(among: runs)
         }
-        if memory.highest > rules.version {
-            session.output.remark("Warning: You have seen version \(memory.highest), which is not in force here.")
+        let highest = try memory.highest
+        if highest > rules.version {
+            session.output.remark("Warning: You have seen version \(highest), which is not in force here.")
         }
-        try memory.rememberInForce(ApprovedRules(rules, approvals: valid), in: session)
+        try memory.rememberInForce(ApprovedRules(rules, approvals: valid))
         return .done
-    }
-}
-
-extension CommandSession {
-    /// Warns of rules that end soon.
-    ///
-    /// - Parameter end: milliseconds since 1970.
-    func warnIfRulesEnd(at end: Int64) {
-        if let ending = RulesEnding(validUntil: end, now: clock()) { output.remark("Warning: \(ending.warning)") }
     }
 }
 

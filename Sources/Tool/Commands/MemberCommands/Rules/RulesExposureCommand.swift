@@ -2,16 +2,18 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import Intent
+import Members
 import Networks
 import RuleAnalysis
 import Rules
+import Session
 import TextFormats
 
 /// `renclave rules exposure`
-struct RulesExposureCommand: MemberCommand {
+struct RulesExposureCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "exposure", abstract: "Show what the stolen key of each caller can cost.",
         discussion: """

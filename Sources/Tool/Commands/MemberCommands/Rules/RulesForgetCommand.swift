@@ -2,12 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Quorum
 import Rules
+import Session
 
 /// `renclave rules forget`
-struct RulesForgetCommand: MemberCommand {
+struct RulesForgetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "forget", abstract: "Forget a draft of the rules that you approved.",
         discussion: """
@@ -28,11 +31,11 @@ struct RulesForgetCommand: MemberCommand {
         let manifests = try own.manifests(in: session)
         let (version, quorumKey) = try draft(under: manifests.last, in: session)
         let memory = RulesMemory(quorumKey: quorumKey, in: session)
-        guard memory.knows(version) else {
-            throw CommandFailure.failed("You have not seen version \(version). The highest is \(memory.highest).")
+        guard try memory.knows(version) else {
+            throw CommandFailure.failed("You have not seen version \(version). The highest is \(try memory.highest).")
         }
-        let known = memory.approved(version: version, in: session)
-        if memory.wasInForce(version) {
+        let known = try memory.approved(version: version)
+        if try memory.wasInForce(version) {
             session.output.remark("Warning: Version \(version) has been in force, so it is not a draft.")
         } else if let known, manifests.contains(where: known.isComplete) {
             session.output.remark("Warning: Enough members have approved version \(version), so it is not a draft.")

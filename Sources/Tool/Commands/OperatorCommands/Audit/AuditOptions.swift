@@ -4,11 +4,13 @@
 import ArgumentParser
 import AuditLog
 import AuditReader
-import Client
+import CommandKit
 import Glibc
+import Members
 import Protocol
 import Quorum
 import Rules
+import Session
 
 /// The files of an audit log, and the enclaves that may have written them.
 struct AuditOptions: ParsableArguments {

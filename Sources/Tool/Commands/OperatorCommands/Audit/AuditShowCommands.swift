@@ -4,13 +4,15 @@
 import ArgumentParser
 import AuditLog
 import AuditReader
-import Client
+import CommandKit
 import Intent
+import Operations
 import Protocol
+import Session
 package import TextFormats
 
 /// `renclave audit show`
-struct AuditShowCommand: MemberCommand {
+struct AuditShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show an audit log in words, with totals.",
         discussion: """
@@ -119,7 +121,7 @@ struct AuditShowCommand: MemberCommand {
 }
 
 /// `renclave audit follow`
-struct AuditFollowCommand: MemberCommand {
+struct AuditFollowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "follow", abstract: "Show an audit log in words, and go on as its last file grows or is replaced.")
 

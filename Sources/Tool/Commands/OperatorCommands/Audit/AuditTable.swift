@@ -2,8 +2,8 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
-import Client
 import Intent
+import Operations
 import Protocol
 import TextFormats
 

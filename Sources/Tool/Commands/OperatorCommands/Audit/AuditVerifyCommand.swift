@@ -5,15 +5,17 @@ import ArgumentParser
 import Attestation
 import AuditLog
 import AuditReader
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
 import Protocol
 import Quorum
 import Rules
+import Session
 import TextFormats
 
 /// `renclave audit verify`
-struct AuditVerifyCommand: MemberCommand {
+struct AuditVerifyCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify", abstract: "Check that an audit log is whole, and from your enclaves.",
         discussion: """

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
 import Intent
+import Operations
 import TextFormats
 
 /// One payment of an audit log, as `audit show --payments` prints it.

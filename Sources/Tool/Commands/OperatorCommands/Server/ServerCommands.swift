@@ -2,12 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Console
 import Contract
 import GatewayAPI
+import Operations
 import Quorum
 import SecretMemory
+import Session
 import TextFormats
 
 /// `renclave server …`
@@ -27,7 +29,7 @@ struct StopOptions: ParsableArguments {
 }
 
 /// `renclave server invite`
-struct ServerInviteCommand: MemberCommand {
+struct ServerInviteCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "invite", abstract: "Invite a person or a program to this gateway.",
         discussion: """
@@ -90,7 +92,7 @@ struct ServerInviteCommand: MemberCommand {
 }
 
 /// `renclave server peers`
-struct ServerPeersCommand: MemberCommand {
+struct ServerPeersCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "peers", abstract: "Connect this gateway with those of the other machines.",
         discussion: """
@@ -121,7 +123,7 @@ struct ServerPeersCommand: MemberCommand {
 }
 
 /// `renclave server webhook`
-struct ServerWebhookCommand: MemberCommand {
+struct ServerWebhookCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "webhook", abstract: "Set where this gateway posts its events.",
         discussion: """
@@ -179,7 +181,7 @@ struct ServerWebhookCommand: MemberCommand {
 }
 
 /// `renclave server forget`
-struct ServerForgetCommand: MemberCommand {
+struct ServerForgetCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "forget", abstract: "Erase what this machine's enclave has stored.",
         discussion: """

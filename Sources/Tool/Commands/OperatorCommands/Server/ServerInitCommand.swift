@@ -2,13 +2,16 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Operations
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave server init`
-struct ServerInitCommand: MemberCommand {
+struct ServerInitCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "init", abstract: "Set up this machine as a server for production.",
         discussion: """

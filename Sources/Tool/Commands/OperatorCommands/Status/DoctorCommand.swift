@@ -2,11 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
+import Operations
+import Session
 import TextFormats
 
 /// `renclave doctor`
-struct DoctorCommand: MemberCommand {
+struct DoctorCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
         abstract: "Check whether an installation is fit for money.",

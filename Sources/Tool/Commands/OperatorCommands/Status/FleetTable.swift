@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Operations
+import Session
 import TextFormats
 
 /// The status of several gateways for a person: one line for each.
@@ -79,7 +82,7 @@ struct FleetTable {
     }
 
     private static func cut(_ text: String, to length: Int = widest) -> String {
-        CommandOutput.printable(text).cut(toScalars: length)
+        TerminalText.printable(text).cut(toScalars: length)
     }
 
     /// Gateways of one fleet all tell the same, so this shows the first that knows the holder.

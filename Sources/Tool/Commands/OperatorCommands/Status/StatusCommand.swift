@@ -2,12 +2,16 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
+import Operations
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave status`
-struct StatusCommand: MemberCommand {
+struct StatusCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show the status of gateways and their enclaves.",
@@ -86,7 +90,7 @@ struct StatusCommand: MemberCommand {
         let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: history, in: session)
         if let key = history.last?.quorumKey {
             try RulesMemory(quorumKey: key.fingerprint, in: session)
-                .rememberFreeze(among: fleet.members.flatMap { $0.status?.runs ?? [] }, in: session)
+                .rememberFreeze(among: fleet.members.flatMap { $0.status?.runs ?? [] })
         }
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {

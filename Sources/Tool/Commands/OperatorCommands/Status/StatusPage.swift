@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
+import Operations
 import Protocol
 import Quorum
+import Session
 import TextFormats
 
 /// The status of one gateway for a person.

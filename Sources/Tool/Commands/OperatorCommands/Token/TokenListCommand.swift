@@ -2,13 +2,14 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import GatewayAPI
+import Session
 import TextFormats
 
 /// `renclave token list`
-struct TokenListCommand: MemberCommand {
+struct TokenListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List who has a token for a gateway, and in which role.",
         discussion: """

@@ -2,10 +2,12 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Session
 
 /// `renclave demo`
-struct DemoCommand: MemberCommand {
+struct DemoCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo", abstract: "Watch renclave sign a payment, stop a thief and wait for your approval.",
         discussion: """

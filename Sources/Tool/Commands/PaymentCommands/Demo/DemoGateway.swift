@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
 import GatewayAPI
+import GatewayAccess
+import Members
 
 /// What the demo asks its gateway, only to know when to go on. All that changes something is a command on the screen.
 struct DemoGateway {

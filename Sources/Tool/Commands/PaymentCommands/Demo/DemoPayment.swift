@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
+import Members
 import Networks
 import RuleAnalysis
+import Session
 
 /// A payment of USDC on Base, as the file that a program would build.
 struct DemoPayment {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
 import FoundationEssentials
 import Glibc
+import Session
 
 /// The executables that the demo runs.
 struct DemoPrograms {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
+import Session
 
 /// Writes the demo's story, its commands, and the lines of their output that matter.
 struct DemoScreen {
@@ -91,6 +92,6 @@ struct DemoScreen {
 
     private func write(_ line: String, _ style: Style? = nil) throws(OutputError) {
         guard hasColours, let style else { return try output.lines([line]) }
-        try output.page("\u{1B}[\(style.rawValue)m\(CommandOutput.printable(line))\u{1B}[0m")
+        try output.page("\u{1B}[\(style.rawValue)m\(TerminalText.printable(line))\u{1B}[0m")
     }
 }

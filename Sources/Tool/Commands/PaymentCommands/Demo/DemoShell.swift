@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
+import CommandKit
 import FoundationEssentials
 import Glibc
+import Session
 
 /// Runs the demo's commands in a temporary folder, as a user's shell would, and shows them.
 final class DemoShell {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import GatewayAPI
+import GatewayAccess
+import Members
+import Session
 
 /// The steps of the demo. Each is done by the commands that it shows.
 struct DemoStory {

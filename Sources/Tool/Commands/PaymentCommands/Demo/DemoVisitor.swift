@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import GatewayAPI
 import Glibc
+import Members
 
 /// The person at the terminal, who can approve in the console.
 struct DemoVisitor {

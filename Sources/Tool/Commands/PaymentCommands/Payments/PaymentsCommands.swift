@@ -2,12 +2,13 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Session
 import Signer
 import TextFormats
 
 /// `renclave payments`
-struct PaymentsListCommand: MemberCommand {
+struct PaymentsListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the payments in a signer's journal, the newest first.",
         examples: ["renclave payments list --limit 10", "renclave payments list --only mined --json"])
@@ -54,7 +55,7 @@ struct PaymentsListCommand: MemberCommand {
 extension PaymentState: ExpressibleByArgument {}
 
 /// `renclave payments show`
-struct PaymentsShowCommand: MemberCommand {
+struct PaymentsShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show one payment.",
         examples: ["renclave payments show invoice-4711"])
@@ -83,7 +84,7 @@ struct PaymentsShowCommand: MemberCommand {
 }
 
 /// `renclave payments cancel`
-struct PaymentsCancelCommand: MemberCommand {
+struct PaymentsCancelCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "cancel", abstract: "Cancel a payment that is not yet mined.",
         discussion: """
@@ -123,7 +124,7 @@ struct PaymentsCancelCommand: MemberCommand {
 }
 
 /// `renclave payments confirm`
-struct PaymentsConfirmCommand: MemberCommand {
+struct PaymentsConfirmCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "confirm", abstract: "Let a signer take new ids, although its journal differs from the chain.",
         discussion: SignerAccessOptions.doubt)

@@ -2,14 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
 import Glibc
+import Session
 import Signer
 import TextFormats
 
 /// `renclave send`
-struct SendCommand: MemberCommand {
+struct SendCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "send", abstract: "Pay a coin or a token once, or pay a list.",
         usage: """

@@ -2,9 +2,10 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Logging
 import Protocol
+import Session
 import Signer
 import Wallets
 

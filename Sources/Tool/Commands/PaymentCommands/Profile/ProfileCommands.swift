@@ -2,8 +2,11 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
+import Members
 import Quorum
+import Session
 import TextFormats
 
 /// `renclave profile …`
@@ -22,7 +25,7 @@ struct ProfileCommand: ParsableCommand {
 }
 
 /// `renclave profile add`
-struct ProfileAddCommand: MemberCommand {
+struct ProfileAddCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Keep an invitation in a profile, or name the profile's quorum file.",
         discussion: """
@@ -64,7 +67,7 @@ struct ProfileAddCommand: MemberCommand {
 }
 
 /// `renclave profile list`
-struct ProfileListCommand: MemberCommand {
+struct ProfileListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "Show your profiles, without their tokens.")
 
@@ -86,7 +89,7 @@ struct ProfileListCommand: MemberCommand {
 }
 
 /// `renclave profile remove`
-struct ProfileRemoveCommand: MemberCommand {
+struct ProfileRemoveCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove", abstract: "Remove a profile, or one of its gateways.",
         discussion: "Your key and your quorum file stay.")
@@ -115,19 +118,6 @@ struct ProfileRemoveCommand: MemberCommand {
         }
         session.output.remark("Removed. A token stays valid until the gateway's administrator deletes its line.")
         return .done
-    }
-}
-
-extension CommandSession {
-    /// Says how to use an invitation that a profile has taken.
-    func remarkOnKept(_ invitation: Invitation, in profile: Profile) {
-        let address = invitation.address.text
-        let use = profile.gateways.first == invitation ? "calls \(address)" : "also has --url \(address)"
-        output.remark("Your profile \(profile.name.quoted) \(use). Delete the invitation: its token is secret.")
-        if Profiles(in: self).names.count > 1 {
-            output.remark(
-                "You have several profiles. To use this one, set \(Profiles.variable)=\(profile.name.shellWord).")
-        }
     }
 }
 

@@ -2,14 +2,15 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Networks
+import Session
 import Signer
 import TextFormats
 import Wallets
 
 /// `renclave bitcoin-signer`
-struct BitcoinSignerCommand: MemberCommand {
+struct BitcoinSignerCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "bitcoin-signer", abstract: "Sign for Bitcoin Core, as the program in its -signer.",
         discussion: """

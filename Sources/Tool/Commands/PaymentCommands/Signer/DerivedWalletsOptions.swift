@@ -2,7 +2,8 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
 import Protocol
 
 /// The derived wallets of a command that runs unattended, and the passphrase of all its wallets.

@@ -2,7 +2,8 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import Session
 import Signer
 
 /// Where a signer keeps its journal, and how it looks after the transactions in it.

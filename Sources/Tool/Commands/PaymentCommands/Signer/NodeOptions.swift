@@ -2,8 +2,9 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Intent
+import Session
 import Signer
 import TextFormats
 

@@ -2,9 +2,12 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
 import Logging
+import Members
 import Protocol
+import Session
 import Settings
 import Signer
 import StructuredLog
@@ -12,7 +15,7 @@ import TextFormats
 import Wallets
 
 /// `renclave signer`
-struct SignerCommand: MemberCommand {
+struct SignerCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "signer", abstract: "Serve wallets to programs that speak JSON-RPC or Web3Signer's REST.",
         discussion: """

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Client
 import Contract
 import Protocol
+import Session
 import TextFormats
 
 /// The file of `wallet sign-batch`: a JSON list of requests, the body of `POST /sign/batch`, or JSON Lines.

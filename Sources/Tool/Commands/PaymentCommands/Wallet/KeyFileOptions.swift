@@ -2,11 +2,12 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Intent
 import KeyImport
 import Networks
 import SecretMemory
+import Session
 import TextFormats
 import Wallets
 
@@ -88,33 +89,5 @@ struct KeyFileOptions: ParsableArguments {
         while end > 0, "\r\n".utf8.contains(given[end - 1]) { end -= 1 }
         let range = try PassphraseText.range(in: given.extracting(first: end))
         return try SecretBytes(locking: given.extracting(range))
-    }
-}
-
-extension CommandFailure {
-    init(_ fault: KeyFault) {
-        self = .failed(fault.words.sentence, hint: fault.words.hint)
-    }
-}
-
-extension PlainKey {
-    /// A key from an export or a sealed wallet.
-    static func checking(_ key: ImportedKey) throws(CommandFailure) -> PlainKey {
-        do {
-            return try key.secret.withBytes { secret throws(KeyFault) in try PlainKey(copying: secret, on: key.network)
-            }
-        } catch {
-            throw CommandFailure(error)
-        }
-    }
-
-    /// Prints the key, or JSON with it. `wallet import --key-file` reads both.
-    func give(json isJSON: Bool, to output: CommandOutput) throws {
-        output.remark("Anyone who reads this key can take all that \(address) has on \(network):")
-        guard isJSON else { return try output.lines([revealed()]) }
-        let fields = JSONValue.fields([
-            "private_key": .string(revealed()), "chain": .string(network.name), "address": .string("\(address)"),
-        ])
-        try output.json(fields.line)
     }
 }

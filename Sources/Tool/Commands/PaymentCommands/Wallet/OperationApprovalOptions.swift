@@ -2,9 +2,12 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Protocol
+import Session
 import TextFormats
 
 /// How a command collects the approvals that a rule demands.

@@ -3,18 +3,20 @@
 
 import ArgumentParser
 import Chains
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
 import Networks
 import Protocol
 import Quorum
+import Session
 import TextFormats
 import Wallets
 
 // Both commands print only what is proven, or computed from that.
 
 /// `renclave wallet address`
-struct WalletAddressCommand: MemberCommand {
+struct WalletAddressCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "address", abstract: "Show addresses of a wallet, proven to be from the enclave.",
         examples: [
@@ -70,7 +72,7 @@ struct WalletAddressCommand: MemberCommand {
 }
 
 /// `renclave wallet account`
-struct WalletAccountCommand: MemberCommand {
+struct WalletAccountCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "account", abstract: "Show the extended public key of an account, for a watch-only wallet.")
 

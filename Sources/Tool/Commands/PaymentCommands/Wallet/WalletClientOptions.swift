@@ -3,13 +3,16 @@
 
 import ArgumentParser
 import Chains
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
+import Members
 import Networks
 import Primitives
 import Protocol
 import Quorum
 import Rules
+import Session
 import TextFormats
 import Wallets
 
@@ -40,8 +43,8 @@ struct WalletClientOptions: ParsableArguments {
 
     /// The newest rules that this user has approved or loaded.
     func knownRules(in session: CommandSession) throws(CommandFailure) -> SigningRules? {
-        let key = try own.manifest(in: session)?.quorumKey.fingerprint
-        return key.flatMap { RulesMemory(quorumKey: $0, in: session).newest(in: session)?.rules }
+        guard let key = try own.manifest(in: session)?.quorumKey.fingerprint else { return nil }
+        return try RulesMemory(quorumKey: key, in: session).newest()?.rules
     }
 
     /// The rules that the enclave holds, verified against the quorum file. They need no caller.

@@ -2,21 +2,24 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
 import Intent
 import KeyImport
+import Members
 import Networks
 import Primitives
 import Protocol
 import Quorum
 import SecretMemory
 import SeedWords
+import Session
 import TextFormats
 import Wallets
 
 /// `renclave wallet new`
-struct WalletNewCommand: MemberCommand {
+struct WalletNewCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "new", abstract: "Create a wallet whose phrase no one sees.",
         discussion: "The file holds the wallet, sealed with the quorum key. The enclave keeps no copy, so back it up.",
@@ -44,7 +47,7 @@ struct WalletNewCommand: MemberCommand {
 }
 
 /// `renclave wallet import`
-struct WalletImportCommand: MemberCommand {
+struct WalletImportCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Seal an existing seed phrase or private key as a wallet.",
         discussion: """

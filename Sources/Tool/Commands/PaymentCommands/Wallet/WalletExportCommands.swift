@@ -2,18 +2,21 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
 import KeyImport
+import Members
 import Primitives
 import Protocol
 import Quorum
 import SecretMemory
+import Session
 import TextFormats
 import Wallets
 
 /// `renclave wallet export`
-struct WalletExportCommand: MemberCommand {
+struct WalletExportCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "export", abstract: "Get the seed phrase or the key of a wallet, encrypted on its way.",
         discussion: """
@@ -73,7 +76,7 @@ struct WalletExportCommand: MemberCommand {
 }
 
 /// `renclave wallet open`
-struct WalletOpenCommand: MemberCommand {
+struct WalletOpenCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "open", abstract: "Decrypt an exported phrase or key, and check that it is from the enclave.",
         discussion: "FILE is the answer of renclave wallet export --recipient, or of POST /wallets/export.")
@@ -81,16 +84,4 @@ struct WalletOpenCommand: MemberCommand {
     @OptionGroup var opening: SeedOpenCommand
 
     func run(in session: CommandSession) async throws -> CommandStatus { try await opening.run(in: session) }
-}
-
-extension SealedAnswer {
-    /// Prints the phrase or the key in it.
-    func give(openedWith recipient: MemberKey, json: Bool, showingEntropy: Bool, to output: CommandOutput) throws {
-        let text = try open(with: recipient)
-        if let key = try CommandFailure.explaining({ try KeyText.read(text.span, memory: .guarded) }) {
-            try PlainKey.checking(key).give(json: json, to: output)
-        } else {
-            try OpenedSeed(text).give(json: json, showingEntropy: showingEntropy, to: output)
-        }
-    }
 }

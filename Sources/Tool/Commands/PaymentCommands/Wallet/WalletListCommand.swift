@@ -2,14 +2,16 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
+import GatewayAccess
 import Intent
 import Networks
 import Rules
+import Session
 import TextFormats
 
 /// `renclave wallet list`
-struct WalletListCommand: MemberCommand {
+struct WalletListCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the wallets that the rules name, with their proven addresses.",
         discussion: """

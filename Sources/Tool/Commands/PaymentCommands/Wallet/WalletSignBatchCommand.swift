@@ -3,16 +3,18 @@
 
 import ArgumentParser
 import Chains
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
 import Intent
 import Protocol
 import Rules
+import Session
 import TextFormats
 import Wallets
 
 /// `renclave wallet sign-batch`
-struct WalletSignBatchCommand: MemberCommand {
+struct WalletSignBatchCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "sign-batch", abstract: "Show many transactions or messages in words, and sign them in one call.",
         discussion: """

@@ -3,18 +3,20 @@
 
 import ArgumentParser
 import Chains
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
 import Intent
 import Networks
 import Protocol
 import Quorum
 import Rules
+import Session
 import TextFormats
 import Wallets
 
 /// `renclave wallet sign`
-struct WalletSignCommand: MemberCommand {
+struct WalletSignCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "sign", abstract: "Show a transaction or a message in words, and sign it.",
         discussion: """
@@ -166,19 +168,6 @@ struct WalletSignCommand: MemberCommand {
     }
 }
 
-extension JSONNode {
-    /// Reads the text of a file.
-    ///
-    /// - Parameter content: what it holds, for the error.
-    init(file text: [UInt8], _ content: String, name: String = "") throws(CommandFailure) {
-        do {
-            try self.init(parsing: text, name: name)
-        } catch {
-            throw .failed("The \(content) is not valid JSON: \(error.words(in: text.span)).")
-        }
-    }
-}
-
 /// Whether approvals leave the nonce and the fee open.
 struct FlexibleOptions: ParsableArguments {
     @Option(
@@ -210,28 +199,5 @@ struct FlexibleOptions: ParsableArguments {
         }
         return "Warning: --wait gets this very transaction signed. If its nonce is taken or its time ends, stop the "
             + "command, and run it with a fresh one."
-    }
-}
-
-/// How much of an operation a command shows.
-struct ScreenOptions: ParsableArguments {
-    @Flag(help: "Show long texts and data uncut.")
-    var whole = false
-
-    /// Shows what a signature would do.
-    ///
-    /// - Parameter rules: give symbols, names and methods.
-    func show(
-        _ intent: Intent, of wallet: WalletSource?, note: String?, paymentID: String? = nil,
-        under rules: SigningRules?, on output: CommandOutput
-    ) {
-        let read = rules?.explained(WalletUse(origin: nil, walletID: nil, .sign(intent))).intent ?? intent
-        var rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: whole)
-        if wallet?.isImportedKey == true, let place = rows.firstIndex(where: { $0.label == "Path" }) {
-            rows[place] = Screen.importedKey
-        }
-        if let name = wallet?.name { rows.insert(("Wallet", name.text), at: 0) }
-        let unchecked = Screen.rows(ofNote: note, paymentID: paymentID)
-        for line in LabelledLines(screen: unchecked + rows).lines { output.remark(line) }
     }
 }

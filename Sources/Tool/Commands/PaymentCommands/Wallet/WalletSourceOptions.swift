@@ -2,42 +2,19 @@
 // Copyright (c) the renclave authors
 
 import ArgumentParser
-import Client
+import CommandKit
 import Contract
+import GatewayAccess
 import Intent
-package import Networks
+import Networks
 import Primitives
 import Protocol
 import Quorum
 import Rules
 import SecretMemory
+import Session
 import TextFormats
 import Wallets
-
-/// Which wallet a command uses: a sealed one, or one that is derived from the quorum key.
-struct WalletNameOptions: ParsableArguments {
-    @Argument(
-        help: ArgumentHelp("The file of a sealed wallet, or a wallet's name in the rules.", valueName: "wallet"),
-        completion: .file())
-    var file: String?
-
-    @Option(name: .customLong("type"), help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
-    var seedType: String?
-
-    @Option(name: .customLong("data"), help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
-    var seedData: String?
-
-    @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
-    var strength: SeedStrength?
-
-    func validate() throws {
-        let isDerived = seedType != nil && seedData != nil
-        guard file == nil ? isDerived : seedType == nil && seedData == nil && strength == nil else {
-            throw ValidationError("Give a wallet's file or name, or a derived wallet with --type and --data.")
-        }
-        if let seedType, let seedData { try WalletOptions.validate(type: seedType, data: seedData) }
-    }
-}
 
 /// A wallet with its passphrase.
 struct WalletSourceOptions: ParsableArguments {
@@ -114,28 +91,6 @@ extension WalletClientOptions {
     }
 }
 
-/// The file of a sealed wallet: the answer that created it, or only its text.
-struct WalletFile {
-    let sealed: String
-    /// The id of the wallet, with the passphrase that it was created with.
-    let identifier: [UInt8]?
-
-    init(_ path: String, in session: CommandSession) throws(CommandFailure) {
-        let bytes = try MemberFiles.read(path, "wallet", isNamed: false, in: session)
-        let json = try? JSONValue(parsing: bytes)
-        sealed = (try? json?.member("wallet")?.text()) ?? String(decoding: bytes.withoutLayout, as: UTF8.self)
-        // A phrase or a key that was named by mistake must not reach the gateway.
-        guard WalletSeal.isSealed(sealed) else {
-            throw .failed("This file is not a sealed wallet.", hint: "renclave wallet new or import creates one.")
-        }
-        do {
-            identifier = try json?.member("wallet_id")?.hexBytes(count: SHA256.byteCount)
-        } catch {
-            throw .failed("The wallet_id in this file is damaged.", hint: "Use your backup of the file.")
-        }
-    }
-}
-
 /// The BIP39 passphrase of a wallet.
 struct WalletPassphraseOptions: ParsableArguments {
     @Option(
@@ -189,14 +144,4 @@ struct ChainOptions: ParsableArguments {
         guard pathText == nil else { throw .failed("An imported key has no paths.", hint: "Leave out --path.") }
         return own
     }
-}
-
-extension Network: ExpressibleByArgument {
-    /// The network with this name.
-    package init?(argument: String) {
-        self.init(named: argument)
-    }
-
-    /// For help and completion.
-    package static var allValueStrings: [String] { all.map(\.name) }
 }

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Protocol
+
+extension EnclaveAccess {
+    /// Lets the run do a task.
+    ///
+    /// - Returns: its signed answer.
+    /// - Throws: ``Refusal``, and what ``ask(_:_:requestIdentifier:)`` throws.
+    func perform(_ task: RunRequest.Task, _ json: [UInt8] = [], requestIdentifier: String) async throws -> SignedText {
+        try SignedText(json: await answer(to: task, json, requestIdentifier: requestIdentifier))
+    }
+
+    /// The same for any answer.
+    func answer(to task: RunRequest.Task, _ json: [UInt8] = [], requestIdentifier: String) async throws -> [UInt8] {
+        try await answer(of: .run, RunRequest(task, json: json), requestIdentifier: requestIdentifier)
+    }
+
+    /// The JSON of an operation that refuses in words.
+    func answer<Request>(
+        of operation: EnclaveOperation<Request, WalletResult>, _ request: Request, requestIdentifier: String
+    ) async throws -> [UInt8] {
+        do {
+            let result = try await ask(operation, request, requestIdentifier: requestIdentifier)
+            if let refusal = result.refusal { throw Refusal(refusal, nil) }
+            return result.answer
+        } catch let error as EnclaveError where error.code == .unknownOperation {
+            throw EnclaveCallError.olderEnclave
+        }
+    }
+}
+
+extension EnclaveInfo {
+    /// nil without budgets, a grant or a freeze.
+    var run: RunStatus? { rules?.run.flatMap { try? RunStatus(text: $0) } }
+}
+
+extension SignedText {
+    /// The status that it claims. Only enclaves and members can verify it.
+    var status: RunStatus? { try? RunStatus(text: text) }
+
+    /// The version that it claims to void, as an order or as the status of a frozen run; nil for other texts.
+    var voidVersion: Int64? {
+        guard let status else { return freezeOrder?.voidVersion }
+        return status.isFrozen ? status.rulesVersion : nil
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import HTTPTypes
+import Logging
+import NIOCore
+import NIOPosix
+import Prometheus
+
+/// The parts of a gateway, created from its settings. Only this type knows all of them.
+struct GatewayParts {
+    let settings: GatewaySettings
+    let file: AuditFile?
+    let eventLoopGroup: MultiThreadedEventLoopGroup
+    let logger: Logger
+    let registry = PrometheusRegistry()
+    let networkThreads = NetworkThreads()
+    let drain: Drain
+    let lock: GatewayLock
+
+    let enclaveMetrics: EnclaveMetrics
+    let client: EnclaveClient
+    let enclave: OwnEnclave
+    let reports: EnclaveReports
+    /// nil without `AUDIT_FILE`.
+    let audit: AuditWriter?
+
+    /// These are nil without `PEERS`.
+    let peers: Peers?
+    let joinStatus: JoinStatus?
+    let holder: GrantHolder?
+    let handover: GrantHandover?
+
+    let freeze: FreezeKeeper
+    let resumption: Resumption
+
+    /// The origin of `CONSOLE_URL`.
+    let console: String?
+    let webhook: Webhook?
+    let inbox: SharedInbox
+    let proposals: SharedProposals
+    let watcher: EnclaveWatcher
+
+    init(
+        _ settings: GatewaySettings, file: AuditFile?, eventLoopGroup: MultiThreadedEventLoopGroup, logger: Logger
+    ) throws(FileProblem) {
+        self.settings = settings
+        self.file = file
+        self.eventLoopGroup = eventLoopGroup
+        self.logger = logger
+        let registry = registry
+        Self.registerMetrics(of: settings, in: registry)
+        drain = Drain(time: settings.drainTime, logger: logger)
+        lock = try GatewayLock(settings.lock, logger: logger)
+
+        enclaveMetrics = EnclaveMetrics(registry: registry)
+        client = EnclaveClient(
+            address: settings.socket, expectedUser: settings.enclaveUser,
+            eventLoops: Array(eventLoopGroup.makeIterator()), metrics: enclaveMetrics, logger: logger)
+        let enclave = OwnEnclave(client: client, timeout: .milliseconds(settings.enclaveTimeout))
+        self.enclave = enclave
+        reports = EnclaveReports(from: settings.socket, eventLoopGroup: eventLoopGroup, logger: logger)
+        let audit = file.map { AuditWriter($0, enclave: enclave, registry: registry, logger: logger) }
+        self.audit = audit
+
+        peers = settings.peers.isEmpty ? nil : Peers(settings, eventLoopGroup: eventLoopGroup, logger: logger)
+        joinStatus = peers == nil ? nil : JoinStatus()
+        holder = peers.map { GrantHolder(peers: $0, enclave: enclave, timeout: .milliseconds(settings.enclaveTimeout)) }
+        handover = peers.map { GrantHandover(peers: $0, enclave: enclave, audit: audit) }
+
+        let freeze = FreezeKeeper(enclave: enclave, file: file?.freeze)
+        self.freeze = freeze
+        let machines = peers.map { MachineFollower(peers: $0, enclave: enclave, freeze: freeze) }
+        resumption = Resumption(enclave: enclave, freeze: freeze, follower: machines)
+
+        if let file, file.inbox == nil || file.proposals == nil {
+            logger.warning("the inbox will not outlive this gateway, because no file can be made beside AUDIT_FILE")
+        }
+        console = try settings.console.origin()
+        webhook = try settings.webhook.map { settings throws(FileProblem) in
+            try Webhook(settings, on: eventLoopGroup, registry: registry, logger: logger)
+        }
+        inbox = SharedInbox(file: file?.inbox, enclave: enclave, peers: peers, webhook: webhook, logger: logger)
+        proposals = SharedProposals(
+            file: file?.proposals, enclave: enclave, freeze: freeze, peers: peers, webhook: webhook, logger: logger)
+        watcher = EnclaveWatcher(
+            enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, hadKey: file?.last != nil)
+    }
+
+    private static func registerMetrics(of settings: GatewaySettings, in registry: PrometheusRegistry) {
+        ProcessMetrics.register(in: registry)
+        registry.gauge(
+            "renclave_gateway_unprotected", help: "Whether it listens beyond loopback without authentication: 1 or 0."
+        ) {
+            settings.isUnprotected ? 1 : 0
+        }
+    }
+}
+
+// MARK: - Services
+
+extension GatewayParts {
+    func watch<Observer>(_ observer: Observer, after delay: Duration = .zero) -> EnclaveWatch<Observer> {
+        EnclaveWatch(enclave: enclave, observer: observer, delay: delay)
+    }
+
+    var needWatcher: NeedWatcher? {
+        webhook.map { NeedWatcher(telling: $0, peers: peers, audit: audit, expectedKey: settings.expectedKey) }
+    }
+
+    var follower: FleetFollower? { peers.map { FleetFollower(peers: $0, enclave: enclave, freeze: freeze) } }
+
+    var joiningService: JoiningService? {
+        guard let peers, let joinStatus else { return nil }
+        return JoiningService(
+            directory: peers.directory, expectedKey: settings.expectedKey, enclave: enclave,
+            eventLoopGroup: eventLoopGroup, manner: .init(patience: peers.patience), status: joinStatus,
+            metrics: JoinMetrics(registry: registry), logger: logger)
+    }
+
+    /// One for each port.
+    func listeners() -> [Listener] {
+        let context = context(for: RouteTable(routeGroups.flatMap(\.routes)))
+        let scheme = settings.lock.tls == nil ? "http" : "https"
+        return settings.ports.map { port in
+            Listener(
+                address: settings.address, port: port, url: "\(scheme)://\(settings.shownAddress):\(port)",
+                gateway: context, eventLoopGroup: eventLoopGroup)
+        }
+    }
+
+    private func context(for table: RouteTable) -> GatewayContext {
+        let origins = OriginRules(isLoopbackOnly: settings.isLoopbackOnly, allowedNames: settings.allowedNames)
+        return GatewayContext(
+            dispatcher: RequestDispatcher(table: table, origins: origins, pages: inbox.pages, console: console),
+            conventions: ConventionsConfiguration(
+                timeout: .milliseconds(settings.requestTimeout), bodyLimit: settings.bodyBytes,
+                identifiers: RequestIdentifier()),
+            connections: ConnectionLimit(settings.connectionLimit),
+            admission: Admission(inFlightLimit: settings.inFlightLimit, queueLimit: settings.queueLimit),
+            bodyBudget: BodyBudget(), enclave: client, lock: lock, audit: audit, drain: drain,
+            metrics: GatewayMetrics(
+                routes: table.routes.map { .init(method: $0.method.rawValue, path: $0.path) },
+                registry: registry, inInbox: { [inbox] in inbox.waitingCount }),
+            logger: logger)
+    }
+}

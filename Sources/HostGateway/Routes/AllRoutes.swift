@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import NIOCore
+import NIOPosix
+
+extension GatewayParts {
+    /// Every route of the gateway is in one of these groups, and each group is a file of this folder.
+    var routeGroups: [any RouteGroup] {
+        let (timeout, network) = (enclave.timeout, networkRoutes)
+        let wallets = WalletServices(
+            timeout: timeout, holder: holder, resumption: resumption, inbox: inbox, webhook: webhook)
+        return [
+            serviceRoutes(reporting: network),
+            SeedRoutes(timeout: timeout),
+            WalletRoutes(timeout: timeout, services: wallets, freeze: freeze, watcher: watcher),
+            RulesOfferRoutes(),
+            BudgetRoutes(
+                enclave: enclave, peers: peers, handover: handover, freeze: freeze, bodyBytes: settings.bodyBytes),
+            GrantOfferRoutes(peers: peers, freeze: freeze),
+            MachineRoutes(enclave: enclave, peers: peers, freeze: freeze, resumption: resumption),
+            InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: eventLoopGroup),
+            ProposalRoutes(proposals: proposals, webhook: webhook),
+            ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)),
+            PasskeyOfferRoutes(peers: peers),
+            AuditRoutes(file: file, peers: peers),
+            PeriodRoutes(file: file, peers: peers),
+            GenesisRoutes(timeout: timeout),
+            memberRoutes,
+            ShareRoutes(timeout: timeout),
+            ForwardingRoutes(timeout: timeout),
+            network,
+        ]
+    }
+
+    private func serviceRoutes(reporting network: NetworkRoutes) -> ServiceRoutes {
+        ServiceRoutes(
+            timeout: enclave.timeout, readiness: readiness, registry: registry, enclaveMetrics: enclaveMetrics,
+            startedAt: .now, isUnprotected: settings.isUnprotected,
+            installation: Installation(settings: settings, lock: lock, audit: audit, webhook: webhook),
+            budgets: BudgetMetrics(registry: registry), machine: MachineMetrics(registry: registry),
+            joining: joinStatus, drain: drain, lastNetworkTest: { network.test.last })
+    }
+
+    private var readiness: Readiness {
+        var readiness = Readiness(
+            states: settings.readyStates, expectedKey: settings.expectedKey,
+            lastWords: { [reports] in reports.lastWords })
+        guard settings.isReadyOnlyToSign else { return readiness }
+        readiness.auditProblem = { [audit] in
+            guard let audit else { return "AUDIT_FILE is not set" }
+            return audit.obstacle
+        }
+        return readiness
+    }
+
+    private var memberRoutes: MemberRoutes {
+        var routes = MemberRoutes(timeout: enclave.timeout)
+        if let peers { routes.announce = { await peers.announce($0) } }
+        return routes
+    }
+
+    private var networkRoutes: NetworkRoutes {
+        let (probes, eventLoop) = (NetworkProbes(targets: settings.network), eventLoopGroup.next())
+        return NetworkRoutes(
+            targets: settings.network,
+            test: SharedNetworkTest(
+                probes: probes, pool: networkThreads.pool, eventLoop: eventLoop,
+                metrics: NetworkMetrics(registry: registry), logger: logger),
+            standing: SharedNetworkStanding(probes: probes, pool: networkThreads.pool, eventLoop: eventLoop))
+    }
+}

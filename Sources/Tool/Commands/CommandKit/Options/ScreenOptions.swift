@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Chains
+package import GatewayAccess
+package import Intent
+import Members
+import RuleAnalysis
+package import Rules
+import TextFormats
+
+/// How much of an operation a command shows.
+package struct ScreenOptions: ParsableArguments {
+    @Flag(help: "Show long texts and data uncut.")
+    package var whole = false
+
+    /// Shows what a signature would do.
+    ///
+    /// - Parameter rules: give symbols, names and methods.
+    package func show(
+        _ intent: Intent, of wallet: WalletSource?, note: String?, paymentID: String? = nil,
+        under rules: SigningRules?, on output: CommandOutput
+    ) {
+        let read = rules?.explained(WalletUse(origin: nil, walletID: nil, .sign(intent))).intent ?? intent
+        var rows = Screen.rows(of: read, names: rules?.names ?? .none, isWhole: whole)
+        if wallet?.isImportedKey == true, let place = rows.firstIndex(where: { $0.label == "Path" }) {
+            rows[place] = Screen.importedKey
+        }
+        if let name = wallet?.name { rows.insert(("Wallet", name.text), at: 0) }
+        let unchecked = Screen.rows(ofNote: note, paymentID: paymentID)
+        for line in LabelledLines(screen: unchecked + rows).lines { output.remark(line) }
+    }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
+}
+
+extension OfferedOperation {
+    /// For a person. It has only what a member signs, and so not the number of approvals.
+    ///
+    /// - Parameter rules: the member's own copy, for symbols, names and methods. The file is not trusted with those.
+    package func lines(by rules: SigningRules? = nil, isWhole: Bool = false) -> [String] {
+        let head = [("Quorum key", Hex.encode(quorumKey)), ("Valid to", end.text)]
+        let rows =
+            rules?.screen(of: operation.use, isWhole: isWhole) ?? Screen.rows(of: operation.use, isWhole: isWhole)
+        return LabelledLines(screen: head + rows).lines
+    }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import ArgumentParser
+import Primitives
+package import Protocol
+import Quorum
+package import Session
+import TextFormats
+import Wallets
+
+/// The file of a sealed wallet: the answer that created it, or only its text.
+package struct WalletFile {
+    package let sealed: String
+    /// The id of the wallet, with the passphrase that it was created with.
+    package let identifier: [UInt8]?
+
+    package init(_ path: String, in session: CommandSession) throws(CommandFailure) {
+        let bytes = try MemberFiles.read(path, "wallet", isNamed: false, in: session)
+        let json = try? JSONValue(parsing: bytes)
+        sealed = (try? json?.member("wallet")?.text()) ?? String(decoding: bytes.withoutLayout, as: UTF8.self)
+        // A phrase or a key that was named by mistake must not reach the gateway.
+        guard WalletSeal.isSealed(sealed) else {
+            throw .failed("This file is not a sealed wallet.", hint: "renclave wallet new or import creates one.")
+        }
+        do {
+            identifier = try json?.member("wallet_id")?.hexBytes(count: SHA256.byteCount)
+        } catch {
+            throw .failed("The wallet_id in this file is damaged.", hint: "Use your backup of the file.")
+        }
+    }
+}
+
+/// Which wallet a command uses: a sealed one, or one that is derived from the quorum key.
+package struct WalletNameOptions: ParsableArguments {
+    @Argument(
+        help: ArgumentHelp("The file of a sealed wallet, or a wallet's name in the rules.", valueName: "wallet"),
+        completion: .file())
+    package var file: String?
+
+    @Option(name: .customLong("type"), help: ArgumentHelp("Instead: a derived wallet of this type.", valueName: "text"))
+    package var seedType: String?
+
+    @Option(name: .customLong("data"), help: ArgumentHelp("Which wallet of this type.", valueName: "text"))
+    package var seedData: String?
+
+    @Option(help: ArgumentHelp("Bits of entropy of a derived wallet. (default: 256)", valueName: "bits"))
+    package var strength: SeedStrength?
+
+    /// Refuses options that are invalid, or that contradict each other.
+    package func validate() throws {
+        let isDerived = seedType != nil && seedData != nil
+        guard file == nil ? isDerived : seedType == nil && seedData == nil && strength == nil else {
+            throw ValidationError("Give a wallet's file or name, or a derived wallet with --type and --data.")
+        }
+        if let seedType, let seedData { try WalletOptions.validate(type: seedType, data: seedData) }
+    }
+
+    /// Creates it without values, as the parser requires.
+    package init() {}
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import Console
+import GatewayAPI
+
+extension ConsoleInvitation {
+    /// Prints the link, and at a terminal also its QR code.
+    package func show(token: String?, on output: CommandOutput) throws(OutputError) {
+        let link = link(token: token)
+        if output.isTerminal, let code = QRCode(link) { try output.page(code.picture) }
+        try output.lines([link])
+        if token != nil {
+            output.remark("Give it only to \(name). Its token, \(tokenName), reads payments and rules until revoked.")
+        }
+        output.remark("\(name) opens it and creates a passkey. Then a member runs: renclave rules add approver \(name)")
+        output.remark("If \(name) is a member or an approver already, add --new-passkey.")
+    }
+}
+
+extension ConsoleInvitation {
+    /// From a command line.
+    package init(_ name: String, console: String) throws {
+        guard let address = ConsoleAddress(console) else {
+            throw ValidationError("--console must be \(ConsoleAddress.rule).")
+        }
+        guard let invitation = Self(for: name, to: address) else {
+            throw ValidationError("The name must have \(Self.nameRule).")
+        }
+        self = invitation
+    }
+}

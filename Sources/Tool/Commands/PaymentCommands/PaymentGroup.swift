@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import ArgumentParser
+import CommandKit
+
+extension CommandGroup {
+    /// The commands for people and programs that pay.
+    package static var payers: CommandGroup {
+        CommandGroup(
+            name: "Payment",
+            subcommands: [
+                SendCommand.self, PaymentsCommand.self, WalletCommand.self, SignerCommand.self,
+                BitcoinSignerCommand.self, CallerCommand.self, ProfileCommand.self, DemoCommand.self,
+            ])
+    }
+}
+
+/// `renclave payments …`
+struct PaymentsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "payments", abstract: "List, show and cancel the payments of a signer.",
+        examples: [
+            "renclave payments", "renclave payments show invoice-4711", "renclave payments cancel invoice-4711",
+        ],
+        subcommands: [
+            PaymentsListCommand.self, PaymentsShowCommand.self, PaymentsCancelCommand.self, PaymentsConfirmCommand.self,
+        ],
+        defaultSubcommand: PaymentsListCommand.self)
+}
+
+/// `renclave wallet …`
+struct WalletCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "wallet",
+        abstract: "Get addresses and signatures from keys that stay in the enclave.",
+        examples: [
+            "renclave wallet new hot.wallet",
+            "renclave wallet list",
+            "renclave wallet address hot.wallet --chain ethereum",
+        ],
+        subcommands: [
+            WalletNewCommand.self, WalletImportCommand.self, WalletListCommand.self, WalletAddressCommand.self,
+            WalletAccountCommand.self, WalletSignCommand.self, WalletSignBatchCommand.self, WalletExportCommand.self,
+            WalletOpenCommand.self,
+        ]
+    )
+}
+
+/// `renclave caller …`
+struct CallerCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "caller", abstract: "Create the key with which a program signs its calls.",
+        subcommands: [CallerCreateCommand.self])
+}

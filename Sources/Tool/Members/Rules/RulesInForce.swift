@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import GatewayAccess
+package import Quorum
+package import Rules
+package import Session
+import TextFormats
+
+extension GatewayClient {
+    /// The rules in force. They say which wallet has a name, so a gateway must not choose them, or an earlier version.
+    ///
+    /// - Parameter manifest: nil to verify nothing.
+    package func rulesInForce(
+        under manifest: CheckedManifest?, in session: any ToolSession
+    ) async throws(CommandFailure) -> SigningRules {
+        let answer = try await call(RulesCalls.held)
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        let rules: SigningRules
+        do {
+            rules = try SigningRules.held(in: answer.body, under: manifest)
+        } catch {
+            throw CommandFailure(error)
+        }
+        // Otherwise one instance that never gets new rules could prove a name's earlier wallet for ever.
+        try CommandFailure.explaining { try rules.requireValid(at: Moment.now.milliseconds) }
+        guard let manifest else { return rules }
+        let version = Int64(clamping: rules.version)
+        let runs = try await runs(of: manifest.quorumKey)
+        let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
+        let isReplaced = runs.contains { $0.status.rulesVersion > version }
+        guard !isReplaced, try memory.lastSightOfRules(above: version) == nil else {
+            throw .failed(
+                "The gateway has version \(version) of the rules, but a later version has replaced it.",
+                hint: "Members run renclave rules load. If the later version is in force, do not trust this gateway.")
+        }
+        return rules
+    }
+}
+
+extension CommandFailure {
+    fileprivate init(_ flaw: HeldRulesFlaw) {
+        self =
+            switch flaw {
+            case .missing:
+                .failed(
+                    "The enclave holds no rules, so no wallet has a name.",
+                    hint: "Members run renclave unlock if it is locked, and otherwise renclave rules load.")
+            case .unapproved:
+                .failed(
+                    "The gateway's rules lack the approvals of the members in your quorum file.",
+                    hint: "After a change of members, use the new quorum file. Otherwise do not trust this gateway.")
+            case .ofAnotherQuorum:
+                .failed("The gateway's rules are those of another quorum.", hint: "Is --url the right gateway?")
+            }
+    }
+}
