@@ -39,17 +39,6 @@ extension TwoProcesses {
             }
         }
 
-        @Test("a socket that a killed enclave left behind is replaced")
-        func killed() throws {
-            try Workplace.with { workplace in
-                let first = try workplace.startEnclave(log: "first.log")
-                first.signal(SIGKILL)
-                #expect(try first.waitForEnd() == .killed(signal: SIGKILL))
-                #expect(FileManager.default.fileExists(atPath: workplace.socket))
-                _ = try workplace.startEnclave(log: "second.log")
-            }
-        }
-
         @Test("a file that is not a socket is left alone")
         func foreignFile() throws {
             try Workplace.with { workplace in

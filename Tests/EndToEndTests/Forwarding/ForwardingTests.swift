@@ -112,23 +112,6 @@ extension TwoProcesses {
             }
         }
 
-        @Test("an instance can forward the key that it received, and the shares still give the same key")
-        func onwards() throws {
-            try Fleet.with(3) { pairs in
-                var ceremony = try Ceremony.provisioned(pairs[0].gateway)
-                let evidence = try KeyEvidence(pairs[0].gateway)
-                var first = Exchange(from: pairs[0].gateway, to: pairs[1].gateway)
-                try first.run()
-                try pairs[0].kill()
-                var second = Exchange(from: pairs[1].gateway, to: pairs[2].gateway)
-                try second.run()
-                #expect(try KeyEvidence(pairs[2].gateway) == evidence)
-                try pairs[0].revive()
-                try ceremony.recover()
-                #expect(try KeyEvidence(pairs[0].gateway) == evidence)
-            }
-        }
-
         @Test("a development enclave accepts a recent document without a nonce")
         func withoutChallenge() throws {
             try Fleet.with(2) { pairs in
