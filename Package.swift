@@ -268,7 +268,8 @@ let tool: [Target] = [
     .program("Programs/genesis_key_generator", ["CommandKit", "ExpertCommands", "Session"]),
 ]
 
-/// `swift build --product` takes one executable, and a core would idle at the end of each. `--target` builds these sets.
+/// `swift build --product` takes one executable, and a core would idle at the end of each. So `scripts/build.sh` first
+/// compiles one of these sets with `--target`.
 let sets: [Target] = [
     .module("Programs/TrialPair", ["renclave-enclave-dev", "renclave-host"]),
     .module(
@@ -513,8 +514,13 @@ enum Optimization {
             linkerSettings: isStandalone ? [standalone] : [])
     }
 
+    /// SwiftPM finds tests through the index. `scripts/build.sh` saves the time for indexing all other code.
     static func tests(_ path: String, _ imports: [Dependency]) -> Target {
-        .testTarget(name: name(path), dependencies: imports, path: "Tests/\(path)", swiftSettings: settings)
+        let index = Context.environment["RENCLAVE_TEST_INDEX"].map {
+            [SwiftSetting.unsafeFlags(["-index-store-path", $0, "-index-ignore-system-modules"])]
+        }
+        return .testTarget(
+            name: name(path), dependencies: imports, path: "Tests/\(path)", swiftSettings: settings + (index ?? []))
     }
 
     static func testKit(_ path: String, _ imports: [Dependency] = []) -> Target {

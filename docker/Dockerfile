@@ -148,6 +148,9 @@ ARG SOURCE_DATE_EPOCH=0
 COPY scripts/build.sh scripts/
 COPY scripts/package/static-libraries.txt scripts/package/
 COPY Sources Sources
+# SwiftPM requires the folder of every target, also of those that it does not build.
+COPY Tests Tests
+COPY Benchmarks Benchmarks
 RUN cp Package.resolved /resolved.json \
     && scripts/build.sh renclave-enclave-dev renclave-enclave-server renclave-host renclave \
     && if ! cmp Package.resolved /resolved.json; then \

@@ -9,7 +9,8 @@
 #   scripts/build.sh --debug [OPTION…]   "swift build", in debug mode
 #   scripts/build.sh --test [OPTION…]    "swift test", in debug mode
 #
-# A NAME is an executable, or a set of them from Package.swift: TrialPair or AllPrograms.
+# A NAME is an executable. Before several, name their set from Package.swift, TrialPair or AllPrograms, which compiles
+# them in parallel.
 #
 #   RENCLAVE_SYMBOLS=1       keeps the names of functions in release mode, and adds line numbers in debug mode
 #   RENCLAVE_PORTABLE=1      links for systems that have only glibc 2.34 and libgcc, such as Amazon Linux 2023 (x86-64)
@@ -23,6 +24,7 @@
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
+toolchain=$(swiftc -print-target-info | sed -n 's,.*"runtimeResourcePath": "\(.*\)/lib/swift".*,\1,p')
 
 # link_statically <folder> <libraries…>: the linker takes a library from the first folder that has it, and this one has
 # only static ones.
@@ -67,6 +69,15 @@ release_flags() {
 
 debug_flags() {
     flags=(--explicit-target-dependency-import-check error --disable-index-store -Xswiftc -use-ld=lld)
+    # SwiftPM looks for tests in the index, so Package.swift has the test targets alone write it.
+    RENCLAVE_TEST_INDEX=$(swift build --show-bin-path)/index/store || exit 1
+    export RENCLAVE_TEST_INDEX
+    # The compiler's driver looks for the libraries beside the frontend.
+    install -D scripts/lib/swift-frontend.sh .build/frontend/bin/swift-frontend || exit 1
+    ln -sfn "$toolchain/lib" .build/frontend/lib || exit 1
+    export SWIFT_DRIVER_SWIFT_FRONTEND_EXEC=$PWD/.build/frontend/bin/swift-frontend
+    export RENCLAVE_SWIFT_FRONTEND=$toolchain/bin/swift-frontend
+    flags+=(-Xlinker -rpath -Xlinker "$toolchain/lib/swift/linux") # for sandboxes that don't see this folder
     # A backtrace still names its functions. For a debugger, use "swift build --scratch-path" with another folder.
     flags+=(-debug-info-format none)
     [[ -z ${RENCLAVE_SYMBOLS:-} ]] || flags+=(-Xswiftc -gline-tables-only)
@@ -111,7 +122,7 @@ build_products() {
     local name kind
     for name in "${products[@]}"; do
         kind=--product
-        [[ $name != TrialPair && $name != AllPrograms ]] || kind=--target
+        [[ ! $name =~ ^[A-Z] ]] || kind=--target
         swift build "${flags[@]}" "$@" "$kind" "$name" 2>&1 | tee "$log" | sed -u "$notices" | show || return
     done
 }
@@ -124,7 +135,6 @@ case ${1:-} in
     --debug | --test)
         builder=build_all action=build optimisation=-O0 options=("${@:2}")
         [[ $1 == --debug ]] || action='test'
-        options+=(--disable-xctest) # no test uses it, and SwiftPM would need an index to find that out
         debug_flags
         ;;
     --quick)
@@ -143,11 +153,9 @@ esac
 # headers of C++. Precompiling those changes no byte of the result.
 headers=$PWD/.build/precompiled/standard$optimisation
 precompile() {
-    local resources
-    resources=$(swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')
     mkdir -p "${headers%/*}"
     printf '#include <%s>\n' algorithm array atomic memory optional string_view type_traits utility >"$headers.h"
-    "${CC:-$resources/../../bin/clang}" -x c++-header -std=c++17 "$optimisation" -fblocks -fPIC \
+    "${CC:-$toolchain/bin/clang}" -x c++-header -std=c++17 "$optimisation" -fblocks -fPIC \
         -fpch-instantiate-templates "$headers.h" -o "$headers.pch"
 }
 

@@ -34,6 +34,13 @@ def commands():
     return dict(walk(json.loads(run("--experimental-dump-help").stdout)["command"], []))
 
 
+def test_no_command_has_two_options_with_one_name(commands):
+    """The debug build leaves out ArgumentParser's own check; see scripts/lib/swift-frontend.sh."""
+    for words, command in commands.items():
+        names = [(name["kind"], name["name"]) for each in command["arguments"] for name in each.get("names", [])]
+        assert names and len(names) == len(set(names)), words
+
+
 def examples(command):
     return re.findall(r"(?m)^  (?:sudo )?renclave .*", command.get("discussion", ""))
 
