@@ -32,7 +32,7 @@ struct FreezeCommand: ToolCommand {
     var yes = false
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        guard let manifest = try own.manifest(in: session) else { throw QuorumOptions.missing }
+        guard let manifest = try own.manifestForEmergency(in: session) else { throw QuorumOptions.missing }
         var freeze = try await FleetFreeze(at: gateway.address(in: session), under: manifest, in: session)
 
         try Confirmation.demandPossible(isGiven: yes, in: session)

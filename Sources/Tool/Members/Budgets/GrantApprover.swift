@@ -199,7 +199,7 @@ package struct GrantApprover: Sendable {
     private func objection(to grant: RunStatus.Grant, _ record: GrantMemory.Record?) -> String? {
         guard let record, record.grant != grant.identifier else { return nil }
         if grant.since <= record.since {
-            return "a run holds a grant that you have replaced. Stop its machine. \(GrantKeeper.erasing)"
+            return "a run holds a grant that you have replaced. Stop its machine. \(GrantOnServer.erasing)"
         }
         guard record.isPending(at: now) else { return nil }
         return

@@ -43,7 +43,7 @@ package struct GrantExchange: Sendable {
         case waiting(approvals: Int)
         /// Members have approved different runs, and none has enough. Each text names a run with its members.
         case split([String])
-        case stored(GrantKeeper)
+        case stored(GrantOnServer)
     }
 
     package let address: GatewayAddress

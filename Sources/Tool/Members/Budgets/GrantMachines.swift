@@ -11,7 +11,7 @@ import TextFormats
 /// A server's grant outlives its run, so runs alone cannot show that a grant is lost. Machines must show it too.
 extension GrantSituation {
     /// A present or former machine that has a grant, which none of the runs shows; nil while a run holds one in force.
-    package var keeper: GrantKeeper? { GrantKeeper(among: machines, beside: runs) }
+    package var keeper: GrantOnServer? { GrantOnServer(among: machines, beside: runs) }
 
     /// The machines that have the key, and whose runs have given no fresh status.
     var machinesWithUnseenRuns: [Machine] {
@@ -31,7 +31,7 @@ extension GrantSituation {
 }
 
 /// A server with a grant that no run shows.
-package struct GrantKeeper: Sendable {
+package struct GrantOnServer: Sendable {
     /// Follows advice to kill an enclave so that its grant ends; without a full stop.
     package static let erasing =
         "A server stores its grant: there, root runs systemctl kill renclave-enclave, then renclave server forget"
@@ -78,10 +78,10 @@ extension GatewayClient {
     /// - Parameter manifests: the user's own, the present one last.
     package func grantKeeper(
         beside runs: [ProvenRun], under manifests: [CheckedManifest], in session: any ToolSession
-    ) async -> GrantKeeper? {
+    ) async -> GrantOnServer? {
         let lacksGrant = runs.holder == nil && runs.contains { !$0.status.budgets.isEmpty }
         guard lacksGrant, let present = manifests.last else { return nil }
-        return GrantKeeper(among: await servers(of: present, among: manifests, in: session), beside: runs)
+        return GrantOnServer(among: await servers(of: present, among: manifests, in: session), beside: runs)
     }
 }
 
@@ -98,14 +98,14 @@ extension [ProvenRun] {
         throw .failed(
             "\(holders.count) runs hold a grant, and each can spend the budgets in full: "
                 + holders.map(\.words).joined(separator: "; ") + ".",
-            hint: "Kill these enclaves; a planned stop would hand their grants over. \(GrantKeeper.erasing). "
+            hint: "Kill these enclaves; a planned stop would hand their grants over. \(GrantOnServer.erasing). "
                 + "Then members run renclave budget grant, or renclave unlock if no enclave has the key.")
     }
 
     /// What the budgets have left, and who holds their grant.
     ///
     /// - Parameter keeper: the server that has the grant, if no run shows it.
-    package func budgetRows(keeper: GrantKeeper?) -> [Statement] {
+    package func budgetRows(keeper: GrantOnServer?) -> [Statement] {
         guard let status = (holder ?? first)?.status else { return [] }
         var rows: [Statement] = status.budgets.flatMap { budget -> [Statement] in
             let limit = "\(budget.limit) in any \(budget.window)"

@@ -60,7 +60,7 @@ package struct GrantSituation: Sendable {
             return .blocked(
                 "more than one enclave has an ended grant or your approval: "
                     + bound.map(\.words).joined(separator: "; ") + ". Kill all but one, and try again. "
-                    + GrantKeeper.erasing)
+                    + GrantOnServer.erasing)
         }
         let open = [waiting].compactMap(\.self) + runs.map(\.status.ticket)
         let most = open.map(support).max()

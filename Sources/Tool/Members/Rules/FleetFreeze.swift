@@ -34,7 +34,7 @@ package struct FleetFreeze: Sendable {
         self.session = session
         memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
         // A damaged record must not delay the emergency stop. `remember()` reports it afterwards.
-        version = max((try? memory.highestWithProposals) ?? 0, UInt64(clamping: (try? memory.voidVersion()) ?? 0))
+        version = memory.highestReadableVersion
         do {
             runs = try await ask { try await $0.runs(of: manifest.quorumKey) }
         } catch {
@@ -46,10 +46,10 @@ package struct FleetFreeze: Sendable {
 
     /// Sends the order. Peers may hang, so only then does it ask them for the versions that they once had.
     package mutating func send(as member: OwnKey) async throws {
-        let (quorumKey, session) = (manifest.quorumKey, self.session)
+        let quorumKey = manifest.quorumKey
         try await sendOrder(as: member)
-        let history = try? await ask { try await FreezeHistory(of: quorumKey, runs: [], asking: $0, in: session) }
-        let highest = max(highestKnownVersion, (try? history?.highestVersion) ?? 0)
+        let kept = try? await ask { try await FreezeHistory.highestVersion(of: quorumKey, keptBy: $0) }
+        let highest = max(highestKnownVersion, kept ?? 0)
         if highest > version {
             version = highest
             try? await sendOrder(as: member)
@@ -59,11 +59,18 @@ package struct FleetFreeze: Sendable {
         _ = try? await ask { try await $0.freeze(by: nil, evidence: [frozen.signed], of: quorumKey) }
     }
 
-    /// Records the freeze, so that it goes with this member's next share.
+    /// Records the freeze, so that it goes with this member's next share. A damaged record may hold a higher version,
+    /// so it is not replaced.
     package func remember() throws(CommandFailure) {
+        do {
+            try memory.requireIntactFreezes()
+        } catch {
+            throw .failed(
+                "The freeze was sent, but can't be recorded. \(error.sentence)",
+                hint: "Restore that file or move it away. Then run renclave freeze again.")
+        }
         if let orderForServers { try memory.remember(freezeOrder: orderForServers) }
         try memory.rememberFreeze(among: runs)
-        _ = try (memory.highestWithProposals, memory.voidVersion())
     }
 
     /// The listed machines that have signed that they store the freeze, or that they hold nothing.

@@ -29,13 +29,25 @@ package struct FreezeHistory: Sendable {
     ) async throws(CommandFailure) {
         try self.init(of: quorumKey, in: session)
         statuses += runs
-        let answer = try await client.call(BudgetCalls.offered)
-        guard answer.status != 404 else { return }
-        let kept = try answer.read(BudgetCalls.offered, from: client.address) { body throws(RequestError) in
-            try (body[BudgetCalls.freezes] ?? []).map(SignedText.init)
-        }
+        let kept = try await Self.kept(by: client)
         statuses += kept.compactMap { try? ProvenRun($0, by: quorumKey) }
         orders += kept.filter { $0.freezeOrder != nil && !orders.contains($0) }
+    }
+
+    /// The highest version in the verified statuses that a gateway and its peers keep. It reads no record.
+    static func highestVersion(
+        of quorumKey: QuorumPublicKey, keptBy client: GatewayClient
+    ) async throws(CommandFailure) -> UInt64 {
+        let runs = try await kept(by: client).compactMap { try? ProvenRun($0, by: quorumKey) }
+        return runs.map { UInt64($0.status.rulesVersion) }.max() ?? 0
+    }
+
+    private static func kept(by client: GatewayClient) async throws(CommandFailure) -> [SignedText] {
+        let answer = try await client.call(BudgetCalls.offered)
+        guard answer.status != 404 else { return [] }
+        return try answer.read(BudgetCalls.offered, from: client.address) { body throws(RequestError) in
+            try (body[BudgetCalls.freezes] ?? []).map(SignedText.init)
+        }
     }
 
     /// Adds fresh statuses.

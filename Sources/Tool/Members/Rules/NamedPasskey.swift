@@ -7,7 +7,7 @@ package import GatewayAccess
 import Primitives
 package import Rules
 package import Session
-import TextFormats
+package import TextFormats
 
 /// A passkey, and whose it is said to be.
 package struct NamedPasskey {

@@ -224,12 +224,30 @@ extension RulesMemory {
 
     /// This user's last order to freeze servers. Locked ones give no status of a run.
     func freezeOrder() throws(CommandFailure) -> SignedText? {
-        try folder?.read("freeze-order.json", in: session) { try SignedText(json: $0) }
+        let name = "freeze-order.json"
+        guard let folder, let order = try folder.read(name, in: session, decode: { try SignedText(json: $0) }) else {
+            return nil
+        }
+        guard order.freezeOrder != nil else { throw folder.damage(in: name) }
+        return order
     }
 
     /// The highest version that this user knows to be void.
     func voidVersion() throws(CommandFailure) -> Int64? {
         try [freeze()?.status.rulesVersion, freezeOrder()?.freezeOrder?.voidVersion].compactMap(\.self).max()
+    }
+
+    /// Throws if the record can't tell which freezes and versions this user has seen.
+    package func requireIntactFreezes() throws(CommandFailure) {
+        _ = try (highestWithProposals, voidVersion())
+    }
+
+    /// The highest version in those files of the record that are intact. Only an emergency freeze may rely on it.
+    var highestReadableVersion: UInt64 {
+        let approved = (try? highestWithProposals) ?? 0
+        let frozen = (try? freeze())?.status.rulesVersion ?? 0
+        let ordered = (try? freezeOrder())?.freezeOrder?.voidVersion ?? 0
+        return max(approved, UInt64(clamping: frozen), UInt64(clamping: ordered))
     }
 
     /// Records a freeze among verified runs.

@@ -2,10 +2,10 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import Quorum
+package import Quorum
 import RuleAnalysis
-import Rules
-import Session
+package import Rules
+package import Session
 import TextFormats
 
 /// All mistakes of a document.

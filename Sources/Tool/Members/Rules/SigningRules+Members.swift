@@ -3,9 +3,9 @@
 
 import Contract
 import GatewayAccess
-import Quorum
+package import Quorum
 import Rules
-import Session
+package import Session
 import TextFormats
 
 extension SigningRules {

@@ -3,12 +3,12 @@
 
 import GatewayAccess
 package import Intent
-import Networks
+package import Networks
 import Protocol
 import RuleAnalysis
 package import Rules
 package import Session
-import TextFormats
+package import TextFormats
 import Wallets
 
 extension SigningRules {

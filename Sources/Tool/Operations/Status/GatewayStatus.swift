@@ -27,7 +27,7 @@ package struct GatewayStatus: Sendable {
     /// The runs of its fleet; empty without budgets or a freeze. They are verified if the user names their manifest.
     package let runs: [ProvenRun]
     /// The server that has the grant, if no run shows it.
-    var grantKeeper: GrantKeeper?
+    var grantKeeper: GrantOnServer?
     /// The unchanged answers to `/health` and `/enclave/info`, each on one line.
     private let healthJSON: String
     private let enclaveJSON: String?

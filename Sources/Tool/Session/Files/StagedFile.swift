@@ -54,7 +54,9 @@ package final class StagedFile {
     /// - Throws: ``CommandFailure``, also if the name belongs to something other than a regular file.
     package func publish(
         replacing: Bool,
-        conflict: (String) -> CommandFailure = { .failed("\($0) already exists. Nothing was written.") }
+        conflict: (String) -> CommandFailure = {
+            .failed("\($0) already exists. Nothing was written.", hint: "Choose another name.")
+        }
     ) throws(CommandFailure) {
         if replacing { try MemberFiles.demandReplaceable(path) }
         let isPublished = replacing ? replace() : addName()

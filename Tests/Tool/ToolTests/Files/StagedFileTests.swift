@@ -49,7 +49,8 @@ struct StagedFileTests {
         let folder = try TrialFolder()
         let path = try folder.write("older", "a")
         #expect(throws: CommandFailure.alreadyThere(path)) {
-            try StagedFile(contents.span, for: path, mode: 0o644, unnamed: unnamed).publish(replacing: false)
+            try StagedFile(contents.span, for: path, mode: 0o644, unnamed: unnamed)
+                .publish(replacing: false, conflict: CommandFailure.alreadyThere)
         }
         #expect(try folder.text("a") == "older")
         #expect(try names(in: folder) == ["a"])
@@ -66,7 +67,8 @@ struct StagedFileTests {
         let path = folder.path(of: "link")
         try FileManager.default.createSymbolicLink(atPath: path, withDestinationPath: target)
         #expect(throws: CommandFailure.alreadyThere(path)) {
-            try StagedFile(contents.span, for: path, mode: 0o600).publish(replacing: false)
+            try StagedFile(contents.span, for: path, mode: 0o600)
+                .publish(replacing: false, conflict: CommandFailure.alreadyThere)
         }
         #expect(throws: CommandFailure.failed("\(path) is not a regular file. Nothing was written.")) {
             try StagedFile(contents.span, for: path, mode: 0o600).publish(replacing: true)

@@ -35,6 +35,18 @@ package struct QuorumOptions: ParsableArguments {
         return try file.confirmed.dropLast().map(\.checked) + [file.presentManifest(in: session).checked]
     }
 
+    /// The same as ``manifest(in:)``, but a damaged record of members gives only a warning.
+    package func manifestForEmergency(in session: CommandSession) throws(CommandFailure) -> CheckedManifest? {
+        guard let bytes = try bytes(in: session) else { return nil }
+        guard let file = try? QuorumFile(bytes, in: session) else { return try OfferedManifest(bytes).checked() }
+        do {
+            return try file.presentManifest(in: session).checked
+        } catch {
+            session.output.remark("Warning: \(error.sentence)")
+            return file.present.manifest.checked
+        }
+    }
+
     /// The content of the file; nil if none is named.
     package func bytes(in session: CommandSession) throws(CommandFailure) -> [UInt8]? {
         if let path = namedPath(in: session) { return try MemberFiles.read(path, "manifest", in: session) }

@@ -36,7 +36,7 @@ struct SpentOptions: ParsableArguments {
 struct SpentQuestion {
     fileprivate static let repair =
         "To correct the counts of a grant, kill the enclave that holds it; a planned stop hands them over. "
-        + "\(GrantKeeper.erasing). Then members run renclave unlock, and take the figures of the audit logs."
+        + "\(GrantOnServer.erasing). Then members run renclave unlock, and take the figures of the audit logs."
 
     private static let tornEnd = "If a crash has torn the end of a file, cut a copy after its last signed line."
 

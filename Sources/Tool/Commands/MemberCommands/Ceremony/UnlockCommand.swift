@@ -77,6 +77,8 @@ struct UnlockCommand: ToolCommand {
         remarkLevel(of: quorum, on: session.output)
         let rules = RulesRestoring(address: address, session: session)
         if let from = from.flatMap(GatewayAddress.init) {
+            let quorumKey = quorum.present.manifest.checked.quorumKey
+            try RulesMemory(quorumKey: quorumKey.fingerprint, in: session).requireIntactFreezes()
             try await forward(quorum, from: from, to: address, in: session)
             await rules.load(under: quorum.present.manifest.checked)
             return .done

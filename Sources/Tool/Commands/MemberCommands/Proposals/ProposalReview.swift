@@ -4,12 +4,12 @@
 import ArgumentParser
 package import CommandKit
 import Contract
-import GatewayAPI
+package import GatewayAPI
 import GatewayAccess
 package import Members
 import Quorum
 package import Rules
-import Session
+package import Session
 import TextFormats
 
 /// How a member reads and approves a proposal, the same for `rules propose` and `inbox approve`.

@@ -133,13 +133,17 @@ struct RulesLoadCommand: ToolCommand {
             : session.output.lines(["Version \(version) of the rules is in force."])
         session.warnIfRulesEnd(at: file.rules.validUntil)
         session.output.suggest("Callers sign with renclave wallet sign. To check the installation: renclave doctor")
-        if manifest != nil {
+        // A damaged record is reported last, so that the new rules don't stay without their grant.
+        let recording = Result {
+            guard manifest != nil else { return }
             try RulesMemory(quorumKey: file.rules.quorumKey, in: session).rememberInForce(approved)
         }
-        guard !file.rules.budgets.isEmpty else { return .done }
-        let exchange = GrantExchange(address: address, manifest: members, among: nil, session: session)
-        let approvals = try file.grantOffers(under: members, in: session).compactMap(\.approval)
-        session.output.remark(exchange.words(try await exchange.deliver(approvals, rules: approved)))
+        if !file.rules.budgets.isEmpty {
+            let exchange = GrantExchange(address: address, manifest: members, among: nil, session: session)
+            let approvals = try file.grantOffers(under: members, in: session).compactMap(\.approval)
+            session.output.remark(exchange.words(try await exchange.deliver(approvals, rules: approved)))
+        }
+        try recording.get()
         return .done
     }
 }

@@ -88,7 +88,9 @@ struct StatusCommand: ToolCommand {
     ) async throws -> CommandStatus {
         let history = try manifests(in: session)
         let fleet = try await FleetStatus.ask(addresses, expecting: expectation, under: history, in: session)
-        if let key = history.last?.quorumKey {
+        // A damaged record is reported after the status.
+        let recording = Result {
+            guard let key = history.last?.quorumKey else { return }
             try RulesMemory(quorumKey: key.fingerprint, in: session)
                 .rememberFreeze(among: fleet.members.flatMap { $0.status?.runs ?? [] })
         }
@@ -102,6 +104,7 @@ struct StatusCommand: ToolCommand {
         }
         let ends = fleet.members.compactMap { $0.status?.enclave?.rulesValidUntil }
         if let end = ends.max() { session.warnIfRulesEnd(at: end) }
+        try recording.get()
         return fleet.isSound ? .done : .failed
     }
 
