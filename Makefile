@@ -5,7 +5,8 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
 
-PRODUCTS := renclave-host renclave-enclave renclave-enclave-dev renclave-enclave-server renclave genesis_key_generator
+PAIR := renclave-enclave-dev renclave-host
+PRODUCTS := $(PAIR) renclave-enclave renclave-enclave-server renclave genesis_key_generator
 SWIFT_SOURCES := Sources Tests Fuzz Benchmarks Package.swift
 RELEASE_DIR = $(shell swift build -c release --show-bin-path)
 DEBUG_DIR = $(shell swift build --show-bin-path)
@@ -58,17 +59,17 @@ setup-to-release:
 	@scripts/setup.sh --quiet --release
 
 build: setup-to-build ## Build the release executables
-	@scripts/build.sh AllPrograms
+	@scripts/build.sh AllPrograms $(PRODUCTS)
 	@scripts/check/imports.sh --release
 
 dev-build: setup-to-build ## Build everything in debug mode
 	@scripts/build.sh --debug
 
 build-pair: setup-to-build
-	@$(TRIAL_BUILD) TrialPair
+	@$(TRIAL_BUILD) TrialPair $(PAIR)
 
 build-trial: setup-to-build
-	@$(TRIAL_BUILD) TrialPair renclave
+	@$(TRIAL_BUILD) TrialPair $(PAIR) renclave
 
 demo: build-trial ## Show a payment, a limit, an approval and a freeze, with real processes
 	@exec "$(TRIAL_DIR)/renclave" demo
@@ -121,11 +122,10 @@ test-chart: setup-to-test dev-build ## Test the Helm chart and its pods, without
 	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/deployment/test_chart*.py
 
 test-openapi: setup-to-test dev-build ## Check a running instance against its OpenAPI document, with schemathesis
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/openapi.sh
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/gateway/test_openapi.py
 
 test-documents: setup-to-test dev-build ## Run the commands in the documentation
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/reference/api-walkthrough.md
-	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" scripts/test/documents.sh docs/operating/ceremony-steps.md
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" $(PYTEST) Tests/System/project/test_documents.py
 
 docker-build: ## Build the container image (ARGS='--prebuilt .build/release' uses existing executables)
 	@docker/scripts/build-image.sh $(ARGS)

@@ -17,12 +17,12 @@ import sys
 import tempfile
 import time
 
-sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / each) for each in ("scripts/lib", "Tests/System/kit")]
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Tests/System/kit"))
 import api_examples
 from approvers import Inbox, KeyHolder, PasskeyHolder
 from http_double import Hangup, JSONServer
 from instances import Failure, Instance, ask, wait_until
-from people import FILE, Company, restart
+from people import FILE, CompanyWithHomes, restart
 from proposals import NORTHWIND, USDC, Board
 from server_company import ServerCompany
 
@@ -57,9 +57,9 @@ def watch(instance: Instance, stack: contextlib.ExitStack) -> Instance:
     return instance
 
 
-class Watched(Company):
-    def _instance(self, name: str) -> Instance:
-        return watch(super()._instance(name), self._stack)
+class Watched(CompanyWithHomes):
+    def new_instance(self, name: str) -> Instance:
+        return watch(super().new_instance(name), self._stack)
 
     def call(self, target: str, fields: dict | None = None, variant: str = "", is_caller: bool = False) -> dict:
         """Make a call whose exchange is the example. A variant is a refusal, or another use of the call."""
@@ -94,9 +94,9 @@ def load_rules(company: Watched, wallet: dict, approvers: list) -> Board:
     dollars = common | {"chain": "ethereum", "chain_ids": [8453], "contract": "USDC", "to": ["Northwind"],
                         "method": "transfer(address,uint256)", "max_fee": "0.001 ETH"}
     (company.alice.home / "rules.json").write_text(json.dumps({
-        "format": "renclave/rules/v1", "quorum_key": company.quorum_key, "namespace": "treasury", "version": 1,
-        "valid_until": time.strftime("%Y-%m-%d", time.gmtime(time.time() + 60 * 86400)), "callers": [company.caller],
-        "approvers": [each.entry for each in approvers],
+        "format": "renclave/rules/v1", "quorum_key": company.members.quorum_key, "namespace": "treasury", "version": 1,
+        "valid_until": time.strftime("%Y-%m-%d", time.gmtime(time.time() + 60 * 86400)),
+        "callers": company.members.callers, "approvers": [each.entry for each in approvers],
         "wallets": [{"name": "reserve", "wallet": wallet["wallet"], "wallet_id": wallet["wallet_id"]}],
         "addresses": [{"name": "Northwind", "chain": "ethereum", "address": NORTHWIND}],
         "assets": [{"symbol": "ETH", "chain": "ethereum", "chain_id": 8453},

@@ -14,20 +14,12 @@
 set -uo pipefail
 
 cd "$(dirname "$0")/.." || exit 1
-unset BASE_URL # each script starts its own processes
+unset BASE_URL # each test starts its own processes
 
 checks=(
     'scripts/check/imports.sh --self-check'
     'scripts/check/imports.sh'
     'scripts/check/constant-time.sh'
-    'scripts/test/running.sh'
-    'scripts/test/openapi.sh --phases examples,coverage'
-    'scripts/test_complete_tee_flow.sh'
-    'scripts/test_threshold_configurations.sh'
-    'scripts/test_tee_to_tee_key_sharing.sh'
-    'scripts/test_tee_chain.sh'
-    'scripts/test/documents.sh docs/reference/api-walkthrough.md'
-    'scripts/test/documents.sh docs/operating/ceremony-steps.md'
     'scripts/test/tap-network.sh'
     'scripts/test/network-api.sh'
     'scripts/test/containers.sh'
@@ -41,7 +33,7 @@ if [[ ${1:-} == --long ]]; then
     export RENCLAVE_SIMULATION_SEEDS=${RENCLAVE_SIMULATION_SEEDS:-24}
     export RENCLAVE_SIMULATION_SERVER_SEEDS=${RENCLAVE_SIMULATION_SERVER_SEEDS:-12}
     export RENCLAVE_SIMULATION_STEPS=${RENCLAVE_SIMULATION_STEPS:-30}
-    checks=('scripts/test/openapi.sh --phases fuzzing,stateful')
+    checks=()
     # The identifier of a test ends with the name of its file.
     files=$(grep -rl RunLength --include='*Tests.swift' Tests | xargs basename -a | paste -sd '|')
     swift_options=(--filter "/($files)")
@@ -96,7 +88,7 @@ summarise_tests() {
 }
 
 swift_tests() {
-    swift test --disable-xctest --skip-build --parallel "${swift_options[@]}" 2>&1 | tee "$output/tests.log" | summarise_tests
+    swift test --skip-build --parallel "${swift_options[@]}" 2>&1 | tee "$output/tests.log" | summarise_tests
     return "${PIPESTATUS[0]}"
 }
 

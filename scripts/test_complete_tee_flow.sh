@@ -7,23 +7,9 @@
 #
 #   scripts/test_complete_tee_flow.sh
 #   BASE_URL=http://localhost:3000 scripts/test_complete_tee_flow.sh    with a fresh instance, and without a restart
-set -uo pipefail
+set -euo pipefail
 
-# shellcheck source=scripts/lib/instances.sh
-. "$(dirname "$0")/lib/instances.sh"
-
-begin
-create_key 2 3
-ask GET /enclave/info
-expect "the enclave holds the key" 200 '.state == "ApplicationReady" and (.key_check | length) == 16'
-first=$(phrase)
-same "the same request derives the same phrase" "$first" "$(phrase)"
-if starts_processes; then
-    restart
-    ask POST /generate-seed "${json[@]}" -d '{"seed_type":"wallet","seed_data":"1"}'
-    refuse "a new enclave has no key" 409 wrong_state
-    rm "$folder/key/keys/member1.secret"
-    run "two of the members restore the key" restore_key
-    same "it derives the same phrase" "$first" "$(phrase)"
-fi
-finish
+cd "$(dirname "$0")/.."
+[[ -x .build/python/bin/pytest ]] || scripts/setup.sh --quiet
+exec .build/python/bin/python -B -m pytest -v \
+    Tests/System/quorum/test_life_cycle.py::test_members_restore_the_key_in_a_new_enclave

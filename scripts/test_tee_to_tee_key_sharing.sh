@@ -6,17 +6,9 @@
 # the key never leaves the enclaves unencrypted.
 #
 #   scripts/test_tee_to_tee_key_sharing.sh
-set -uo pipefail
+set -euo pipefail
 
-unset BASE_URL # two instances are needed
-# shellcheck source=scripts/lib/instances.sh
-. "$(dirname "$0")/lib/instances.sh"
-
-begin 2
-create_key 2 3
-first=$(phrase)
-run "the first instance forwards the key to the second" renclave forward --from "$(url_of 1)" --to "$(url_of 2)"
-sed 's/^/     /' "$folder/output"
-use 2
-same "the second instance derives the same phrase" "$first" "$(phrase)"
-finish
+cd "$(dirname "$0")/.."
+[[ -x .build/python/bin/pytest ]] || scripts/setup.sh --quiet
+exec .build/python/bin/python -B -m pytest -v \
+    Tests/System/quorum/test_life_cycle.py::test_an_instance_forwards_its_key

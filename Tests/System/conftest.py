@@ -8,7 +8,6 @@ A ceremony takes ten times as long as the start of an instance, so each is held 
 
 import contextlib
 import fcntl
-import functools
 import gc
 import pathlib
 import shutil
@@ -19,15 +18,14 @@ import tempfile
 import pytest
 
 pytest.register_assert_rewrite(
-    "audit_chain", "chain_company", "chain_trial", "imported_keys", "people", "rules_trial", "wallet_chains",
-    "wallet_trial", "world", *(f"{family}_account" for family in ("tron", "xrp", "stellar", "cosmos", "aptos", "sui")))
+    "audit_chain", "calls", "chain_office", "chain_trial", "company", "imported_keys", "members", "people",
+    "wallet_chains", "world", *(f"{family}_account" for family in ("tron", "xrp", "stellar", "cosmos", "aptos", "sui")))
+from company import PRODUCTION, Company
 from instances import MEMBER_ENVIRONMENT, ROOT
 from needs import lacks_tool
-from people import Company, Person
-from rules_trial import Members
+from people import CompanyWithHomes, Person
 from server_company import MACHINES, ServerCompany
 from servers import can_run
-from wallet_trial import PRODUCTION, Trial
 
 SLOWEST = "test_simulation.py", "test_members.py"
 
@@ -100,10 +98,10 @@ def shared_words(once):
 
 def trial_after_ceremony(once, name, settings):
     def hold_ceremony(folder):
-        with Trial(folder, settings).unlocked("ceremony"):
+        with Company(folder, settings).unlocked("ceremony"):
             pass
 
-    return Trial(once(name, hold_ceremony), settings)
+    return Company(once(name, hold_ceremony), settings)
 
 
 @pytest.fixture(scope="session")
@@ -120,19 +118,20 @@ def development_ceremony(once):
 
 @pytest.fixture
 def trial(folder, ceremony):
+    """A company with a trial key, and no instance yet."""
     return ceremony.copy(folder / "t")
 
 
 @pytest.fixture
 def instance(trial):
     """It has the trial's key, and the audit log first.jsonl."""
-    with trial.unlocked("first", AUDIT_FILE=str(trial.folder / "first.jsonl")) as instance:
-        yield instance
+    with contextlib.ExitStack() as stack:
+        yield trial.open(stack).instance
 
 
 @pytest.fixture
 def members(trial, instance):
-    return Members(trial, instance)
+    return trial.members
 
 
 @pytest.fixture
@@ -140,7 +139,7 @@ def homes(once, folder):
     """A folder with the homes of three members after their ceremony, and that of Dave, who has only a key."""
     def found(folder):
         with contextlib.ExitStack() as stack:
-            Company(folder, stack)
+            CompanyWithHomes(folder, stack)
         Person("dave", folder)
 
     for name in "alice", "bob", "carol", "dave":
@@ -150,7 +149,7 @@ def homes(once, folder):
 
 @pytest.fixture
 def company(homes, stack):
-    return Company(homes, stack)
+    return CompanyWithHomes(homes, stack)
 
 
 @pytest.fixture(scope="session")
@@ -178,24 +177,11 @@ def servers(server_homes, folder, stack):
     return lambda size=1, auto_unlock=False: ServerCompany(server_homes(folder, auto_unlock), stack, size, auto_unlock)
 
 
-class Shared:
-    """A trial, its instance and its members, for several tests."""
-
-    def __init__(self, trial, instance):
-        self.trial, self.instance, self.folder = trial, instance, trial.folder
-
-    @functools.cached_property
-    def members(self):
-        return Members(self.trial, self.instance)
-
-
 @pytest.fixture(scope="module")
 def share():
-    """share(ceremony) starts an instance with the key, which runs until the file's last test has ended."""
+    """share(ceremony) is a company whose instance has the key, and runs until the file's last test has ended."""
     with contextlib.ExitStack() as stack:
         def share(ceremony, has_audit_log=True, **settings):
-            trial = ceremony.copy(stack.enter_context(short_folder()) / "t", **settings)
-            log = {"AUDIT_FILE": str(trial.folder / "first.jsonl")} if has_audit_log else {}
-            return Shared(trial, stack.enter_context(trial.unlocked("first", **log)))
+            return ceremony.copy(stack.enter_context(short_folder()) / "t", **settings).open(stack, has_audit_log)
 
         yield share

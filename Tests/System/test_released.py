@@ -56,7 +56,7 @@ def decisions(instance, members, rules, requests):
     """For each request, the status, the refusal, and the rule and text of its entry in the audit log."""
     members.load(instance, *rules)
     answers = [post(instance, request["path"], request["body"], members) for request in requests]
-    log = map(json.loads, (members.trial.folder / "first.jsonl").read_text().splitlines())
+    log = map(json.loads, (members.company.folder / "first.jsonl").read_text().splitlines())
     entries = [entry for entry in log if "caller" in entry][-len(requests):]
     return [[answer["status"], answer.get("error"), *as_recorded(entry)]
             for answer, entry in zip(answers, entries, strict=True)]

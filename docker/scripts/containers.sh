@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
 #
-# Starts and checks containers of the image. The tests in this folder source it; it sources scripts/lib/instances.sh.
+# Starts and checks containers of the image. The tests in this folder source it; it sources scripts/lib/checks.sh.
 #
-# shellcheck shell=bash disable=SC2034 # the scripts that source this use the variables
+# shellcheck shell=bash disable=SC2034,SC2154 # shares variables with the scripts that source this
 
-BASE_URL=http://localhost:3000 # tells instances.sh to start no processes
-# shellcheck source=scripts/lib/instances.sh
-. "$(dirname "${BASH_SOURCE[0]}")/../../scripts/lib/instances.sh"
+# shellcheck source=scripts/lib/checks.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../../scripts/lib/checks.sh"
 cd "$root" || exit 1
 # shellcheck source=docker/scripts/engine.sh
 . docker/scripts/engine.sh

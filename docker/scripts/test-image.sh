@@ -49,7 +49,8 @@ test_instance() {
     equal "… no orphaned process stays as a zombie" '' \
         "$(inside bash -c 'grep -l "^State:.Z" /proc/[0-9]*/status' 2>/dev/null)"
     works env HOST_ADDRESS=0.0.0.0 BASE_URL="$base" docker/scripts/test-api.sh
-    works env BASE_URL="$base" scripts/test_complete_tee_flow.sh
+    RENCLAVE_URL=$base create_key 2 3
+    same "… it derives the same phrase for the same request" "$(phrase)" "$(phrase)"
     "$engine" stop -t 20 "$container" >/dev/null
     ended "it ends with 0 when it is stopped" 0 'renclave-enclave-dev stopped'
 }

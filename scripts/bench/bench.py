@@ -19,7 +19,8 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True  # the imports below must leave nothing in the source folder
-sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / name) for name in ("lib", "machine")]
+sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / name)
+             for name in ("Tests/System/kit", "scripts/machine")]
 import bench_calls
 import bench_ceremony
 import bench_fleet

@@ -13,8 +13,8 @@ from statistics import median
 
 from bench_production import production
 from bench_ratios import Ratio
+from company import Company
 from instances import Failure
-from wallet_trial import Trial
 
 ENTRIES = 20_000
 
@@ -24,7 +24,7 @@ def verification_seconds(bin_dir: pathlib.Path) -> float:
     return float(subprocess.run([bin_dir / "curve-floor"], stdout=subprocess.PIPE, check=True).stdout) / 1e6
 
 
-def wall_seconds(trial: Trial, arguments: str) -> float:
+def wall_seconds(trial: Company, arguments: str) -> float:
     began = time.perf_counter()
     trial.run("", f"renclave audit {arguments} >shown")
     return time.perf_counter() - began

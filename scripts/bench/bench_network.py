@@ -17,7 +17,7 @@ import sys
 import time
 
 sys.dont_write_bytecode = True  # the import below must leave nothing in the source folder
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "Tests/System/kit"))
 from instances import ROOT, Failure
 
 ADDRESSES = {"loopback": "127.0.0.1", "tap": "192.168.100.2"}

@@ -14,14 +14,14 @@ import tempfile
 from collections.abc import Callable, Iterator
 
 from bench_load import SIGNED, Load
+from company import PRODUCTION, Company
 from instances import ROOT, Failure, Instance, ask, find_executables
-from rules_trial import Members
+from members import Members
 from servers import ServerInstance
 from solders.hash import Hash
 from solders.message import Message
 from solders.pubkey import Pubkey
 from solders.system_program import TransferParams, transfer
-from wallet_trial import PRODUCTION, Trial
 
 RULES, ADDRESSES, BATCH = 50, 100, 100
 TRANSACTION = {"chainId": 1, "nonce": 0, "to": "0x9858EfFD232B4033E47d90003D41EC34EcaEda94",
@@ -39,7 +39,7 @@ class Payouts:
     cost = decimal.Decimal("0.01063")  # a transfer with its fee
     mark = SIGNED
 
-    def __init__(self, trial: Trial, instance: Instance) -> None:
+    def __init__(self, trial: Company, instance: Instance) -> None:
         self.trial, self.instance, self.members = trial, instance, Members(trial, instance)
         self.transfers = 0
 
@@ -56,11 +56,8 @@ class Payouts:
                 rule | {"name": "payouts", "max_value": f"1 {symbol}", "to": self.receivers(addresses)}]
 
     def load_rules(self, rules: list[dict]) -> None:
-        self.members.version += 1
         budget = {"name": "daily", "limit": f"{LIMIT} {self.coin['symbol']}", "window": "24h"}
-        self.trial.write("rules.json", self.members.document(*rules, assets=[self.coin], budgets=[budget]))
-        self.trial.run(self.instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name "
-                                          "--yes; done; renclave rules load rules.json")
+        self.members.load_with_grant(self.instance, *rules, assets=[self.coin], budgets=[budget])
 
     def next_nonce(self) -> int:
         self.transfers += 1
@@ -122,7 +119,7 @@ class SolanaPayouts(Payouts):
         return f'"chain":"solana","transaction":"{self.message(self.next_nonce())}"'
 
 
-class OnServer(Trial):
+class OnServer(Company):
     """The same members, with a key on a server that unlocks itself."""
 
     @contextlib.contextmanager
@@ -144,7 +141,7 @@ class OnServer(Trial):
 
 
 @contextlib.contextmanager
-def production(folder: pathlib.Path, addresses: int = ADDRESSES, level: type[Trial] = Trial,
+def production(folder: pathlib.Path, addresses: int = ADDRESSES, level: type[Company] = Company,
                chain: type[Payouts] = Payouts) -> Iterator[Payouts]:
     """Each has a quorum key of its own, because members grant a budget to only one enclave."""
     trial = level(folder, PRODUCTION | {"LOG_LEVEL": "info"})

@@ -9,11 +9,11 @@ import threading
 from collections.abc import Iterator
 
 from bench_production import RULES, Payouts
+from calls import Wallet
 from embit import bip32, script
 from embit.psbt import PSBT, DerivationPath
 from embit.transaction import Transaction, TransactionInput, TransactionOutput
 from instances import Failure, ask, wait_until
-from wallet_trial import Wallet
 
 PHRASE = "abandon " * 11 + "about"
 INPUTS = 1000

@@ -22,9 +22,8 @@ if [[ -n $(ip -o address 2>&1) ]]; then
     exit 1
 fi
 
-unset BASE_URL
-# shellcheck source=scripts/lib/instances.sh
-. "$(dirname "${BASH_SOURCE[0]}")/instances.sh"
+# shellcheck source=scripts/lib/checks.sh
+. "$(dirname "${BASH_SOURCE[0]}")/checks.sh"
 
 # wait_until <what> <command…>: repeats the command until it succeeds, and ends the script if it does not.
 wait_until() {

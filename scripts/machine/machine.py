@@ -24,7 +24,7 @@ import threading
 import time
 
 sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "Tests/System/kit"))
 from image import PORT, SETTINGS, command_line, ram_disk
 from instances import PATIENCE, ROOT, Failure, wait_until
 

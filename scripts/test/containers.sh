@@ -10,9 +10,8 @@
 # Uses the executables in RENCLAVE_BIN_DIR, by default those of a build. As root, it tests more.
 set -uo pipefail
 
-unset BASE_URL
-# shellcheck source=scripts/lib/instances.sh
-. "$(dirname "$0")/../lib/instances.sh"
+# shellcheck source=scripts/lib/checks.sh
+. "$(dirname "$0")/../lib/checks.sh"
 cd "$root" || exit 1
 
 # ends <check> <exit code> <words that it must print> <command...>

@@ -11,10 +11,12 @@ set -uo pipefail
 # shellcheck source=scripts/lib/tap-namespaces.sh
 . "$(dirname "$0")/../lib/tap-namespaces.sh"
 
-use 1
+# Nothing else listens in this namespace, so the default port is free.
+export HOST_ADDRESS=127.0.0.1 HOST_PORT=3000 ENCLAVE_SOCKET=$folder/enclave.sock
 export NETWORK_GATEWAY=192.168.100.2 NETWORK_TEST_ADDRESS=198.51.100.2 NETWORK_DNS_SERVERS=198.51.100.2 \
     NETWORK_TEST_HOSTNAME=page.test NETWORK_TEST_URL=http://page.test/
-start gateway
+renclave-host </dev/null >"$folder/gateway.log" 2>&1 &
+running[gateway]=$!
 wait_until "the gateway answers" curl -s --noproxy '*' -o /dev/null "$base/livez"
 run "renclave network up" renclave network up
 

@@ -5,15 +5,15 @@
 # Tests the systemd units, "make install", "make uninstall", "make deb", the fixed versions of Swift packages, and both
 # processes under the system call filters of their units.
 #
-# It replaces the release build with small programs that call the executables that instances.sh finds, so it takes only
+# It replaces the release build with small programs that call the executables that checks.sh finds, so it takes only
 # seconds. "make test-deb" installs real packages on a booted system.
 #
-# shellcheck disable=SC2154 # instances.sh sets the variables
+# shellcheck disable=SC2154 # checks.sh sets the variables
 set -uo pipefail
 
 cd "$(dirname "$0")/../.." || exit 1
-# shellcheck source=scripts/lib/instances.sh
-. scripts/lib/instances.sh
+# shellcheck source=scripts/lib/checks.sh
+. scripts/lib/checks.sh
 programs=(genesis_key_generator renclave renclave-enclave renclave-enclave-dev renclave-enclave-server renclave-host)
 export SOURCE_DATE_EPOCH=1700000000
 
@@ -258,9 +258,10 @@ test_filters() {
             "$unit-${name%-dev}.service" "$bin_dir/renclave-$name" >"$folder/filtered/renclave-$name"
         chmod +x "$folder/filtered/renclave-$name"
     done
-    for name in test/running test_tee_to_tee_key_sharing; do
-        said=$(RENCLAVE_BIN_DIR=$folder/filtered "scripts/$name.sh" 2>&1) && said=''
-        clean "scripts/$name.sh passes under the filters" "$said"
+    for name in project/test_running.py quorum/test_life_cycle.py::test_an_instance_forwards_its_key; do
+        said=$(RENCLAVE_BIN_DIR=$folder/filtered .build/python/bin/python -B -m pytest "Tests/System/$name" 2>&1) &&
+            said=''
+        clean "$name passes under the filters" "$said"
     done
 }
 

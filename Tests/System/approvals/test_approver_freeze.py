@@ -8,10 +8,9 @@ import json
 import pytest
 from approvers import PRESENT, Inbox, KeyHolder, PasskeyHolder
 from budget_trial import PAYOUTS, ether, load
+from calls import SMALL, Wallet, entries, information, payment
 from fleet_faults import BudgetFleet
 from instances import ROOT, wait_until
-from rules_trial import SMALL, entries, information, payment
-from wallet_trial import Wallet
 
 
 def freeze(instance, person, document, **flaws):

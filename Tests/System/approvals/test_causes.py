@@ -11,8 +11,8 @@ import pytest
 from approvers import Inbox, Office
 from audit_chain import verified_entries
 from budget_trial import ASSETS, DAILY, PAYOUTS, SUBJECTS, TOKEN, ether, load, start_fleet
+from calls import LARGE, SMALL, entries, payment
 from instances import ROOT
-from rules_trial import LARGE, SMALL, entries, payment
 
 TRANSFERS = {"chain_ids": [1], "contract": TOKEN, "method": "transfer(address,uint256)"}
 TOKENS = SUBJECTS | TRANSFERS | {"name": "tokens", "max_amount": "800 USD", "max_fee": "0.01 ETH",
@@ -185,6 +185,6 @@ def test_a_log_and_an_inbox_of_version_11_still_open(trial):
     assert all(words in shown for words in (
         'because: The budget "daily" has 0.1 ETH left', "approved by dora, fay", 'reason: "wrong invoice"'))
     shutil.copy(old / "audit.jsonl.inbox", trial.folder / "old.jsonl.inbox")
-    with trial.instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
+    with trial.new_instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
         assert [(each["state"], each["because"]["reason"]) for each in Inbox(instance).all().values()] == [
             ("signed", "over_budget"), ("rejected", "not_permitted")]

@@ -11,10 +11,10 @@ import types
 import pytest
 from approvers import KeyHolder, Office
 from browser import hosting, running_console
+from calls import SMALL, entries, payment
 from evm import ETHER, Chain, Treasury
 from instances import find_executables, free_port
 from json_servers import HostileGateway
-from rules_trial import SMALL, entries, payment
 from selenium.webdriver import Keys
 
 MARKUP = "<img src=x onerror=alert(1)></script>"
@@ -55,7 +55,7 @@ def desk(share, ceremony, chromium):
     """`renclave console`, which calls an instance through a gateway that can lie."""
     shared = share(ceremony)
     office = Office(shared.members, shared.instance)
-    with LyingGateway(shared.instance).running() as gateway, running_console(shared.trial, gateway.url) as console:
+    with LyingGateway(shared.instance).running() as gateway, running_console(shared, gateway.url) as console:
         chromium.open(console.url)
         office.load(*RULES, people=[office.dora, person(chromium.register("fay")), KeyHolder(MARKUP)])
         yield types.SimpleNamespace(office=office, gateway=gateway, console=console)

@@ -12,9 +12,9 @@ import named_wallets
 import pytest
 from approvers import Office
 from browser import running_console
+from calls import payment
 from instances import ROOT, wait_until
 from json_servers import HostileGateway
-from rules_trial import payment
 from selenium.webdriver import Keys
 
 NORTHWIND, USDC, ETHER = "0x" + "11" * 20, "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913", 10**18
@@ -48,7 +48,7 @@ def books(share, ceremony):
     books.signed = [office.wallet.call("/sign", **transfer) for _ in range(2)][0]
     books.period = office.inbox.call("/audit/period", {"since_ms": 0, "until_ms": 1 << 47})[1]
     with (HostileGateway(books.instance).running() as books.gateway,
-          running_console(books.trial, books.gateway.url) as books.console):
+          running_console(books, books.gateway.url) as books.console):
         yield books
 
 
@@ -122,7 +122,7 @@ def test_a_search_narrows_the_rows_the_totals_and_the_file(browser, books, folde
 def test_the_file_has_what_the_tool_writes_and_keeps_notes_text(browser, books, folder):
     show(browser, books)
     _, rows = download(browser, folder)
-    table = books.trial.run("", "renclave audit show first.jsonl --payments --csv").stdout
+    table = books.run("", "renclave audit show first.jsonl --payments --csv").stdout
     for row, verified in zip(rows, csv.DictReader(io.StringIO(table)), strict=True):
         assert row | {"note": ""} == {name: verified[name] for name in row} | {"note": ""}
     assert [row["note"] for row in rows[:3]] == ["'" + NOTES[0], 'a,b;"c"[U+000D][U+000A]=2', "'" + NOTES[2]]
@@ -203,7 +203,7 @@ def test_bad_answers_do_not_break_the_views(browser, books, gateway, junk):
 
 def test_wallets_have_the_addresses_that_the_tool_proves_and_their_rules(browser, books):
     show(browser, books, "wallets")
-    proven = json.loads(books.trial.run(books.instance.url, "renclave wallet list --json").stdout)["wallets"]
+    proven = json.loads(books.run(books.instance.url, "renclave wallet list --json").stdout)["wallets"]
     assert browser.texts(".named h2") == [wallet["name"] for wallet in proven]
     assert browser.texts(".accounts code") == [text for wallet in proven for text in wallet["addresses"].values()]
     assert browser.texts(".accounts .muted") == ["Ethereum, Base", "Solana", "Ethereum"]

@@ -8,10 +8,10 @@ import json
 import pytest
 from approvers import Inbox, Office
 from budget_trial import DAILY, SUBJECTS, TOKEN, ether, left, load, write
+from calls import entries, payment
 from fleet_faults import BudgetFleet, custody, fill_disk
 from instances import wait_until
-from payer import ANN, NAMES, RULES, Firm, Payer
-from rules_trial import entries, payment
+from payer import ANN, NAMES, RULES, Payer, PayoutOffice
 
 BY_PHONE = SUBJECTS | {"chain_ids": [1], "approvals": 1, "approvers": ["fay"], "passkeys": 1}
 TRANSFERS = {"contract": TOKEN, "method": "transfer(address,uint256)", "max_fee": "0.01 ETH"}
@@ -201,24 +201,21 @@ def test_a_lower_budget_is_marked_if_a_rule_without_approvals_then_decides_soone
 
 
 def test_an_approved_order_of_the_signer_waits_for_a_short_budget(trial, instance, members, folder, stack):
-    firm = Firm(trial, instance, members)
+    office = PayoutOffice(members, instance)
     counted = RULES[-1] | {"budgets": ["dollars"]}
 
     def limit(amount):
-        members.version += 1
-        trial.write("rules.json", members.document(
-            counted, approvers=[firm.dora.entry], budgets=[DOLLARS | {"limit": amount}], **NAMES))
-        trial.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; done; "
-                                "renclave rules load rules.json")
+        members.load_with_grant(instance, counted, approvers=[office.dora.entry], budgets=[DOLLARS | {"limit": amount}],
+                                **NAMES)
 
     limit("10 USD")
-    payer = Payer(firm, folder, stack).start()
+    payer = Payer(office, folder, stack).start()
     payer.mint()
     first, second = (payer.order(name, "6 USD")["request"] for name in ("first", "second"))
-    firm.approve(first)
+    office.approve(first)
     payer.until("the node has it", payer.node.pooled)
     payer.settle()
-    firm.approve(second)
+    office.approve(second)
     payer.until("the budget refuses", lambda: payer.payment("second").get("reason") == "over_budget")
     assert payer.payment("second")["state"] == "waiting"
     limit("12 USD")

@@ -9,9 +9,10 @@ import random
 
 import pytest
 from approvers import Inbox, Office
+from calls import SMALL, Wallet, information, payment
 from chain_trial import PHRASE
 from instances import wait_until
-from rules_trial import SMALL, Members, information, payment
+from members import Members
 from solders import compute_budget, system_program
 from solders.litesvm import LiteSVM
 from solders.message import Message
@@ -20,7 +21,6 @@ from solders.transaction import VersionedTransaction
 from solders.transaction_metadata import TransactionMetadata
 from stellar_sdk import Asset
 from wallet_chains import psbt_of
-from wallet_trial import Wallet
 
 FAMILIES = {"tron": "TronAccount", "xrp": "XRPAccount", "stellar": "StellarAccount", "cosmos": "CosmosAccount",
             "aptos": "AptosAccount", "sui": "SuiAccount"}
@@ -207,7 +207,7 @@ def test_a_restarted_enclave_takes_no_approval_of_its_earlier_run(own_office):
 
 
 def test_a_fleet_has_one_inbox_and_its_clones_sign_once(trial, stack):
-    fleet = [trial.instance(f"tee{number}", AUDIT_FILE=str(trial.folder / f"tee{number}.jsonl"))
+    fleet = [trial.new_instance(f"tee{number}", AUDIT_FILE=str(trial.folder / f"tee{number}.jsonl"))
              for number in (1, 2, 3)]
     for each in fleet:
         each.settings["PEERS"] = ",".join(peer.url for peer in fleet)

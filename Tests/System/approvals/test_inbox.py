@@ -8,10 +8,9 @@ import re
 
 import pytest
 from approvers import ORIGIN, PRESENT, VERIFIED, Inbox, KeyHolder, Office, PasskeyHolder
+from calls import Wallet, entries, payment
 from eth_account import Account
 from instances import ROOT, ask
-from rules_trial import entries, payment
-from wallet_trial import Wallet
 
 
 def test_the_caller_only_asks_again(office):
@@ -235,7 +234,7 @@ def test_rules_and_an_inbox_of_version_7_still_open(trial):
     # The entries have ended long ago, and the gateway cannot verify that.
     lines = (old / "audit.jsonl.inbox").read_text()
     trial.write("old.jsonl.inbox", re.sub(r'(valid_until_ms\\":)\d+', r"\g<1>4102444800000", lines))
-    with trial.instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
+    with trial.new_instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
         kept = Inbox(instance).all().values()
     assert [(each["state"], [approval["name"] for approval in each["approvals"]]) for each in kept] == [
         ("signed", ["auditor", "finance"]), ("rejected", []), ("waiting", ["auditor"])]

@@ -7,8 +7,8 @@ import json
 import shutil
 
 from approvers import Inbox, Office, start_two
+from calls import SMALL, payment
 from instances import ROOT, ask
-from rules_trial import SMALL, payment
 from solders.keypair import Keypair
 
 RECEIVER = {"addresses": [{"name": "Ann", "chain": "ethereum", "address": "0x" + "11" * 20}]}
@@ -206,7 +206,7 @@ def test_a_damaged_file_is_logged_and_restored_from_its_copy(own_office):
 
 def test_an_inbox_of_version_9_still_opens(trial):
     shutil.copy(ROOT / "Tests/Vectors/files/9/audit.jsonl.inbox", trial.folder / "old.jsonl.inbox")
-    with trial.instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
+    with trial.new_instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
         kept = Inbox(instance, Origin="https://console.example").all().values()
     assert [(each["state"], each["rules"]["version"]) for each in kept] == [
         ("signed", 1), ("rejected", 1), ("waiting", 1)]

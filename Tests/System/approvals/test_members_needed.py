@@ -3,9 +3,9 @@
 """An event calls the members exactly when they are needed, and each refusal then names the same command."""
 
 from budget_trial import ASSETS, DAILY, PAYOUTS, ether, load
+from calls import SMALL, information, payment
 from fleet_faults import BudgetFleet, after, custody
 from instances import wait_until
-from rules_trial import SMALL, information, payment
 from signer_process import running_signer
 from tokens import require_tokens
 

@@ -13,11 +13,11 @@ import urllib.parse
 import pytest
 from approvers import Inbox, PasskeyHolder
 from browser import hosting
+from calls import LARGE
 from instances import ask, wait_until
 from json_servers import HostileGateway
 from mnemonic import Mnemonic
 from needs import find_tool, lacks_tool
-from rules_trial import LARGE
 from terminal import run_at_terminal
 
 QUESTION = "Type yes to confirm: "
@@ -277,7 +277,7 @@ def test_a_passkey_counts_unasked_only_beside_a_key_and_where_no_rule_forbids_it
 
 
 def test_a_gateway_keeps_the_last_passkeys_and_lists_those_of_its_peers(office, stack):
-    fleet = office.instance, office.trial.instance("peer", EXPECTED_QUORUM_KEY=office.members.quorum_key)
+    fleet = office.instance, office.trial.new_instance("peer", EXPECTED_QUORUM_KEY=office.members.quorum_key)
     fleet[0].restart("gateway", CONSOLE_URL="https://Console.Example:443/path")
     fleet[1].settings["PEERS"] = ",".join(each.url for each in fleet)
     stack.enter_context(fleet[1].running())

@@ -3,7 +3,7 @@
 """A payment's id reaches approvers and the audit log, and a dry run knows what they have approved."""
 
 import pytest
-from rules_trial import entries
+from calls import entries
 
 ODD = 'invoice "7"\n\u202e'
 

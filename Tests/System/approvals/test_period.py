@@ -7,8 +7,8 @@ import time
 
 import pytest
 from approvers import Inbox, start_two
+from calls import payment
 from instances import Instance, find_executables
-from rules_trial import payment
 
 MINUTE, PAY = 60_000, {"action": "pay", "to": "0x" + "11" * 20, "asset": "coin", "amount": "1"}
 

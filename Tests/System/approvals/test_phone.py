@@ -9,11 +9,11 @@ import types
 import pytest
 from approvers import Office
 from browser import running_console
+from calls import payment
 from cosmos_account import CosmosAccount
 from cosmpy.crypto.address import Address
 from instances import ROOT
 from json_servers import HostileGateway
-from rules_trial import payment
 from solders.hash import Hash
 from solders.instruction import Instruction
 from solders.message import Message
@@ -56,7 +56,7 @@ def desk(share, ceremony, chromium):
     """The browser has the passkey of Fay, who may freeze. Gus has one for the same page, elsewhere."""
     shared = share(ceremony)
     office = Office(shared.members, shared.instance)
-    with HostileGateway(shared.instance).running() as gateway, running_console(shared.trial, gateway.url) as console:
+    with HostileGateway(shared.instance).running() as gateway, running_console(shared, gateway.url) as console:
         chromium.open(console.url)
         fay = types.SimpleNamespace(entry=chromium.register("fay") | {"may_freeze": True})
         office.gus.entry["passkey"]["origin"] = console.origin

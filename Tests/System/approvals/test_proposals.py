@@ -10,7 +10,7 @@ import pytest
 from http_double import JSONServer
 from instances import ROOT, wait_until
 from json_servers import HostileGateway
-from people import FILE, Company, Person, has_key, restart
+from people import FILE, CompanyWithHomes, Person, has_key, restart
 from proposals import FIRST, NORTHWIND, SOUTH, Board
 
 CONFIRM = "Type yes to confirm: "
@@ -103,7 +103,7 @@ def test_a_receiver_is_added_with_no_file_handed_on(board, stack, subtests):
 
 
 def test_members_of_a_fleet_approve_at_different_gateways(homes, stack):
-    company = Company(homes, stack, 3)
+    company = CompanyWithHomes(homes, stack, 3)
     company.form_fleet()
     board, (alice, _, carol), (first, second, third) = Board(company).open(), company.people, company.instances
     wait_until("all have the rules", lambda: board.version(second) == board.version(third) == 1)
@@ -123,7 +123,7 @@ def test_members_of_a_fleet_approve_at_different_gateways(homes, stack):
         assert board.pay(NORTHWIND, instance) == "signed"
 
 
-class CompanyOfFour(Company):
+class CompanyOfFour(CompanyWithHomes):
     """Two members are enough for rules, and three for a grant."""
 
     def _create_key(self):
@@ -305,7 +305,7 @@ def test_the_files_of_version_15_open(company):
     assert [*board.listed().values()] == [*map(json.loads, stored.splitlines()[1:])]
     wait_until("the torn file is restored", lambda: (company.folder / "i0.jsonl.proposals").read_bytes() == stored)
 
-    record = company.alice.home / f".local/state/renclave/rules-{company.quorum_key}"
+    record = company.alice.home / f".local/state/renclave/rules-{company.members.quorum_key}"
     record.mkdir(exist_ok=True)
     shutil.copy(SAMPLES / "3.proposal", record)
     restart(gateway)

@@ -7,15 +7,15 @@ import re
 
 import pytest
 from approvers import KeyHolder, PasskeyHolder
-from rules_trial import LARGE
+from calls import LARGE
 
 DORA, ERIK, FAY = KeyHolder("dora").entry, KeyHolder("erik").entry, PasskeyHolder("fay").entry
 RULE = LARGE | {"approvers": ["alice", "dora", "fay"], "passkeys": 1}
 
 
 def run(authors, command, rule, approvers, code=0):
-    authors.trial.write("draft.json", authors.members.document(rule, approvers=approvers) | {"version": 2})
-    return authors.trial.run("", f"renclave rules {command} draft.json", code).stderr
+    authors.write("draft.json", authors.members.document(rule, approvers=approvers) | {"version": 2})
+    return authors.run("", f"renclave rules {command} draft.json", code).stderr
 
 
 @pytest.fixture(scope="module")
@@ -27,7 +27,7 @@ def authors(share, ceremony):
 
 
 def test_approvers_who_do_not_fit_the_members_are_refused(authors, subtests):
-    twin = {"name": "dora", "public_key": json.loads(authors.trial.run(
+    twin = {"name": "dora", "public_key": json.loads(authors.run(
         "", "renclave key show --json $(find keys -name bob.pub | head -1)").stdout)["public_key"]}
     for rule, approvers, words in [
             (RULE, [DORA], 'names the approver "fay"'), (RULE, [twin, FAY], "the key of the member bob"),
@@ -41,9 +41,9 @@ def test_approvers_who_do_not_fit_the_members_are_refused(authors, subtests):
 
 def test_approved_rules_still_load_when_their_approvers_no_longer_fit(authors):
     """Without a quorum file, nothing is compared: these rules are as if Zoe had been a member."""
-    authors.trial.write("old.json", authors.members.document(
+    authors.write("old.json", authors.members.document(
         LARGE | {"approvers": ["alice", "zoe"]}, approvers=[FAY | {"name": "zoe", "member": "00" * 32}]))
-    authors.trial.run(authors.instance.url, """export XDG_STATE_HOME=$PWD/other
+    authors.run(authors.instance.url, """export XDG_STATE_HOME=$PWD/other
         for name in alice bob; do
             key=$(find keys -name $name.secret)
             env -u RENCLAVE_QUORUM renclave rules approve old.json --as $name --key $key --yes

@@ -14,17 +14,16 @@ import types
 import pytest
 from approvers import Office
 from browser import running_console
+from calls import Wallet, payment
 from chain_trial import PHRASE
 from embit.psbt import PSBT
 from embit.script import Script
 from embit.transaction import TransactionOutput
-from rules_trial import payment
 from solders.hash import Hash
 from solders.instruction import Instruction
 from solders.message import Message
 from solders.pubkey import Pubkey
 from wallet_chains import psbt_of
-from wallet_trial import Wallet
 
 SEEDS = range(int(os.environ.get("RENCLAVE_SCREENS", "7")))
 CONTRACT = "0x" + "33" * 20

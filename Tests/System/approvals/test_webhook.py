@@ -10,9 +10,10 @@ import threading
 
 import pytest
 from approvers import Office
+from calls import payment
 from instances import ENVIRONMENT, PATIENCE, ask, wait_until
 from json_servers import JSONServer
-from rules_trial import Members, payment
+from members import Members
 from standardwebhooks import Webhook
 
 SECRET = "whsec_" + base64.b64encode(bytes(range(32))).decode()
@@ -163,7 +164,7 @@ def test_a_receiver_that_hangs_delays_no_signature_and_the_queue_is_bounded(offi
     ({"CONSOLE_URL": "http://localhost/#secret-path"}, "CONSOLE_URL must be"),
     ({"WEBHOOK_URL": "http://127.0.0.1:9", "WEBHOOK_SECRET_FILE": "/dev/null"}, "WEBHOOK_SECRET_FILE must hold")])
 def test_a_bad_setting_stops_the_gateway_and_is_not_repeated(trial, settings, words):
-    instance = trial.instance("first", **settings)
+    instance = trial.new_instance("first", **settings)
     ran = subprocess.run(instance.commands["gateway"], env=ENVIRONMENT | instance.settings, capture_output=True,
                          text=True, check=False, timeout=PATIENCE)
     assert ran.returncode == 2 and words in ran.stderr and "secret-path" not in ran.stderr, json.dumps(ran.stderr)

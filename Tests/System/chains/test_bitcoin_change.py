@@ -5,10 +5,10 @@
 import random
 
 import pytest
+from calls import Wallet
 from embit.psbt import DerivationPath
 from psbts import COIN, PHRASE, Lock, cosigner, effects, single, spend
 from regtest import Custody
-from wallet_trial import Wallet
 
 CHAIN, ACCOUNT, ZEROS = "bitcoin_regtest", "m/84h/1h/0h", bytes(4)
 US, THIEF = Wallet(None, PHRASE), cosigner("thief")

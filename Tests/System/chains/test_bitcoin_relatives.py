@@ -5,6 +5,7 @@
 import random as randomness
 
 import pytest
+from calls import Wallet
 from chain_trial import replaced
 from embit.finalizer import finalize_psbt
 from embit.psbt import PSBT
@@ -12,7 +13,6 @@ from embit.script import Script
 from psbts import COIN, PHRASE, PREFIXES, Lock, Multisig, cosigner, effects, single, spend
 from run_length import TRANSACTIONS
 from wallet_chains import holds, number
-from wallet_trial import Wallet
 
 # The coin type, the purposes, and MAX_MONEY of each chain's amount.h.
 CHAINS = {"litecoin": (2, [44, 49, 84], 84_000_000 * COIN), "dogecoin": (3, [44], 10_000_000_000 * COIN)}

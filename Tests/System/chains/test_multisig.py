@@ -8,6 +8,7 @@ import random
 import re
 
 import pytest
+from calls import Wallet
 from embit import ec
 from embit.descriptor import Descriptor
 from embit.descriptor.checksum import add_checksum
@@ -15,7 +16,6 @@ from embit.psbt import PSBT
 from instances import ROOT
 from psbts import COIN, PHRASE, TPUB, Lock, Multisig, cosigner, effects, single, spend
 from regtest import Custody
-from wallet_trial import Wallet
 
 CHAIN = "bitcoin_regtest"
 US, SECOND, THIRD, THIEF = Wallet(None, PHRASE), cosigner("second"), cosigner("third"), cosigner("thief")

@@ -5,7 +5,7 @@
 import random
 
 import pytest
-from chain_company import ACCOUNTS, ANN, EXCHANGE, NAMES, THIEF, Company, limits
+from chain_office import ACCOUNTS, ANN, EXCHANGE, NAMES, THIEF, ChainOffice, limits
 from cosmos_account import CosmosAccount
 from tron_account import USDT, call_data
 from xrp_account import ISSUER
@@ -15,79 +15,79 @@ XRP, TRON = ACCOUNTS["xrp"], ACCOUNTS["tron"]
 
 
 @pytest.fixture(scope="module")
-def company(share, development_ceremony):
-    return Company(share(development_ceremony))
+def office(share, development_ceremony):
+    return ChainOffice(share(development_ceremony))
 
 
-def complaint(company, rule, **names):
-    members = company.shared.members
+def complaint(office, rule, **names):
+    members = office.members
     members.version += 1
-    members.trial.write("bad.json", members.document(company.subjects | {"name": "bad"} | rule, **names))
-    return members.trial.run("", "! renclave rules check bad.json 2>&1").stdout
+    members.company.write("bad.json", members.document(office.subjects | {"name": "bad"} | rule, **names))
+    return members.company.run("", "! renclave rules check bad.json 2>&1").stdout
 
 
 def tagged(tag, is_test=False):
     return classic_address_to_xaddress(EXCHANGE["xrp"], tag, is_test)
 
 
-def test_a_long_code_is_the_token_of_its_digits(company):
+def test_a_long_code_is_the_token_of_its_digits(office):
     def token(name):
         return f"{name.encode().hex().upper():0<40}.{ISSUER}"
 
-    company.load_rules({"name": "a", "chain": "xrp", "max_amount": "5 RLUSD", "max_fee": "100"},
+    office.load_rules({"name": "a", "chain": "xrp", "max_amount": "5 RLUSD", "max_fee": "100"},
                        assets=[{"symbol": "RLUSD", "chain": "xrp", "contract": f"RLUSD.{ISSUER}"}])
-    company.sign("xrp", XRP.payment(ANN["xrp"], 1, token("RLUSD")))
+    office.sign("xrp", XRP.payment(ANN["xrp"], 1, token("RLUSD")))
     for other in "rlusd", "RLUSDX":
-        company.refuses("xrp", XRP.payment(ANN["xrp"], 1, token(other)))
+        office.refuses("xrp", XRP.payment(ANN["xrp"], 1, token(other)))
 
 
 @pytest.mark.parametrize(("to", "tag"), [(tagged(None), None), (tagged(0), "0"), (tagged(2**32 - 2), str(2**32 - 2)),
                                          ("Exchange", "104577")])
-def test_an_x_address_demands_its_tag(company, to, tag):
-    company.load_rules(limits("xrp", name="a", to=[to]),
+def test_an_x_address_demands_its_tag(office, to, tag):
+    office.load_rules(limits("xrp", name="a", to=[to]),
                        addresses=[{"name": "Exchange", "chain": "xrp", "address": tagged(104577)}])
-    company.sign("xrp", XRP.payment(EXCHANGE["xrp"], 5, memo=tag))
+    office.sign("xrp", XRP.payment(EXCHANGE["xrp"], 5, memo=tag))
     for other in {None, "0", "7"} - {tag}:
-        company.refuses("xrp", XRP.payment(EXCHANGE["xrp"], 5, memo=other))
+        office.refuses("xrp", XRP.payment(EXCHANGE["xrp"], 5, memo=other))
 
 
-def test_an_x_address_is_refused_where_its_tag_or_its_network_would_be_lost(company):
-    assert "main network" in complaint(company, limits("xrp", to=[tagged(7, is_test=True)]))
-    assert "with a memo" in complaint(company, limits("xrp", **{"from": [tagged(7)]}))
-    assert "is not the tag" in complaint(company, limits("xrp"), addresses=[
+def test_an_x_address_is_refused_where_its_tag_or_its_network_would_be_lost(office):
+    assert "main network" in complaint(office, limits("xrp", to=[tagged(7, is_test=True)]))
+    assert "with a memo" in complaint(office, limits("xrp", **{"from": [tagged(7)]}))
+    assert "is not the tag" in complaint(office, limits("xrp"), addresses=[
         {"name": "Exchange", "chain": "xrp", "address": tagged(7), "memo": "8"}])
 
 
 @pytest.mark.parametrize("token", [{"max_amount": "50 USD"}, {"contract": USDT, "max_amount": "50000000"}])
-def test_a_token_without_a_method_permits_only_its_transfer(company, token):
+def test_a_token_without_a_method_permits_only_its_transfer(office, token):
     def call(method, *arguments, **fields):
         return TRON.transaction(TRON.contract(
             "TriggerSmartContract", contract_address=USDT, data=call_data(method, *arguments), **fields))
 
     ann = ANN["tron"]
-    company.load_rules({"name": "a", "chain": "tron", "to": [ann], "max_fee": "20 TRX"} | token, **NAMES)
-    company.sign("tron", TRON.payment(ann, 50 * 10**6, USDT))
+    office.load_rules({"name": "a", "chain": "tron", "to": [ann], "max_fee": "20 TRX"} | token, **NAMES)
+    office.sign("tron", TRON.payment(ann, 50 * 10**6, USDT))
     for other in (TRON.payment(ann, 50 * 10**6 + 1, USDT), TRON.payment(THIEF["tron"], 1, USDT),
                   TRON.payment(ann, 1, THIEF["tron"]), TRON.payment(ann, 1), call("approve(address,uint256)", ann, 1),
                   call("transferFrom(address,address,uint256)", ann, ann, 1),
                   call("transfer(address,uint256)", ann, 1, call_value=1)):
-        company.refuses("tron", other)
+        office.refuses("tron", other)
 
 
 @pytest.mark.parametrize("amount", ["5", "5 TRX"])
-def test_a_limit_for_tokens_must_name_its_token(company, amount):
-    assert "symbol of a token" in complaint(company, {"chain": "tron", "max_amount": amount, "max_fee": "20 TRX"})
+def test_a_limit_for_tokens_must_name_its_token(office, amount):
+    assert "symbol of a token" in complaint(office, {"chain": "tron", "max_amount": amount, "max_fee": "20 TRX"})
 
 
-def test_the_tool_adds_and_removes_receivers_in_the_forms_that_rules_take(company):
+def test_the_tool_adds_and_removes_receivers_in_the_forms_that_rules_take(office):
     noble = CosmosAccount(other=("noble", "noble-1")).stranger(random.Random(0))
     rules = limits("xrp", name="a", to=[ANN["xrp"]]), {
         "name": "b", "chain": "cosmos", "chain_ids": ["noble-1"], "to": [ANN["cosmos"]], "max_value": "1",
         "max_fee": "1"}
-    members = company.shared.members
-    members.trial.write("rules.json", members.document(*(company.subjects | rule for rule in rules)) | {"version": 999})
+    members = office.members
+    office.trial.write("rules.json", members.document(*(office.subjects | rule for rule in rules)) | {"version": 999})
     for address, chain in (tagged(7), "xrp"), (noble, "cosmos"):
-        members.trial.run("", f"renclave rules add receiver New {address} --chain {chain}")
-        assert address in members.trial.run("", "cat rules.json").stdout
-        members.trial.run("", f"renclave rules remove receiver {address} --chain {chain}")
-        assert address not in members.trial.run("", "cat rules.json").stdout
+        members.company.run("", f"renclave rules add receiver New {address} --chain {chain}")
+        assert address in members.company.run("", "cat rules.json").stdout
+        members.company.run("", f"renclave rules remove receiver {address} --chain {chain}")
+        assert address not in members.company.run("", "cat rules.json").stdout

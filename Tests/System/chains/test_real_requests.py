@@ -6,7 +6,7 @@ import base64
 import json
 
 import pytest
-from chain_company import Company
+from chain_office import ChainOffice
 from instances import ROOT
 
 CASES = {path.stem: json.loads(path.read_text()) for path in sorted((ROOT / "Tests/Fixtures/requests").glob("*.json"))}
@@ -18,33 +18,33 @@ OPT_INS = {
 
 
 @pytest.fixture(scope="module")
-def company(share, development_ceremony):
-    return Company(share(development_ceremony))
+def office(share, development_ceremony):
+    return ChainOffice(share(development_ceremony))
 
 
 def expecting(*fields):
     return pytest.mark.parametrize("name", [name for name, case in CASES.items() if set(fields) & set(case["expect"])])
 
 
-def load(company, name, change=None):
+def load(office, name, change=None):
     """Return the request of the case."""
     case = CASES[name]
-    company.load_rules({"name": "pay"} | case["rule"] | (change or {}), **case.get("document", {}))
+    office.load_rules({"name": "pay"} | case["rule"] | (change or {}), **case.get("document", {}))
     return case["request"]
 
 
 @expecting("answer", "psbt_has")
-def test_the_response_is_the_one_that_the_chains_library_computes(company, name):
-    expected, answer = CASES[name]["expect"], company.wallet.call("/sign", **load(company, name))
+def test_the_response_is_the_one_that_the_chains_library_computes(office, name):
+    expected, answer = CASES[name]["expect"], office.wallet.call("/sign", **load(office, name))
     assert {field: answer[field] for field in expected.get("answer", {})} == expected.get("answer", {})
     for pair in expected.get("psbt_has", []):
         assert any(bytes.fromhex(signature) in base64.b64decode(answer["psbt"]) for signature in pair)
 
 
 @expecting("pays")
-def test_a_dry_run_shows_each_payment(company, name):
+def test_a_dry_run_shows_each_payment(office, name):
     expected = CASES[name]["expect"]
-    intent = company.wallet.call("/sign", dry_run=True, **load(company, name))["intent"]
+    intent = office.wallet.call("/sign", dry_run=True, **load(office, name))["intent"]
     payments = [action for action in intent["actions"] if action["action"] == "pay"]
     for payment in expected["pays"]:
         assert any(payment.items() <= action.items() for action in payments), intent
@@ -53,19 +53,19 @@ def test_a_dry_run_shows_each_payment(company, name):
 
 
 @expecting("refused_under")
-def test_a_tighter_rule_refuses_it(company, name):
+def test_a_tighter_rule_refuses_it(office, name):
     for change in CASES[name]["expect"]["refused_under"]:
-        company.wallet.refuses("not_permitted", "/sign", **load(company, name, change))
+        office.wallet.refuses("not_permitted", "/sign", **load(office, name, change))
 
 
 @expecting("never_signed")
-def test_what_only_looks_like_the_payment_is_refused(company, name):
+def test_what_only_looks_like_the_payment_is_refused(office, name):
     is_batch = "typed_data" in CASES[name]["request"]
     for change in [{}, OPT_INS["safe-batch-141"]] if is_batch else [{}]:
-        company.wallet.refuses("not_permitted", "/sign", **load(company, name, change))
+        office.wallet.refuses("not_permitted", "/sign", **load(office, name, change))
 
 
 @pytest.mark.parametrize("name", OPT_INS)
-def test_a_new_kind_of_payment_is_signed_only_if_the_rule_opts_in(company, name):
-    company.wallet.refuses("not_permitted", "/sign", **load(company, name))
-    assert company.wallet.call("/sign", **load(company, name, OPT_INS[name]))["signature"]
+def test_a_new_kind_of_payment_is_signed_only_if_the_rule_opts_in(office, name):
+    office.wallet.refuses("not_permitted", "/sign", **load(office, name))
+    assert office.wallet.call("/sign", **load(office, name, OPT_INS[name]))["signature"]

@@ -8,35 +8,35 @@ import pytest
 import stellar_account
 import stellar_sdk
 import sui_account
-from chain_company import ACCOUNTS, ANN, THIEF, Company
+from chain_office import ACCOUNTS, ANN, THIEF, ChainOffice
 from cosmpy.protos.cosmwasm.wasm.v1.tx_pb2 import MsgExecuteContract
 
 
 @pytest.fixture(scope="module")
-def company(share, development_ceremony):
-    return Company(share(development_ceremony))
+def office(share, development_ceremony):
+    return ChainOffice(share(development_ceremony))
 
 
 @pytest.fixture(scope="module")
-def dora(company):
+def dora(office):
     """An approver who is no member."""
-    made = company.shared.trial.run("", "renclave key generate dora --no-passphrase --json")
+    made = office.trial.run("", "renclave key generate dora --no-passphrase --json")
     return {"name": "dora", "public_key": json.loads(made.stdout)["public_key"]}
 
 
-def test_a_payment_on_stellar_cannot_make_the_sequence_jump(company):
+def test_a_payment_on_stellar_cannot_make_the_sequence_jump(office):
     def payment(sequence, lowest):
         builder = ACCOUNTS["stellar"].builder().set_min_sequence_number(lowest).set_min_sequence_age(1)
         envelope = builder.append_payment_op(ANN["stellar"], stellar_account.XLM, "0.0000001").build()
         envelope.transaction.sequence = sequence
         return envelope.to_xdr()
 
-    company.load("named")
-    company.sign("stellar", payment(8, 7))
+    office.use("named")
+    office.sign("stellar", payment(8, 7))
     for sequence, lowest in (2**63 - 1, 0), (9, 7), (0, -1):
-        assert "locks the account for good" in company.refuses("stellar", payment(sequence, lowest))["error"]
-    company.load("unread")
-    company.sign_approved("stellar", payment(9, 7))
+        assert "locks the account for good" in office.refuses("stellar", payment(sequence, lowest))["error"]
+    office.use("unread")
+    office.sign_approved("stellar", payment(9, 7))
 
 
 def hand_overs_with_unread_parts():
@@ -59,11 +59,11 @@ def hand_overs_with_unread_parts():
 
 
 @pytest.mark.parametrize("rules,says", [("delegate", "under unread"), ("unread", "needs delegate"), ("both", "approv")])
-def test_a_hand_over_with_unread_parts_needs_both_words(company, rules, says):
-    company.load(rules)
+def test_a_hand_over_with_unread_parts_needs_both_words(office, rules, says):
+    office.use(rules)
     for chain, transaction in hand_overs_with_unread_parts():
         reason = "approval_required" if rules == "both" else "not_permitted"
-        assert says in company.refuses(chain, transaction, reason)["error"]
+        assert says in office.refuses(chain, transaction, reason)["error"]
 
 
 def with_side_effects():
@@ -78,15 +78,15 @@ def with_side_effects():
     yield "tron", witness, {"allows": ["unread"], "max_fee": "1 TRX"}
 
 
-def test_a_side_effect_does_not_lead_to_a_rule_with_fewer_approvals(company):
+def test_a_side_effect_does_not_lead_to_a_rule_with_fewer_approvals(office):
     for chain, transaction, rule in with_side_effects():
         first = {"name": "first", "chain": chain, "approvals": 2} | rule
         later = {"name": "later", "chain": chain, "allows": ["delegate", "unread"], "approvals": 1}
-        company.load_rules(first, later)
-        assert 'Move it before "first"' in company.refuses(chain, transaction)["error"]
+        office.load_rules(first, later)
+        assert 'Move it before "first"' in office.refuses(chain, transaction)["error"]
         for rules in (first, later | {"approvals": 2}), (later, first), (first | {"max_fee": "1"}, later):
-            company.load_rules(*rules)
-            run = company.wallet.call("/sign", chain=chain, transaction=transaction, dry_run=True)
+            office.load_rules(*rules)
+            run = office.wallet.call("/sign", chain=chain, transaction=transaction, dry_run=True)
             assert (run["decision"], run["rule"]) == ("approval_required", "later")
 
 
@@ -96,8 +96,8 @@ def test_a_side_effect_does_not_lead_to_a_rule_with_fewer_approvals(company):
     ({"approvers": ["bob"]}, {}, "not_permitted"),
     ({"approvers": ["bob"]}, {"approvers": ["alice", "bob"]}, "not_permitted"),
     ({"approvers": ["bob", "dora"]}, {"approvers": ["dora"]}, "approval_required")])
-def test_a_side_effect_does_not_lead_to_further_approvers_or_passkeys(company, dora, first, later, reason):
+def test_a_side_effect_does_not_lead_to_further_approvers_or_passkeys(office, dora, first, later, reason):
     *_, (chain, transaction, limit) = with_side_effects()
     rule = {"chain": chain, "allows": ["unread"], "approvals": 1}
-    company.load_rules({"name": "first"} | rule | limit | first, {"name": "later"} | rule | later, approvers=[dora])
-    company.refuses(chain, transaction, reason)
+    office.load_rules({"name": "first"} | rule | limit | first, {"name": "later"} | rule | later, approvers=[dora])
+    office.refuses(chain, transaction, reason)

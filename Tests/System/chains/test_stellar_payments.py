@@ -6,7 +6,7 @@ import random
 
 import pytest
 import stellar_sdk as sdk
-from chain_company import Company
+from chain_office import ChainOffice
 from chain_trial import COUNT, UNREAD, action, compare, number, refuses
 from stellar_account import ISSUER, XLM, StellarAccount, asset, units
 from stellar_sdk import scval
@@ -18,8 +18,8 @@ CHANNEL, SPONSOR, PARTNER = (sdk.Keypair.from_raw_ed25519_seed(bytes([seed]) * 3
 
 
 @pytest.fixture(scope="module")
-def company(share, development_ceremony):
-    return Company(share(development_ceremony))
+def office(share, development_ceremony):
+    return ChainOffice(share(development_ceremony))
 
 
 def is_read_as(wallet, envelope, *actions, account=STELLAR):
@@ -123,14 +123,14 @@ def test_a_channel_cannot_bring_another_account_or_a_second_signature_of_the_key
         refuses(wallet, STELLAR, envelope.to_xdr(), "already_signed")
 
 
-def test_receivers_and_limits_hold(company):
-    company.load_rules(
+def test_receivers_and_limits_hold(office):
+    office.load_rules(
         {"name": "pay", "chain": "stellar", "to": [FRIEND, CONTRACT], "max_amount": "1 USDC", "max_fee": "1 XLM"},
         assets=[{"symbol": "USDC", "chain": "stellar", "contract": USDC}])
     for build in to_contract, by_channel:
-        company.sign("stellar", build(10**7).to_xdr())
-        assert "fails: max_amount" in company.refuses("stellar", build(10**7 + 1).to_xdr())["error"]
-    assert "fails: max_fee" in company.refuses("stellar", by_channel(fee=10**7 + 1).to_xdr())["error"]
+        office.sign("stellar", build(10**7).to_xdr())
+        assert "fails: max_amount" in office.refuses("stellar", build(10**7 + 1).to_xdr())["error"]
+    assert "fails: max_fee" in office.refuses("stellar", by_channel(fee=10**7 + 1).to_xdr())["error"]
     for same_bytes in (to_contract(contract=sdk.StrKey.encode_contract(sdk.StrKey.decode_ed25519_public_key(FRIEND))),
                        by_channel(to=sdk.StrKey.encode_ed25519_public_key(b"\5" * 32))):
-        assert "fails: to" in company.refuses("stellar", same_bytes.to_xdr())["error"]
+        assert "fails: to" in office.refuses("stellar", same_bytes.to_xdr())["error"]

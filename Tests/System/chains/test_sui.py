@@ -210,4 +210,4 @@ def test_a_transaction_that_is_cut_anywhere_is_refused(wallet):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free.trial, free.instance.url, "send_sui.py")
+    assert "pays" in run_example(free, free.instance.url, "send_sui.py")

@@ -5,7 +5,7 @@
 import random
 
 import pytest
-from chain_company import Company
+from chain_office import ChainOffice
 from chain_trial import COUNT, UNREAD, action, compare, number, refuses
 from instances import ROOT
 from pysui.sui.sui_bcs import bcs
@@ -168,51 +168,50 @@ def test_json_is_refused_with_the_call_that_gives_the_bytes(wallet):
 
 
 @pytest.fixture(scope="module")
-def company(share, development_ceremony):
-    return Company(share(development_ceremony))
+def office(share, development_ceremony):
+    return ChainOffice(share(development_ceremony))
 
 
-def test_a_rule_for_a_token_permits_only_that_token_to_its_receivers_within_its_limit(company):
-    company.load_rules(DOLLARS, assets=ASSETS)
-    company.sign("sui", gasless(ANN, 25 * 10**6))
+def test_a_rule_for_a_token_permits_only_that_token_to_its_receivers_within_its_limit(office):
+    office.load_rules(DOLLARS, assets=ASSETS)
+    office.sign("sui", gasless(ANN, 25 * 10**6))
     for other in (gasless(ANN, 25 * 10**6 + 1), gasless(THIEF, 1), gasless(ANN, 1, COIN), gasless(ANN, 1, FAKE),
                   from_object(ANN, 1)):
-        company.refuses("sui", other)
+        office.refuses("sui", other)
 
 
-def test_a_rule_that_names_no_token_permits_none(company):
-    company.load_rules({"name": "coins", "chain": "sui", "max_value": "1 SUI", "max_fee": "0.01 SUI"},
+def test_a_rule_that_names_no_token_permits_none(office):
+    office.load_rules({"name": "coins", "chain": "sui", "max_value": "1 SUI", "max_fee": "0.01 SUI"},
                        {"name": "approved", "chain": "sui", "approvals": 2})
-    company.sign("sui", gasless(ANN, 5, COIN))
+    office.sign("sui", gasless(ANN, 5, COIN))
     for other in gasless(ANN, 5), gasless(ANN, 5, FAKE), from_object(ANN, 5):
-        company.refuses("sui", other)
+        office.refuses("sui", other)
 
 
-def test_a_coin_object_without_a_type_needs_unread(company):
-    company.load_rules(DOLLARS | {"max_amount": "25"})
-    company.sign("sui", gasless(ANN, 5))
-    assert "send_funds" in company.refuses("sui", from_object(ANN, 5))["error"]
-    company.load_rules({"name": "all", "chain": "sui", "allows": ["unread"], "approvals": 2, "max_value": "1 SUI"})
+def test_a_coin_object_without_a_type_needs_unread(office):
+    office.load_rules(DOLLARS | {"max_amount": "25"})
+    office.sign("sui", gasless(ANN, 5))
+    assert "send_funds" in office.refuses("sui", from_object(ANN, 5))["error"]
+    office.load_rules({"name": "all", "chain": "sui", "allows": ["unread"], "approvals": 2, "max_value": "1 SUI"})
     for transaction in from_object(ANN, 5), gasless(ANN, 5):
-        company.sign_approved("sui", transaction)
-    words = company.wallet.call("/sign", chain="sui", transaction=from_object(ANN, 5), dry_run=True)["words"]
+        office.sign_approved("sui", transaction)
+    words = office.wallet.call("/sign", chain="sui", transaction=from_object(ANN, 5), dry_run=True)["words"]
     assert words[-2].endswith(f"{ANN}, from a coin object of ANY type, which can be SUI")
 
 
-def test_a_budget_counts_a_token(company):
-    members = company.shared.members
+def test_a_budget_counts_a_token(office):
+    members = office.members
     members.version += 1
-    rule = company.subjects | DOLLARS | {"budgets": ["daily"]}
-    members.trial.write("rules.json", members.document(
+    rule = office.subjects | DOLLARS | {"budgets": ["daily"]}
+    members.company.write("rules.json", members.document(
         rule, assets=ASSETS, budgets=[{"name": "daily", "limit": "30 USDC", "window": "24h"}]))
-    members.trial.run(company.shared.instance.url, "for name in alice bob; do renclave rules approve rules.json "
-                      "--as $name --yes; done; renclave rules load rules.json")
-    company.sign("sui", gasless(ANN, 20 * 10**6))
-    assert company.refuses("sui", gasless(ANN, 11 * 10**6), "over_budget")["left"] == "10 USDC"
+    members.load_file(office.instance)
+    office.sign("sui", gasless(ANN, 20 * 10**6))
+    assert office.refuses("sui", gasless(ANN, 11 * 10**6), "over_budget")["left"] == "10 USDC"
 
 
-def test_rules_of_version_16_still_open(company):
+def test_rules_of_version_16_still_open(office):
     old = ROOT / "Tests/Vectors/files/16/move"
-    shown = company.shared.trial.run("", f"cd '{old}'; renclave rules check rules.json request.json "
+    shown = office.trial.run("", f"cd '{old}'; renclave rules check rules.json request.json "
                                      "--quorum ../../6/trial.quorum").stdout
     assert "payouts: permitted" in shown and "25 USDC to" in shown

@@ -213,4 +213,4 @@ def test_a_message_is_signed_as_tronweb_signs_it(wallet, message):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free.trial, free.instance.url, "send_tron.py")
+    assert "pays" in run_example(free, free.instance.url, "send_tron.py")

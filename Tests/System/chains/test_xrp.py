@@ -282,4 +282,4 @@ def test_bad_input_is_refused_by_name(wallet, name):
 
 
 def test_the_example_works(free):
-    assert "pays" in run_example(free.trial, free.instance.url, "send_xrp.py")
+    assert "pays" in run_example(free, free.instance.url, "send_xrp.py")

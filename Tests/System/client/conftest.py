@@ -3,19 +3,19 @@
 """One instance with a budget for each file. Each test has its own signer, journal, wallet and chain."""
 
 import pytest
-from client_trial import ThriftyFirm
+from client_trial import ThriftyOffice
 from payer import Payer
 
 
 @pytest.fixture(scope="module")
-def firm(share, ceremony):
+def office(share, ceremony):
     shared = share(ceremony, LOG_LEVEL="info")
-    return ThriftyFirm(shared.trial, shared.instance, shared.members)
+    return ThriftyOffice(shared.members, shared.instance)
 
 
 @pytest.fixture
-def payer(firm, folder, stack):
+def payer(office, folder, stack):
     """Its signer runs, and its wallet has ether and dollars."""
-    payer = Payer(firm, folder, stack).start()
+    payer = Payer(office, folder, stack).start()
     payer.mint()
     return payer

@@ -20,10 +20,10 @@ def signer(payer):
     return client.Signer(payer.signer.url)
 
 
-def test_the_page_pays_once_however_often_it_runs(payer, firm):
-    firm.trial.write("page.py", marked_code("docs/guides/python.md"))
+def test_the_page_pays_once_however_often_it_runs(payer, office):
+    office.trial.write("page.py", marked_code("docs/guides/python.md"))
     with payer.node.mining(0.1):
-        first, second = (run_with_client(firm.trial, payer.signer, "page.py") for _ in range(2))
+        first, second = (run_with_client(office.trial, payer.signer, "page.py") for _ in range(2))
     assert first == second and first.startswith(payer.payment("invoice-4711")["transaction_id"])
     assert payer.dollars(ANN) == 25 * DOLLAR
 
@@ -54,10 +54,10 @@ def test_a_signer_that_dies_while_it_sends_pays_once_after_its_restart(payer, si
     assert len(payer.settle()) == 1
 
 
-def test_a_repeat_that_new_rules_refuse_does_not_look_unpaid(payer, signer, firm, stack):
+def test_a_repeat_that_new_rules_refuse_does_not_look_unpaid(payer, signer, office, stack):
     signer.pay("1 USDC", to="Northwind", id="a")
-    stack.callback(firm.load)
-    firm.load(northwind="Renamed")
+    stack.callback(office.load)
+    office.load(northwind="Renamed")
     assert signer.check("1 USDC", to=ANN).name == "Renamed"
     with pytest.raises(client.OutcomeUnknown, match="But the payment with this id is sent"):
         signer.pay("1 USDC", to="Northwind", id="a")
@@ -88,16 +88,16 @@ def test_each_refusal_raises_its_exception(payer, signer, subtests):
     assert [(each.name, each.limit, each.left) for each in signer.budgets()] == [("daily", "50 USDC", "20 USDC")]
 
 
-def test_a_payment_waits_for_people_and_one_that_has_ended_is_not_returned(payer, signer, firm):
+def test_a_payment_waits_for_people_and_one_that_has_ended_is_not_returned(payer, signer, office):
     approved, rejected, cancelled = (signer.pay("2000 USDC", to=ANN, id=name) for name in ("check", "ü/..", "c"))
     assert (approved.state, approved.sender, approved.goes_on) == ("waiting", payer.address, True)
-    firm.inbox.reject(rejected.request, firm.dora, "Too much")
+    office.inbox.reject(rejected.request, office.dora, "Too much")
     with pytest.raises(client.Rejected, match="Too much"):
         signer.wait("ü/..")
     payer.cancel(cancelled.id)
     with pytest.raises(client.PaymentClosed):
         signer.pay("2000 USDC", to=ANN, id=cancelled.id)
-    firm.approve(approved.request)
+    office.approve(approved.request)
     with payer.node.mining(0.1):
         assert signer.wait("check", confirmations=3).confirmations >= 3
     assert payer.dollars(ANN) == 2000 * DOLLAR
@@ -116,20 +116,20 @@ def test_a_check_pays_nothing(payer, signer):
         signer.check("2 USDC", to=ANN, id="a")
 
 
-def test_a_signature_is_that_of_the_address_and_may_need_approval(payer, signer, firm):
+def test_a_signature_is_that_of_the_address_and_may_need_approval(payer, signer, office):
     transaction = FEES | {"chainId": CHAIN_ID, "nonce": 0, "to": BEN, "value": 2**200 + 1, "data": b""}
     with pytest.raises(client.ApprovalRequired) as raised:
         signer.sign("ethereum", transaction=transaction)
-    firm.approve(raised.value.request)
+    office.approve(raised.value.request)
     signed = signer.sign("ethereum", transaction=transaction).signed_transaction
     assert [Account.recover_transaction(signed)] == [signer.address()] == signer.senders() == [payer.address]
     assert f"{2**200 + 1:x}" in signed
 
 
-def test_a_named_wallet_pays_and_signs_in_place_of_the_first(firm, folder, stack):
-    stack.callback(firm.load)
-    firm.load(wallets=[{"name": "fees", "seed_type": "hot", "seed_data": "fees"}])
-    payer = Payer(firm, folder, stack).start("--data", "fees")
+def test_a_named_wallet_pays_and_signs_in_place_of_the_first(office, folder, stack):
+    stack.callback(office.load)
+    office.load(wallets=[{"name": "fees", "seed_type": "hot", "seed_data": "fees"}])
+    payer = Payer(office, folder, stack).start("--data", "fees")
     first, fees = (client.Signer(payer.signer.url, wallet=name) for name in (None, "fees"))
     assert first.senders() == [first.address(), fees.address()] and fees.senders() == [fees.address()]
     payer.node.set_balance(fees.address(), 10**18)

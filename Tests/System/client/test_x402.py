@@ -9,7 +9,7 @@ import struct
 
 import pytest
 import solders.rpc.requests
-from client_trial import load_with_grant, marked_code
+from client_trial import marked_code
 from eth_account import Account
 from eth_account.messages import encode_typed_data
 from evm import compiled, parts
@@ -126,7 +126,7 @@ def agent(trial, instance, members, stack):
     """agent(rule, assets) is a signer without a node, whose budget is enough for three purchases."""
     def agent(rule, assets):
         budgets = [EXAMPLE["budgets"][0] | {"limit": "0.8 USDC"}]
-        load_with_grant(members, instance, rule | {"callers": ["payouts"]}, assets=assets, budgets=budgets)
+        members.load_with_grant(instance, rule | {"callers": ["payouts"]}, assets=assets, budgets=budgets)
         return stack.enter_context(
             running_signer(trial, instance.url, "--type", "agent", "--data", "1", "--caller", "payouts.pem"))
 

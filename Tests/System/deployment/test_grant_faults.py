@@ -7,9 +7,9 @@ import subprocess
 
 import pytest
 from budget_trial import PAYOUTS, ether, left, load
+from calls import LARGE, SMALL, payment
 from fleet_faults import BudgetFleet, custody, fill_disk, stalled
 from instances import ask, wait_until
-from rules_trial import LARGE, SMALL, payment
 
 GRANT = "renclave budget grant"
 FREE = SMALL | {"seed_types": ["free"]}

@@ -11,10 +11,10 @@ import shutil
 import threading
 
 import yaml
+from company import Company
 from instances import ROOT, Server, ask, find_executables, wait_until
 from needs import needs_root
 from pods import Cluster, Pod, address
-from wallet_trial import Trial
 
 START = """
     {root}/scripts/trial-key.sh "$(command -v renclave)" . >/dev/null
@@ -59,7 +59,8 @@ def replace_each(run, is_ready, replace):
 
 @needs_root("only root can run the pods")
 def test_the_pods_of_the_chart(folder, stack):
-    cluster, trial, values = Cluster.if_possible(folder, stack), Trial(folder / "t"), {"replicas": 3, "drainSeconds": 1}
+    cluster, trial = Cluster.if_possible(folder, stack), Company(folder / "t")
+    values = {"replicas": 3, "drainSeconds": 1}
     pods = [Pod(cluster, values, place) for place in range(3)]
     wait_until("the first one answers", pods[0].information, 0.1)
 
@@ -77,7 +78,7 @@ def test_the_pods_of_the_chart(folder, stack):
 def test_the_instances_of_the_compose_file(folder, stack):
     """Each runs the image's command, as a user who cannot create a TAP device."""
     service = yaml.safe_load((ROOT / "docker/docker-compose.yml").read_text())["services"]["renclave-v2-tee1"]
-    programs, trial = folder / "bin", Trial(folder / "t")
+    programs, trial = folder / "bin", Company(folder / "t")
     programs.mkdir()
     folder.chmod(0o755)
     for file in ROOT / "docker/scripts/start-services.sh", *map(find_executables().joinpath, PROGRAMS):

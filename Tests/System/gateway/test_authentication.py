@@ -6,8 +6,8 @@ import json
 import re
 
 import pytest
+from calls import SMALL, payment
 from instances import ROOT, ask, wait_until
-from rules_trial import SMALL, payment
 from tokens import ROLES, bearer, require_tokens
 
 OPEN = "/health", "/livez", "/readyz"
@@ -26,7 +26,7 @@ def reason(instance, method, path, header=None):
 
 def read(shared, path):
     return json.loads(ask(shared.instance.port, "GET", path, None,
-                          {"Authorization": bearer(shared.trial, "operator")})[2])
+                          {"Authorization": bearer(shared, "operator")})[2])
 
 
 @pytest.fixture
@@ -35,16 +35,15 @@ def trial(development_trial):
 
 
 @pytest.fixture
-def instance(trial):
+def instance(trial, stack):
     """It has no audit log, and no tokens yet."""
-    with trial.unlocked("first") as instance:
-        yield instance
+    return trial.open(stack, has_audit_log=False).instance
 
 
 @pytest.fixture(scope="module")
 def shared(share, development_ceremony, local_network):
     shared = share(development_ceremony, has_audit_log=False, **local_network)
-    require_tokens(shared.trial, shared.instance)
+    require_tokens(shared, shared.instance)
     network = read(shared, "/network/status")
     assert [network["gateway_ip"], *network["dns_servers"]] == ["127.0.0.1"] * 2, "the network test must stay here"
     return shared
@@ -63,7 +62,7 @@ def test_a_health_check_needs_no_token(shared, path):
 
 @pytest.mark.parametrize("call", ROWS, ids=" ".join)
 def test_a_call_is_open_to_exactly_the_roles_in_the_table(shared, call):
-    trial, instance = shared.trial, shared.instance
+    trial, instance = shared, shared.instance
     assert (reason(instance, *call), reason(instance, *call, "Bearer x")) == ("token_required", "bad_token")
     assert reason(instance, *call, "Renclave caller=x") in ("token_required", "bad_caller", "invalid_json")
     for role, cell in zip(ROLES, ROWS[call]):
@@ -71,16 +70,16 @@ def test_a_call_is_open_to_exactly_the_roles_in_the_table(shared, call):
 
 
 def test_a_member_is_told_to_sign_as_a_caller_only_where_that_helps(shared):
-    said = shared.trial.run(shared.instance.url, "RENCLAVE_TOKEN_FILE=member.token renclave wallet sign --type hot "
+    said = shared.run(shared.instance.url, "RENCLAVE_TOKEN_FILE=member.token renclave wallet sign --type hot "
                             "--data 1 --chain ethereum --message hello --yes", code=1).stderr
     assert "wrong_role" in said and "add --caller" in said
-    refusal = ask(shared.instance.port, "POST", "/rules", "[", {"Authorization": bearer(shared.trial, "monitor")})[2]
+    refusal = ask(shared.instance.port, "POST", "/rules", "[", {"Authorization": bearer(shared, "monitor")})[2]
     assert b"wrong_role" in refusal and b"--caller" not in refusal
 
 
 def test_no_token_is_logged(shared):
     for role in ROLES:
-        for header in bearer(shared.trial, role), bearer(shared.trial, role)[:-1]:
+        for header in bearer(shared, role), bearer(shared, role)[:-1]:
             reason(shared.instance, "POST", "/rules", header)
     shared.instance.restart("gateway")  # its log is then complete
     assert "rt1_" not in (shared.folder / "first.log").read_text()
@@ -116,7 +115,7 @@ def test_each_token_has_its_own_rate(trial, instance):
 
 
 def test_a_gateway_beyond_loopback_without_authentication_works_and_says_so(trial):
-    with trial.instance("open", HOST_ADDRESS="0.0.0.0").running() as instance:
+    with trial.new_instance("open", HOST_ADDRESS="0.0.0.0").running() as instance:
         assert "UNPROTECTED" in trial.run(instance.url, "renclave status").stdout
         assert b"\nrenclave_gateway_unprotected 1" in ask(instance.port, "GET", "/metrics")[2]
 
@@ -130,13 +129,14 @@ def needs_token(trial, instance, token):
 def test_the_package_makes_one_token(trial):
     make = f"DESTDIR=root '{ROOT}/packaging/systemd/make-token'"
     trial.run("", f"{make}; cp -p root/etc/renclave/token first; {make}")
-    with trial.instance("deb", API_TOKENS_FILE=f"{trial.folder}/root/var/lib/renclave/tokens").running() as instance:
+    token_file = f"{trial.folder}/root/var/lib/renclave/tokens"
+    with trial.new_instance("deb", API_TOKENS_FILE=token_file).running() as instance:
         assert needs_token(trial, instance, "first")
 
 
 def test_compose_makes_one_token_and_leaves_an_older_installation_open(trial):
     (trial.folder / "compose").mkdir()
-    instance = trial.instance("compose", PATH=trial.environment("")["PATH"])
+    instance = trial.new_instance("compose", PATH=trial.environment("")["PATH"])
     instance.commands["gateway"] = [ROOT / "docker/scripts/start-gateway.sh", trial.folder / "compose"]
     with instance.running():
         assert reason(instance, "GET", "/info") is None

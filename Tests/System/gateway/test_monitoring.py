@@ -8,9 +8,9 @@ import subprocess
 
 import promql_parser
 import yaml
+from calls import SMALL, payment
 from instances import ROOT, Instance, ask, find_executables, free_port, wait_until
 from needs import find_tool, lacks_tool
-from rules_trial import SMALL, payment
 
 MONITORING = ROOT / "packaging/monitoring"
 # Tests/System/signer/test_deployment.py has those of the signer.
@@ -24,7 +24,7 @@ def test_the_dashboard_and_the_alerts_use_only_metrics_and_labels_that_are_serve
     members.load(instance, SMALL | {"chain_ids": [1], "budgets": ["daily"]},
                  assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
                  budgets=[{"name": "daily", "limit": "1 ETH", "window": "1d"}])
-    members.trial.run(instance.url, "for name in alice bob; do renclave budget grant --as $name --yes; done")
+    members.company.run(instance.url, "for name in alice bob; do renclave budget grant --as $name --yes; done")
     members.caller(instance).call("/sign", **payment())
     members.caller(instance).refuses("not_permitted", "/sign", **payment(101))
     served = {"up": set()}
@@ -82,6 +82,6 @@ def test_both_processes_log_the_trace_of_a_call(instance, members):
     body, trace = json.dumps({"seed_type": "hot", "seed_data": "1"} | payment()), "4bf92f35" * 4
     ask(instance.port, "POST", "/sign", body,
         {"Authorization": members.header("/sign", body), "traceparent": f"00-{trace}-00f067aa0ba902b7-01"})
-    log = members.trial.folder / "first.log"
+    log = members.company.folder / "first.log"
     wait_until("both log the trace", lambda: {"enclave", "host"} <= set(
         re.findall(rf"renclave-(enclave|host).*trace_id={trace}", log.read_text())))

@@ -7,10 +7,10 @@ import socket
 import ssl
 
 import pytest
+from calls import SMALL
+from company import Company
 from instances import PATIENCE, Failure, ask, free_port, make_certificate, wait_until
-from rules_trial import SMALL
 from tokens import require_tokens
-from wallet_trial import Trial
 
 STATUS = "RENCLAVE_TOKEN_FILE=monitor.token RENCLAVE_CERT_FILE=one.crt RENCLAVE_KEY_FILE=one.key renclave status"
 KEYS = {"rsa": "rsa:2048", "p256": "P-256", "p384": "P-384"}
@@ -66,7 +66,7 @@ def test_the_tool_and_a_peer_use_their_certificates(trial, secured, members, fil
     url = f"https://{host}:{secured.port}"
     trial.run(url, f"RENCLAVE_CA_FILE=two.crt {STATUS}", 1)
     assert members.quorum_key in trial.run(url, f"RENCLAVE_CA_FILE=one.crt {STATUS}").stdout
-    peer = trial.instance("peer", PEERS=url, READY_STATE="ApplicationReady", **files)
+    peer = trial.new_instance("peer", PEERS=url, READY_STATE="ApplicationReady", **files)
     peer.is_ready = lambda: answers(trial, peer)
     with peer.running():
         trial.run(f"https://{host}:{peer.port}", f"RENCLAVE_CA_FILE=one.crt {STATUS} | grep 'Rules *version 1'")
@@ -87,7 +87,7 @@ def tls_files(trial, prefix, name):
 @contextlib.contextmanager
 def saying(trial, name, words, **settings):
     """Run an instance, from the moment at which it logs these words."""
-    instance, log = trial.instance(name, **settings), trial.folder / f"{name}.log"
+    instance, log = trial.new_instance(name, **settings), trial.folder / f"{name}.log"
     instance.is_ready = lambda: words in log.read_text()
     try:
         with instance.running():
@@ -105,7 +105,7 @@ def expect_log(trial, name, words, **settings):
 @pytest.fixture(scope="module")
 def certified(shared_folder, local_network):
     """A trial without a key. Its folder has certificates of one authority, and that of a stranger."""
-    trial, issuer = Trial(shared_folder, local_network), shared_folder / "authority"
+    trial, issuer = Company(shared_folder, local_network), shared_folder / "authority"
     make_certificate(issuer)
     make_certificate(trial.folder / "public", usage="serverAuth", issuer=issuer)
     make_certificate(trial.folder / "other", hosts="DNS:other.test", issuer=issuer)
@@ -151,7 +151,7 @@ def test_a_peer_may_have_each_documented_key_type_but_no_other_name(certified, t
 
 
 def test_a_gateway_says_that_a_peer_does_not_speak_tls(certified, trust):
-    with certified.instance("plain").running() as plain:
+    with certified.new_instance("plain").running() as plain:
         expect_log(certified, "not-tls", "it does not speak TLS", PEERS=plain.url.replace("http", "https"), **trust)
 
 
@@ -164,7 +164,7 @@ def test_a_gateway_does_not_start_without_the_key_of_its_certificate(certified, 
 
 @pytest.fixture(scope="module")
 def keyless(certified):
-    instance = certified.instance("keyless")
+    instance = certified.new_instance("keyless")
     instance.use_tls()
     with instance.running():
         yield instance

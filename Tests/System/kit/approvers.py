@@ -9,10 +9,11 @@ import base64
 import hashlib
 import json
 
+from calls import LARGE, information, payment
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 from instances import ask, wait_until
-from rules_trial import LARGE, Members, information, payment
+from members import Members
 
 ORIGIN = "https://console.example"
 PRESENT, VERIFIED = 1, 4
@@ -97,12 +98,15 @@ class Inbox:
 
 
 class Office:
-    """Dora and Erik approve with keys, Fay and Gus with passkeys. A large payment needs two of them or Alice."""
+    """A company's instance with a caller and approvers. Subclasses bring the rules of their own tests.
+
+    Dora and Erik approve with keys, Fay and Gus with passkeys. A large payment needs two of them or Alice.
+    """
 
     RULE = LARGE | {"approvers": ["alice", "dora", "erik", "fay", "gus"], "passkeys": 1}
 
     def __init__(self, members, instance):
-        self.members, self.instance, self.trial = members, instance, members.trial
+        self.members, self.instance, self.trial = members, instance, members.company
         self.dora, self.erik = KeyHolder("dora"), KeyHolder("erik")
         self.fay, self.gus = PasskeyHolder("fay"), PasskeyHolder("gus")
         self.people = [self.dora, self.erik, self.fay, self.gus]
@@ -116,14 +120,11 @@ class Office:
     def load_budget(self, limit, later=(RULE,)):
         """Payments within a daily budget need no approvals. Only the tool delivers its grant."""
         payouts = {name: value for name, value in LARGE.items() if name != "approvals"}
-        self.members.version += 1
-        self.trial.write("rules.json", self.members.document(
-            payouts | {"name": "payouts", "budgets": ["daily"]}, *later,
+        self.members.load_with_grant(
+            self.instance, payouts | {"name": "payouts", "budgets": ["daily"]}, *later,
             approvers=[each.entry for each in self.people],
             assets=[{"symbol": "ETH", "chain": "ethereum", "chain_id": 1}],
-            budgets=[{"name": "daily", "limit": limit, "window": "24h"}]))
-        self.trial.run(self.instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name "
-                                          "--yes; done; renclave rules load rules.json")
+            budgets=[{"name": "daily", "limit": limit, "window": "24h"}])
 
     def payment(self, flexible=False, **fields):
         """A request that no earlier one equals."""
@@ -138,7 +139,8 @@ class Office:
 
 def start_two(trial, stack):
     """An office at the instance that was unlocked, and a second instance."""
-    holder, other = (trial.instance(name, AUDIT_FILE=str(trial.folder / f"{name}.jsonl")) for name in ("one", "two"))
+    holder, other = (trial.new_instance(name, AUDIT_FILE=str(trial.folder / f"{name}.jsonl"))
+                     for name in ("one", "two"))
     # The holder reaches no one else, so it cannot catch up by itself.
     holder.settings["PEERS"] = other.settings["PEERS"] = holder.url
     trial.unlock(stack.enter_context(holder.running()))

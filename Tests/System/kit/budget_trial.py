@@ -4,9 +4,10 @@
 
 import json
 
+from calls import payment
 from fleet import Balancer
 from instances import ask, wait_until
-from rules_trial import Members, payment
+from members import Members
 
 ETHER, TOKEN = 10**18, "0x" + "22" * 20
 ASSETS = [{"symbol": "ETH", "chain": "ethereum", "chain_id": 1},
@@ -22,16 +23,13 @@ def ether(amount, nonce):
 
 
 def write(members, *rules, budgets=(DAILY,), **fields):
-    members.version += 1
-    members.trial.write("rules.json", members.document(*rules, assets=ASSETS, budgets=budgets, **fields))
+    members.write(*rules, assets=ASSETS, budgets=budgets, **fields)
 
 
 def load(members, instance, *rules, names="alice bob", **fields):
     """As members do it. Return what the tool said."""
     write(members, *rules, **fields)
-    return members.trial.run(instance.url,
-                             f"for name in {names}; do renclave rules approve rules.json --as $name --yes; "
-                                           "done; renclave rules load rules.json").stderr
+    return members.load_file(instance, names).stderr
 
 
 def left(instance):
@@ -40,7 +38,7 @@ def left(instance):
 
 def start_fleet(trial, stack, *more_rules):
     """Three instances behind HAProxy, with a budget and its grant."""
-    fleet = [trial.instance(f"tee{number}", AUDIT_FILE=str(trial.folder / f"tee{number}.jsonl"), DRAIN_MS="500")
+    fleet = [trial.new_instance(f"tee{number}", AUDIT_FILE=str(trial.folder / f"tee{number}.jsonl"), DRAIN_MS="500")
              for number in (1, 2, 3)]
     for each in fleet:
         each.settings["PEERS"] = ",".join(peer.url for peer in fleet)

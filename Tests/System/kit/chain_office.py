@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A company with rules and budgets on Tron, XRP, Stellar, Cosmos, Aptos and Sui."""
+"""Rules and budgets on Tron, XRP, Stellar, Cosmos, Aptos and Sui."""
 
 import random
 
@@ -10,6 +10,7 @@ import stellar_account
 import sui_account
 import tron_account
 import xrp_account
+from approvers import Office
 from chain_trial import PHRASE
 
 ACCOUNTS = {account.chain: account for account in (
@@ -73,33 +74,30 @@ BUDGETS = [{"name": chain, "limit": f"100 {account.coin[0]}", "window": "24h"} f
 BUDGETS += [{"name": "dollars", "limit": "50 USD", "window": "24h"}]
 
 
-class Company:
-    """One instance. Rules are loaded only if a test wants others than the one before it."""
+class ChainOffice(Office):
+    """Its wallet has the test phrase. Rules are loaded only if a test wants others than the one before it."""
 
-    def __init__(self, shared):
-        self.shared, self.loaded = shared, None
-        self.wallet = shared.members.caller(shared.instance, seed_phrase=PHRASE)
+    def __init__(self, company):
+        super().__init__(company.members, company.instance)
+        self.wallet, self.loaded = self.members.caller(self.instance, seed_phrase=PHRASE), None
         self.subjects = {"callers": ["payouts"], "wallets": [self.wallet.call("/wallets")["wallet_id"]]}
 
     def rules(self, name):
         return [{"name": f"{name} {place}"} | self.subjects | rule for place, rule in enumerate(RULES[name])]
 
-    def load(self, name):
+    def use(self, name):
         if name != self.loaded:
-            self.shared.members.load(self.shared.instance, *self.rules(name), **NAMES)
+            self.members.load(self.instance, *self.rules(name), **NAMES)
             self.loaded = name
 
     def load_rules(self, *rules, **fields):
         self.loaded = None
-        self.shared.members.load(self.shared.instance, *(self.subjects | rule for rule in rules), **fields)
+        self.members.load(self.instance, *(self.subjects | rule for rule in rules), **fields)
 
     def load_budgets(self):
         """Only the tool delivers a grant."""
-        members, self.loaded = self.shared.members, None
-        members.version += 1
-        members.trial.write("rules.json", members.document(*self.rules("budgets"), budgets=BUDGETS, **NAMES))
-        members.trial.run(self.shared.instance.url, "for name in alice bob; do renclave rules approve rules.json "
-                          "--as $name --yes; done; renclave rules load rules.json")
+        self.loaded = None
+        self.members.load_with_grant(self.instance, *self.rules("budgets"), budgets=BUDGETS, **NAMES)
 
     def sign(self, chain, transaction, **fields):
         answer = self.wallet.call("/sign", chain=chain, transaction=transaction, **fields)
@@ -111,4 +109,4 @@ class Company:
 
     def sign_approved(self, chain, transaction):
         wanted = self.refuses(chain, transaction, "approval_required")
-        self.sign(chain, transaction, **self.shared.members.approvals(wanted))
+        self.sign(chain, transaction, **self.members.approvals(wanted))

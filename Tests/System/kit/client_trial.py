@@ -8,18 +8,10 @@ import re
 from evm_chain import CHAIN_ID
 from http_double import Hangup, JSONServer
 from instances import ROOT, ask
-from payer import ANN, APPROVED, BEN, DOLLARS, SUBJECTS, TOKEN, Firm
+from payer import ANN, APPROVED, BEN, DOLLARS, SUBJECTS, TOKEN, PayoutOffice
 
 PACKAGE = ROOT / "clients/python"
 PLACE = {"chain": "ethereum", "chain_id": CHAIN_ID}
-
-
-def load_with_grant(members, instance, *rules, **names):
-    """As members do it, whose tool also approves and delivers the grant."""
-    members.version += 1
-    members.trial.write("rules.json", members.document(*rules, **names))
-    members.trial.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
-                                    "done; renclave rules load rules.json")
 
 
 def marked_code(page):
@@ -27,7 +19,7 @@ def marked_code(page):
     return "".join(re.findall(r"<!-- run -->\n```python\n(.*?)```", (ROOT / page).read_text(), re.DOTALL))
 
 
-class ThriftyFirm(Firm):
+class ThriftyOffice(PayoutOffice):
     """Northwind, which is Ann, gets 1000 USDC at once, and more if Dora approves. Ben gets 50 USDC a day.
 
     The budget is shared, so only one test of a file pays Ben.
@@ -35,8 +27,8 @@ class ThriftyFirm(Firm):
 
     def load(self, *more, northwind="Northwind", **names):
         dollars, ann = SUBJECTS | DOLLARS | {"contract": "USDC"}, {"to": [northwind]}
-        load_with_grant(
-            self.members, self.instance, dollars | ann | {"name": "dollars", "max_amount": "1000 USDC"},
+        self.members.load_with_grant(
+            self.instance, dollars | ann | {"name": "dollars", "max_amount": "1000 USDC"},
             dollars | ann | APPROVED | {"name": "many dollars"},
             dollars | {"name": "pocket money", "to": ["Ben"], "budgets": ["daily"]},
             SUBJECTS | ann | {"name": "ether", "max_value": "1 ETH"},

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""An instance with a trial key, its tool and its wallets, for the tests of wallets."""
+"""A company: a quorum key with its members and callers, the instances that get the key, and a shell with the tool."""
 
 import contextlib
 import functools
@@ -9,8 +9,8 @@ import re
 import shutil
 import subprocess
 
-from embit import bip32, bip39
-from instances import ENVIRONMENT, MEMBER_ENVIRONMENT, ROOT, Instance, ask, find_executables
+from instances import ENVIRONMENT, MEMBER_ENVIRONMENT, ROOT, Instance, find_executables
+from members import Members
 
 PRODUCTION = {"ENCLAVE_REHEARSE_PRODUCTION": "true"}
 
@@ -21,27 +21,50 @@ def marked_commands(page: str, url: str) -> str:
     return "".join(blocks).replace("http://localhost:3000", url).replace("/tmp/", "")
 
 
-class Trial:
-    """The folder of a quorum key, whose members are alice, bob and carol."""
+class Company:
+    """Its members are Alice, Bob and Carol, of whom two are needed.
+
+    As after `make trial-key`, they share one folder, and its first unlock creates the key. For members who each have
+    their own, see people.py.
+    """
+
+    name = "trial"
 
     def __init__(self, folder, settings=None):
-        self.folder = folder
+        self.folder = self.home = folder  # of its instances; of its commands
         self.folder.mkdir(exist_ok=True)
+        self.instance = None  # the one that `open` has started
         self._settings = {"LOG_LEVEL": "debug"} | (settings or {})
 
     def copy(self, folder, **settings):
         """The same key and members in another folder, with more settings."""
         shutil.copytree(self.folder, folder)
-        return Trial(folder, self._settings | settings)
+        return Company(folder, self._settings | settings)
 
-    def instance(self, name, **settings):
+    def new_instance(self, name, **settings):
         return Instance(name, self.folder, find_executables(), self._settings | settings)
+
+    def open(self, stack, has_audit_log=True):
+        """Start its first instance, with the key and the audit log first.jsonl."""
+        log = {"AUDIT_FILE": str(self.folder / "first.jsonl")} if has_audit_log else {}
+        self.instance = stack.enter_context(self.unlocked("first", **log))
+        return self
+
+    @functools.cached_property
+    def members(self):
+        return Members(self, self.instance)
+
+    def callers(self):
+        """Create their keys, and return their entries for the rules."""
+        payouts, slow = (json.loads(self.run("", f"renclave caller create {name}").stdout)
+                         for name in ("payouts", "slow"))
+        return [payouts, slow | {"calls_per_minute": 1}]
 
     def environment(self, url):
         return MEMBER_ENVIRONMENT | {
             "PATH": f"{find_executables()}:{ROOT}/.build/python/bin:{ENVIRONMENT['PATH']}", "RENCLAVE_URL": url,
-            "RENCLAVE_QUORUM": str(self.folder / "trial.quorum"), "HOME": str(self.folder),
-            "XDG_DATA_HOME": str(self.folder / "keys"), "XDG_STATE_HOME": str(self.folder / "state")}
+            "RENCLAVE_QUORUM": str(self.home / f"{self.name}.quorum"), "HOME": str(self.home),
+            "XDG_DATA_HOME": str(self.home / "keys"), "XDG_STATE_HOME": str(self.home / "state")}
 
     def unlock(self, instance):
         subprocess.run([ROOT / "scripts/trial-key.sh", find_executables() / "renclave", self.folder],
@@ -49,13 +72,13 @@ class Trial:
 
     @contextlib.contextmanager
     def unlocked(self, name, **settings):
-        with self.instance(name, **settings).running() as instance:
+        with self.new_instance(name, **settings).running() as instance:
             self.unlock(instance)
             yield instance
 
     def run(self, url, command, code=0):
         """Run a line of the shell, which must end with this code."""
-        ran = subprocess.run(["bash", "-euo", "pipefail", "-c", command], env=self.environment(url), cwd=self.folder,
+        ran = subprocess.run(["bash", "-euo", "pipefail", "-c", command], env=self.environment(url), cwd=self.home,
                              capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL)
         assert ran.returncode == code, f"{command}: exit code {ran.returncode}\n{ran.stdout}{ran.stderr}"
         return ran
@@ -65,38 +88,11 @@ class Trial:
         return self.run(url, marked_commands(page, url)).stdout
 
     def public_key(self, member):
-        return (self.folder / f"{member}.pub").read_text().strip()
+        return (self.home / f"{member}.pub").read_text().strip()
+
+    def secret_key(self, member):
+        """The path of its file."""
+        return self.home / f"keys/renclave/{self.name}/{member}.secret"
 
     def write(self, name, content):
-        (self.folder / name).write_text(content if isinstance(content, str) else json.dumps(content))
-
-
-class Wallet:
-    """Calls with one source of a wallet. With its phrase, it also has its keys, as embit derives them."""
-
-    def __init__(self, instance, phrase=None, **source):
-        self.instance, self.source = instance, source
-        if phrase:
-            self.seed = bip39.mnemonic_to_seed(phrase, source.get("passphrase", ""))
-            root = bip32.HDKey.from_seed(self.seed)
-            self.fingerprint = root.my_fingerprint
-            self.key = functools.cache(root.derive)
-            self.public_key = functools.cache(lambda path: self.key(path).get_public_key())
-
-    def headers(self, _route, _body):
-        return {}
-
-    def ask(self, route, fields):
-        body = json.dumps(self.source | fields)
-        status, _, answer = ask(self.instance.port, "POST", route, body, self.headers(route, body))
-        return status, json.loads(answer or "{}")
-
-    def call(self, route, **fields):
-        status, answer = self.ask(route, fields)
-        assert status == 200, (answer, str(fields)[:2000])
-        return answer
-
-    def refuses(self, reason, route, **fields):
-        _, answer = self.ask(route, fields)
-        assert answer.get("reason") == reason, (reason, answer, str(fields)[:2000])
-        return answer
+        (self.home / name).write_text(content if isinstance(content, str) else json.dumps(content))

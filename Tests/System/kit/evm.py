@@ -109,7 +109,7 @@ class Treasury:
     ANN, THIEF = (Account.from_key(bytes([byte]) * 32).address for byte in (1, 2))
 
     def __init__(self, shared, wallet, address, chain_id=None):
-        self.shared, self.members, self.trial, self.wallet = shared, shared.members, shared.trial, wallet
+        self.shared, self.members, self.trial, self.wallet = shared, shared.members, shared, wallet
         self.chain = Chain(address, chain_id)
 
     def load(self, *rules, **addresses):

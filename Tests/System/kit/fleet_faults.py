@@ -11,10 +11,11 @@ import signal
 from collections.abc import Iterator
 
 from budget_trial import PAYOUTS, load
+from calls import information
+from company import Company
 from instances import Instance, wait_until
 from json_servers import JSONServer
-from rules_trial import Members, information
-from wallet_trial import Trial
+from members import Members
 
 
 class Events(JSONServer):
@@ -43,10 +44,10 @@ class Events(JSONServer):
 class BudgetFleet:
     """The first instance holds the grant. It and the rules last `seconds`. Events begin when the fleet can pay."""
 
-    def __init__(self, trial: Trial, stack: contextlib.ExitStack, count: int, *more_rules: dict,
+    def __init__(self, trial: Company, stack: contextlib.ExitStack, count: int, *more_rules: dict,
                  seconds: int = 10**8) -> None:
         self.events = stack.enter_context(Events().running())
-        self.instances = [trial.instance(f"tee{place}", AUDIT_FILE=str(trial.folder / f"tee{place}.jsonl"))
+        self.instances = [trial.new_instance(f"tee{place}", AUDIT_FILE=str(trial.folder / f"tee{place}.jsonl"))
                           for place in range(count)]
         first = stack.enter_context(self.instances[0].running())
         trial.unlock(first)

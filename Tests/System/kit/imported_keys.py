@@ -10,13 +10,13 @@ import json
 import os
 
 from approvers import point
+from calls import sized
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from eth_account import Account
 from eth_keys import keys
-from rules_trial import sized
 from solders.keypair import Keypair
 from tronpy.keys import PrivateKey
 

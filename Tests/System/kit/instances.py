@@ -18,7 +18,7 @@ import ssl
 import subprocess
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 PATIENCE = 60  # seconds
 LONG_PATIENCE = 10 * PATIENCE  # for a program that takes many steps
 SHORTEST_PAUSE, LONGEST_PAUSE = 0.002, 0.1  # between two looks at a condition

@@ -11,8 +11,8 @@ import socket
 import socketserver
 import threading
 
+from calls import information
 from instances import Instance, ask, find_executables, free_port
-from rules_trial import information
 
 
 class Relay(socketserver.ThreadingTCPServer):

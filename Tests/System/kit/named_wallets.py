@@ -9,9 +9,9 @@ import os
 
 import cbor2
 from approvers import point
+from calls import entries
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from rules_trial import entries
 
 
 def envelope(content, receiver):
@@ -33,7 +33,7 @@ def caller(shared):
 def create(shared, name, **fields):
     """Write NAME.wallet, and return its entry. The instance must have rules."""
     answer = caller(shared).call("/wallets", **fields)
-    shared.trial.write(f"{name}.wallet", answer)
+    shared.write(f"{name}.wallet", answer)
     return {"name": name, "wallet": answer["wallet"], "wallet_id": answer["wallet_id"]}
 
 

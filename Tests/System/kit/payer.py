@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""A signer with a journal, a node and a wallet of its own, and the company whose rules it obeys."""
+"""A signer with a journal, a node and a wallet of its own, and the rules that it obeys."""
 
 import contextlib
 import http.client
@@ -10,7 +10,7 @@ import re
 import threading
 import urllib.parse
 
-from approvers import Inbox, KeyHolder
+from approvers import Office
 from eth_utils import keccak, to_checksum_address
 from evm import DOLLAR, ETHER, compiled
 from evm_chain import CHAIN_ID, FINALITY, GWEI, decoded, unhex
@@ -56,12 +56,12 @@ def raising(error):
     return fault
 
 
-class Firm:
-    """An instance with rules. Dora approves more than 1 ETH or 1000 USD, and no rule permits more than 100 ETH."""
+class PayoutOffice(Office):
+    """Dora approves more than 1 ETH or 1000 USD, and no rule permits more than 100 ETH."""
 
-    def __init__(self, trial, instance, members):
-        self.trial, self.instance, self.members = trial, instance, members
-        self.folder, self.dora, self.inbox = trial.folder, KeyHolder("dora"), Inbox(instance)
+    def __init__(self, members, instance):
+        super().__init__(members, instance)
+        self.folder = self.trial.folder
         self.load()
 
     def load(self, *more):
@@ -96,18 +96,18 @@ class WatchedGateway(HostileGateway):
 class Payer:
     """Its node makes no block by itself. A payment goes to Ann, and has 1 wei, unless its fields say otherwise."""
 
-    def __init__(self, firm, folder, stack):
-        self.firm, self.state, self._stack = firm, folder / "state", stack
+    def __init__(self, office, folder, stack):
+        self.office, self.state, self._stack = office, folder / "state", stack
         self.node = stack.enter_context(GethNode().running())
-        self.gateway = stack.enter_context(WatchedGateway(firm.instance).running())
+        self.gateway = stack.enter_context(WatchedGateway(office.instance).running())
         self.wallet = {"seed_type": "hot", "seed_data": f"payer {next(WALLETS)}"}
-        self.journal, self._log = self.state / "payments.sqlite", firm.folder / "signer.log"
+        self.journal, self._log = self.state / "payments.sqlite", office.folder / "signer.log"
         self._log.touch()
         self._log_start, self.signer, self.address = self._log.stat().st_size, None, None
 
     def another_signer(self, *options, **settings):
         return self._stack.enter_context(running_signer(
-            self.firm.trial, self.gateway.url, "--caller", "payouts.pem", "--node", self.node.url, "--resend-after",
+            self.office.trial, self.gateway.url, "--caller", "payouts.pem", "--node", self.node.url, "--resend-after",
             "0", "--type", self.wallet["seed_type"], "--data", self.wallet["seed_data"], *options,
             **{"RENCLAVE_SIGNER_STATE": str(self.state)} | settings))
 
@@ -215,7 +215,8 @@ class Payer:
 
     def tool(self, arguments, code=0):
         """Run `renclave payments` for this signer."""
-        return self.firm.trial.run(self.gateway.url, f"renclave payments {arguments} --signer {self.signer.url}", code)
+        command = f"renclave payments {arguments} --signer {self.signer.url}"
+        return self.office.trial.run(self.gateway.url, command, code)
 
     def is_watched(self):
         """Wait until a whole round of the watch has begun and ended. A payment must be open."""

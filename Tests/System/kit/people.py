@@ -5,14 +5,11 @@
 import json
 import shutil
 import subprocess
-import time
 
-from instances import MEMBER_ENVIRONMENT, Instance, ask, find_executables, wait_until
-from rules_trial import LARGE, information, payment
-from wallet_trial import Wallet
-
-# isort: split
-from renclave import authorization
+from calls import LARGE, information, payment
+from company import PRODUCTION, Company
+from instances import MEMBER_ENVIRONMENT, ask, find_executables, wait_until
+from members import Members
 
 FILE = "treasury.quorum"
 
@@ -44,23 +41,38 @@ class Person:
                 shutil.copy(self.home / name, other.home)
 
 
-class Company:
-    """Alice, Bob and Carol, of whom two are needed, and their instances."""
+class CompanyWithHomes(Company):
+    """Its members pass files to each other. Its own commands and its caller are in Alice's home."""
+
+    name = "treasury"
 
     def __init__(self, folder, stack, size=1):
-        self.folder, self._stack = folder, stack
+        super().__init__(folder, PRODUCTION | {"LOG_LEVEL": "info"})
+        self._stack = stack
         self.people = self.alice, self.bob, self.carol = [Person(name, folder) for name in ("alice", "bob", "carol")]
-        self.instances = [self._instance(f"i{n}") for n in range(size)]
-        self.first = stack.enter_context(self.instances[0].running())
+        self.home = self.alice.home
+        self.instances = [self.new_instance(f"i{n}") for n in range(size)]
+        self.instance = self.first = self.instances[0]
+        self._start_first()
         if not self.alice.file.exists():
             self._found()
-        self.unlock(self.first, self.alice, self.bob)
-        self.quorum_key, self.version = information(self.first)["quorum_key_fingerprint"], 0
-        self.caller = json.loads((self.alice.home / "caller.json").read_text())
+        CompanyWithHomes.unlock(self, self.first, self.alice, self.bob)
+        self.members = Members(self, self.first)
 
-    def _instance(self, name):
-        return Instance(name, self.folder, find_executables(), {
-            "ENCLAVE_REHEARSE_PRODUCTION": "true", "AUDIT_FILE": str(self.folder / f"{name}.jsonl")})
+    def new_instance(self, name, **settings):
+        return super().new_instance(name, AUDIT_FILE=str(self.folder / f"{name}.jsonl"), **settings)
+
+    def callers(self):
+        return [json.loads((self.home / "caller.json").read_text())]
+
+    def environment(self, url):
+        return {name: value for name, value in super().environment(url).items() if not name.startswith("XDG_")}
+
+    def secret_key(self, member):
+        return Person(member, self.folder).key
+
+    def _start_first(self):
+        self._stack.enter_context(self.first.running())
 
     def _start_ceremony(self, *options):
         """Return the words."""
@@ -82,7 +94,7 @@ class Company:
         self.first.stop("gateway")
         for instance in self.instances:
             instance.settings |= {"PEERS": ",".join(each.url for each in self.instances),
-                                  "EXPECTED_QUORUM_KEY": self.quorum_key}
+                                  "EXPECTED_QUORUM_KEY": self.members.quorum_key}
         self.first.start("gateway")
         for instance in self.instances[1:]:
             self._stack.enter_context(instance.running())
@@ -91,7 +103,7 @@ class Company:
 
     def start(self, name, program=None):
         """Start one more instance, without the key and without PEERS."""
-        instance = self._instance(name)
+        instance = self.new_instance(name)
         if program:
             instance.commands["enclave"] = [program]
         return self._stack.enter_context(instance.running())
@@ -120,12 +132,14 @@ class Company:
         staying[-1].send(FILE, newcomer, *staying)
         return newcomer
 
+    def write_rules(self, person, *rules, **fields):
+        """Write the next version to this person's rules.json."""
+        self.members.version += 1
+        (person.home / "rules.json").write_text(json.dumps(self.members.document(*rules, **fields)))
+
     def approve_rules(self, *people):
         """The next version, by which two members approve each payment. The last person has all approvals."""
-        self.version += 1
-        (people[0].home / "rules.json").write_text(json.dumps({
-            "format": "renclave/rules/v1", "quorum_key": self.quorum_key, "namespace": "treasury",
-            "version": self.version, "valid_until": "2100-01-01", "callers": [self.caller], "rules": [LARGE]}))
+        self.write_rules(people[0], LARGE, valid_until="2100-01-01")
         for before, person in zip([people[0], *people], people):
             before.send("rules.json", person)
             if before is not person:
@@ -137,10 +151,7 @@ class Company:
         people[-1].run(self.first, "rules", "load", "rules.json", "--quorum", FILE)
 
     def wallet(self, instance):
-        wallet = Wallet(instance, seed_type="hot", seed_data="1")
-        wallet.headers = lambda route, body: {"Authorization": authorization(
-            self.alice.home / "payouts.pem", self.quorum_key, route, body.encode(), int(time.time() * 1000))}
-        return wallet
+        return self.members.caller(instance)
 
     def pays(self, instance, *people):
         """Whether the approvals of these people get a payment signed."""

@@ -5,9 +5,9 @@
 import json
 import re
 
+from calls import information, payment
 from instances import MEMBER_ENVIRONMENT, ask, find_executables
 from people import FILE
-from rules_trial import information, payment
 from terminal import run_at_terminal
 
 FIRST, NORTHWIND, SOUTH = "0x" + "11" * 20, "0x52908400098527886E0F7030069857D2E4169EE7", "0x" + "33" * 20

@@ -4,11 +4,11 @@
 
 import dataclasses
 
+from calls import Wallet
 from embit import bip32, script
 from embit.psbt import PSBT, DerivationPath
 from embit.transaction import Transaction, TransactionInput, TransactionOutput
 from wallet_chains import SCRIPTS
-from wallet_trial import Wallet
 
 PHRASE = "abandon " * 11 + "about"
 COIN = 10**8

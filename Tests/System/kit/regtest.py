@@ -5,9 +5,9 @@
 import contextlib
 
 from bitcoin_node import BitcoinNode
+from calls import Wallet
 from needs import find_tool, lacks_tool
 from psbts import PHRASE
-from wallet_trial import Wallet
 
 
 class FundedNode(BitcoinNode):
@@ -52,7 +52,7 @@ class Custody:
     """The wallet of the test phrase on a development instance. It is sealed in hot.wallet."""
 
     def __init__(self, shared, chain):
-        self.trial, self.instance, self.members, self.chain = shared.trial, shared.instance, shared.members, chain
+        self.trial, self.instance, self.members, self.chain = shared, shared.instance, shared.members, chain
         sealed = Wallet(self.instance).call("/wallets", seed_phrase=PHRASE)
         self.trial.write("hot.wallet", sealed)
         self.wallet = self.members.caller(self.instance, phrase=PHRASE, wallet=sealed["wallet"])

@@ -5,27 +5,27 @@
 import json
 
 from instances import find_executables
-from people import FILE, Company, restart
+from people import FILE, CompanyWithHomes, restart
 from servers import ServerInstance
 
 MACHINES = "i0", "i1", "i2"
 
 
-class ServerCompany(Company):
+class ServerCompany(CompanyWithHomes):
     """The key was created on i0. All three members have approved manifest 2, which lists all MACHINES."""
 
     def __init__(self, folder, stack, size=1, auto_unlock=False):
         self.auto_unlock = auto_unlock
         super().__init__(folder, stack, size)
 
-    def _instance(self, name):
+    def new_instance(self, name):
         return ServerInstance(name, self.folder, find_executables(), {"AUDIT_FILE": str(self.folder / f"{name}.jsonl")},
                               self.auto_unlock)
 
     def _create_key(self):
         self._start_ceremony("--machine", self.first.machine_file)
         restart(self.first)
-        others = [self._instance(name).machine_file for name in MACHINES[1:]]
+        others = [self.new_instance(name).machine_file for name in MACHINES[1:]]
         self.agree("machines", "--add", *others, people=self.people)
 
     def propose(self, command, *options, at=None):

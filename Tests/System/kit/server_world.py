@@ -6,9 +6,9 @@ import json
 import re
 import subprocess
 
+from calls import information
 from instances import wait_until
 from machines import Machine
-from rules_trial import information
 from servers import ServerInstance
 from state_file import StateFile
 from world import World
@@ -75,11 +75,11 @@ class ServerWorld(World):
         super().__init__(folder, stack, size)
         self.first.end("gateway", is_planned=True)
         for machine in self.machines:
-            machine.settings["EXPECTED_QUORUM_KEY"] = self.quorum_key
+            machine.settings["EXPECTED_QUORUM_KEY"] = self.members.quorum_key
         self.first.revive()
 
-    def _machine(self, name, stack):
-        machine = ServerMachine(name, self.folder, stack)
+    def new_instance(self, name):
+        machine = ServerMachine(name, self.folder, self._stack)
         machine.auto_unlock = self.auto_unlock
         return machine
 

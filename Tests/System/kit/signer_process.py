@@ -9,8 +9,8 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
+from company import Company
 from instances import PATIENCE, ROOT, Failure, ask
-from wallet_trial import Trial
 
 
 class Signer:
@@ -43,7 +43,7 @@ class Signer:
 
 
 @contextlib.contextmanager
-def running_signer(trial: Trial, gateway: str, *arguments: str, **settings: str) -> Iterator[Signer]:
+def running_signer(trial: Company, gateway: str, *arguments: str, **settings: str) -> Iterator[Signer]:
     """It runs in the trial's folder, and logs to signer.log there."""
     with (trial.folder / "signer.log").open("ab") as log, subprocess.Popen(
             ["renclave", "signer", "--listen", "127.0.0.1:0", *arguments], cwd=trial.folder, stdout=subprocess.PIPE,
@@ -60,13 +60,13 @@ def running_signer(trial: Trial, gateway: str, *arguments: str, **settings: str)
                 process.kill()
 
 
-def run_with_client(trial: Trial, signer: Signer, arguments: str) -> str:
+def run_with_client(trial: Company, signer: Signer, arguments: str) -> str:
     """Run Python as if clients/python were installed, for this signer. Return what it prints."""
     return trial.run("", f"PYTHONPATH='{ROOT}/clients/python/src' RENCLAVE_SIGNER={signer.url} python -B {arguments}"
                      ).stdout
 
 
-def run_example(trial: Trial, gateway: str, name: str) -> str:
+def run_example(trial: Company, gateway: str, name: str) -> str:
     """Run an example beside a signer for hot.wallet."""
     with running_signer(trial, gateway, "hot.wallet") as signer:
         return run_with_client(trial, signer, f"'{ROOT}/examples/{name}'")

@@ -10,12 +10,11 @@ import re
 import time
 
 from budget_trial import ASSETS, DAILY, ETHER, PAYOUTS, SUBJECTS, TOKEN
+from calls import Wallet, information, payment
 from instances import MEMBER_ENVIRONMENT, PATIENCE, find_executables, wait_until
 from machines import Machine
-from people import FILE, Company, Person, has_key
-from rules_trial import information, payment
+from people import FILE, CompanyWithHomes, has_key
 from terminal import converse
-from wallet_trial import Wallet
 
 QUICK = {"name": "quick", "limit": "100 USD", "window": "10s"}
 TOKENS = SUBJECTS | {"name": "tokens", "chain_ids": [1], "contract": "USD", "method": "transfer(address,uint256)",
@@ -24,15 +23,11 @@ LIMITS = {"ETH": (10 * ETHER, 86_400), "USD": (100 * 10**6, 10)}  # with the win
 QUESTION = re.compile(r"(to confirm|further files|or nothing|count all as spent): $")
 
 
-class World(Company):
+class World(CompanyWithHomes):
     """Steps may fail, as they do for people. Only a broken promise is an assertion."""
 
     def __init__(self, folder, stack, size):
-        self.folder, self.version, self.nonces = folder, 0, itertools.count()
-        self.people = self.alice, self.bob, self.carol = [Person(name, folder) for name in ("alice", "bob", "carol")]
-        self.caller = json.loads((self.alice.home / "caller.json").read_text())
-        self.machines = [self._machine(f"i{number}", stack) for number in range(size)]
-        self.first = self.machines[0]
+        self.nonces = itertools.count()
         self.signed = {symbol: [] for symbol in LIMITS}  # amount, and the times of request and response
         self.freeze_knowers = set()  # of a freeze that must hold
         self.enclaves_at_approval = {}  # by member
@@ -43,16 +38,22 @@ class World(Company):
         self.proposals, self.loaded_proposals = {}, set()  # the version of each id; ids
         self.enclaves_at_change = set()  # of members
         self.version_of_former_members = None  # peers refuse these rules
-        for machine in self.machines:
-            machine.settings |= {"PEERS": ",".join(each.url for each in self.machines)} if size > 1 else {}
+        super().__init__(folder, stack, size)
+
+    @property
+    def machines(self):
+        return self.instances
+
+    def new_instance(self, name):
+        return Machine(name, self.folder, self._stack)
+
+    def _start_first(self):
+        if len(self.machines) > 1:
+            for machine in self.machines:
+                machine.settings["PEERS"] = ",".join(each.url for each in self.machines)
         self.first.revive()
-        Company.unlock(self, self.first, self.alice, self.bob)
-        self.quorum_key = information(self.first)["quorum_key_fingerprint"]
 
-    def _machine(self, name, stack):
-        return Machine(name, self.folder, stack)
-
-    def open(self, **fields):
+    def begin(self, **fields):
         """Load the first rules, and start the other machines."""
         self.change_rules(self.first, self.alice, self.bob, **fields)
         self.mend()
@@ -181,19 +182,16 @@ class World(Company):
         return self.tool(person, machine, "budget", "grant", "--yes")
 
     def _write_rules(self, person, budgets=(DAILY, QUICK), rules=(PAYOUTS, TOKENS), valid_until=None, **fields):
-        self.version += 1
-        (person.home / "rules.json").write_text(json.dumps({
-            "format": "renclave/rules/v1", "quorum_key": self.quorum_key, "namespace": "treasury",
-            "version": self.version, "valid_until": valid_until or f"{2100 + self.version}-01-01",
-            "callers": [self.caller], "assets": ASSETS, "budgets": budgets, "rules": rules} | fields))
+        valid_until = valid_until or f"{2101 + self.members.version}-01-01"
+        self.write_rules(person, *rules, **{"valid_until": valid_until, "assets": ASSETS, "budgets": budgets} | fields)
 
     def propose(self, machine, person):
         """The person approves at once."""
         self._write_rules(person)
         shown = self.tool(person, machine, "rules", "propose")
-        self.version = json.loads((person.home / "rules.json").read_text())["version"]
+        self.members.version = json.loads((person.home / "rules.json").read_text())["version"]
         if proposed := re.search(r"Members run: renclave inbox approve (\w+)", shown):
-            self.proposals[proposed[1]] = self.version
+            self.proposals[proposed[1]] = self.members.version
 
     def approve_proposal(self, machine, person, proposal):
         """Only an approval that has asked about the freeze may end it."""
@@ -216,7 +214,7 @@ class World(Company):
     def change_rules(self, machine, *people, **fields):
         self.draft_rules(machine, *people, **fields)
         shown = self.tool(people[-1], machine, "rules", "load", "rules.json")
-        if "is in force" in shown or information(machine).get("rules", {}).get("version") == self.version:
+        if "is in force" in shown or information(machine).get("rules", {}).get("version") == self.members.version:
             self.freeze_knowers = set()
         return shown
 
@@ -230,7 +228,7 @@ class World(Company):
         if keepers := self._keepers_of_freeze(shown):
             self.freeze_knowers = {person, *(each for each in keepers if not each.is_full)}
         if needed := re.search(r"version (\d+) or higher", shown):
-            self.version = max(self.version, int(needed[1]) - 1)
+            self.members.version = max(self.members.version, int(needed[1]) - 1)
         return shown
 
     def _keepers_of_freeze(self, shown):
@@ -251,7 +249,7 @@ class World(Company):
         if self.enclaves_at_change and not is_unlocked_since:
             return
         self.enclaves_at_change = {each.processes.get("enclave") for each in self.machines}
-        self.version_of_former_members = self.version
+        self.version_of_former_members = self.members.version
         staying = [each for each in self.people if each is not leaving]
         self.people = [*staying, self.replace(leaving, f"member{next(self.nonces)}", *staying, at=machine)]
 
@@ -273,7 +271,7 @@ class World(Company):
         statuses = [status for each in self.machines if (status := each.status)]
         newest = max((status["rules_version"] for status in statuses), default=0)
         # A proposal that waits has the highest version, so the newest rules in force can be older.
-        wanted = newest if self.version in self.proposals.values() else self.version
+        wanted = newest if self.members.version in self.proposals.values() else self.members.version
         in_force = [status["rules_version"] == wanted and not status["frozen"]
                     and "rules_valid_until_ms" in status for status in statuses]
         return all(in_force) or not any(in_force) or wanted <= (self.version_of_former_members or 0)

@@ -3,16 +3,16 @@
 """One instance under production's rules for each file. Each test has its own signer, journal, wallet and chain."""
 
 import pytest
-from payer import Firm, Payer
+from payer import Payer, PayoutOffice
 
 
 @pytest.fixture(scope="module")
-def firm(share, ceremony):
+def office(share, ceremony):
     shared = share(ceremony, LOG_LEVEL="info")
-    return Firm(shared.trial, shared.instance, shared.members)
+    return PayoutOffice(shared.members, shared.instance)
 
 
 @pytest.fixture
-def payer(firm, folder, stack):
+def payer(office, folder, stack):
     """Its signer is not started yet."""
-    return Payer(firm, folder, stack)
+    return Payer(office, folder, stack)

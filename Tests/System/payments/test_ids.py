@@ -6,10 +6,10 @@ import concurrent.futures
 import json
 
 import pytest
+from calls import entries
 from evm import DOLLAR, ETHER
 from evm_chain import FINALITY, GWEI
 from payer import ANN, BEN, FORBIDDEN, LARGE, MAX_FEE, SUBJECTS, TOKEN, transfer
-from rules_trial import entries
 
 
 def test_the_same_id_gets_the_first_hash_by_field_or_header_also_after_its_block_and_a_restart(payer):
@@ -61,50 +61,50 @@ def test_one_header_does_not_make_two_payments_of_a_batch_into_one(payer):
     assert [each.hash for each in payer.settle()] == hashes
 
 
-def test_a_payment_that_was_refused_may_be_asked_again(firm, payer):
+def test_a_payment_that_was_refused_may_be_asked_again(office, payer):
     assert payer.start().refusal("invoice", FORBIDDEN)["reason"] == "not_permitted"
     assert payer.payment("invoice")["state"] == "rejected"
-    firm.load(SUBJECTS | {"name": "all ether", "max_value": "1000 ETH"})
+    office.load(SUBJECTS | {"name": "all ether", "max_value": "1000 ETH"})
     try:
         assert payer.pay("invoice", FORBIDDEN) == payer.pay("invoice", FORBIDDEN)
     finally:
-        firm.load()
+        office.load()
     assert payer.paid() == [FORBIDDEN]
 
 
 @pytest.mark.parametrize("name", [None, "rejected invoice"])
-def test_a_rejected_payment_is_asked_again_with_a_note(firm, payer, name):
+def test_a_rejected_payment_is_asked_again_with_a_note(office, payer, name):
     rejected = payer.start(*MAX_FEE).refusal(name, LARGE)["request"]
-    firm.inbox.reject(rejected, firm.dora, "which order?")
+    office.inbox.reject(rejected, office.dora, "which order?")
     assert payer.refusal(name, LARGE)["reason"] == "rejected"
     again = payer.refusal(name, LARGE, note="order 17")
-    assert again["reason"] == "approval_required" and "order 17" in firm.inbox[again["request"]]["text"]
-    firm.approve(again["request"])
+    assert again["reason"] == "approval_required" and "order 17" in office.inbox[again["request"]]["text"]
+    office.approve(again["request"])
     payer.pay(name, LARGE, note="order 17")
     assert payer.paid() == [LARGE]
 
 
 @pytest.mark.parametrize("options", [MAX_FEE, ()], ids=["flexible", "exact"])
-def test_the_id_reaches_the_approver_and_the_audit_log(firm, payer, options):
+def test_the_id_reaches_the_approver_and_the_audit_log(office, payer, options):
     small, large = f"small-{len(options)}", f"large-{len(options)}"
     hashes = {small: payer.start(*options).pay(small)}
     request = payer.refusal(large, LARGE)["request"]
-    assert large in firm.inbox[request]["text"]
-    firm.approve(request)
+    assert large in office.inbox[request]["text"]
+    office.approve(request)
     hashes[large] = payer.pay(large, LARGE)
-    lines = [*map(json.dumps, entries(firm.instance))]
+    lines = [*map(json.dumps, entries(office.instance))]
     assert all(any(name in line and transaction in line for line in lines) for name, transaction in hashes.items())
 
 
-def test_two_equal_invoices_need_an_approval_each_and_both_are_paid(firm, payer):
+def test_two_equal_invoices_need_an_approval_each_and_both_are_paid(office, payer):
     payer.start(*MAX_FEE)
     first, second = (payer.refusal(name, LARGE)["request"] for name in ("january", "february"))
     assert first != second
-    firm.approve(first)
+    office.approve(first)
     assert payer.refusal("february", LARGE)["reason"] == "approval_required"
     payer.pay("january", LARGE)
     payer.settle()
-    firm.approve(second)
+    office.approve(second)
     payer.until("February is sent", lambda: "result" in payer.ask("february", LARGE))
     assert payer.paid() == [LARGE, LARGE]
 
@@ -136,20 +136,20 @@ def test_an_order_takes_no_name_from_rules_that_the_gateway_has_changed(payer):
     assert "reason" in payer.start().order("invoice") and not payer.gateway.signed
 
 
-def test_an_order_waits_for_its_approval_by_itself_also_after_a_restart(firm, payer):
+def test_an_order_waits_for_its_approval_by_itself_also_after_a_restart(office, payer):
     waiting = payer.start().order("large invoice", "2 ETH")
     assert waiting["state"] == "waiting" and payer.metric('payments{state="waiting"}') == 1
     payer.pay("small")
     payer.settle()
     payer.restart()
-    firm.approve(waiting["request"])
+    office.approve(waiting["request"])
     assert payer.reaches("large invoice", "sent")["nonce"] == 1
     payer.until("the node has it", payer.node.pooled)
     assert payer.paid() == [1, LARGE]
 
 
-def test_an_order_that_an_approver_rejects_is_rejected(firm, payer):
-    firm.inbox.reject(payer.start().order("wrong invoice", "3 ETH")["request"], firm.dora, "not ours")
+def test_an_order_that_an_approver_rejects_is_rejected(office, payer):
+    office.inbox.reject(payer.start().order("wrong invoice", "3 ETH")["request"], office.dora, "not ours")
     assert "not ours" in payer.reaches("wrong invoice", "rejected")["explanation"] and not payer.gateway.signed
 
 

@@ -60,7 +60,7 @@ def test_a_signer_that_is_killed_when_an_honest_gateway_has_signed_pays_at_the_r
     assert payer.paid() == [1]
 
 
-def test_it_is_below_xdg_state_home_with_a_version_for_its_owner_alone_and_without_a_key(firm, payer):
+def test_it_is_below_xdg_state_home_with_a_version_for_its_owner_alone_and_without_a_key(office, payer):
     payer.signer = payer.another_signer(RENCLAVE_SIGNER_STATE="", XDG_STATE_HOME=str(payer.state))
     payer.address, = payer.signer.result("eth_accounts")
     payer.node.set_balance(payer.address, FUNDS)
@@ -70,7 +70,7 @@ def test_it_is_below_xdg_state_home_with_a_version_for_its_owner_alone_and_witho
     with contextlib.closing(sqlite3.connect(file)) as journal:
         assert journal.execute("PRAGMA user_version").fetchone() == (2,)
     assert not file.stat().st_mode & 0o077 or not file.parent.stat().st_mode & 0o077
-    key = serialization.load_pem_private_key((firm.folder / "payouts.pem").read_bytes(), None)
+    key = serialization.load_pem_private_key((office.folder / "payouts.pem").read_bytes(), None)
     secret, content = key.private_numbers().private_value.to_bytes(32), file.read_bytes()
     assert not any(each in content for each in (secret, secret.hex().encode(), payer.signer.path.strip("/").encode()))
 
@@ -138,7 +138,7 @@ def test_a_journal_that_is_damaged_or_newer_stops_sending_and_stays_as_it_is(pay
 
 def test_a_full_journal_stops_sending_and_loses_nothing(payer):
     """A limit on the size of files stands for a full disk. The log is a file too, and shorter than the journal."""
-    (payer.firm.folder / "signer.log").write_text("")
+    (payer.office.folder / "signer.log").write_text("")
     hashes = [payer.start().pay("invoice 0", 0)]
     resource.prlimit(payer.signer.process.pid, resource.RLIMIT_FSIZE, (payer.journal.stat().st_size, -1))
     while "result" in (answer := payer.ask(f"invoice {len(hashes)}", len(hashes), note="x" * 256)):

@@ -77,27 +77,27 @@ def test_a_payment_with_an_id_gets_its_hash_and_keeps_its_nonce_whatever_the_nod
     assert [each.hash for each in payer.settle()] == hashes
 
 
-def test_a_429_of_the_node_does_not_end_a_wait(firm, payer):
+def test_a_429_of_the_node_does_not_end_a_wait(office, payer):
     def limit(_):
         limited.append(True)
         raise HTTPFailure(429)
 
-    limited, before = [], firm.inbox.all().keys()
+    limited, before = [], office.inbox.all().keys()
     payer.start("--wait", "600", *MAX_FEE)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         sent = pool.submit(payer.ask, value=LARGE)
-        request, = payer.until("it waits", lambda: firm.inbox.all().keys() - before)
+        request, = payer.until("it waits", lambda: office.inbox.all().keys() - before)
         payer.node.faults |= dict.fromkeys(METHODS, limit)
         askings = len(payer.gateway.bodies)
         payer.until("it has asked again", lambda: limited or len(payer.gateway.bodies) > askings + 1)
         payer.node.faults.clear()
-        firm.approve(request)
+        office.approve(request)
         assert "result" in sent.result(PATIENCE)
     assert payer.paid() == [LARGE]
 
 
-def test_a_429_at_the_sending_does_not_cost_the_approvals(firm, payer):
-    firm.approve(payer.start(*MAX_FEE).refusal(value=LARGE)["request"])
+def test_a_429_at_the_sending_does_not_cost_the_approvals(office, payer):
+    office.approve(payer.start(*MAX_FEE).refusal(value=LARGE)["request"])
     payer.node.faults[SEND] = raising(HTTPFailure(429))
     payer.ask(value=LARGE)
     payer.node.faults.clear()

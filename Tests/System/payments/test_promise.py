@@ -79,7 +79,7 @@ class Storm:
     """The faults of the node and the kills. `step` makes a block, and restarts what has ended."""
 
     def __init__(self, payer, dice):
-        self.payer, self.node, self.instance, self.dice = payer, payer.node, payer.firm.instance, dice
+        self.payer, self.node, self.instance, self.dice = payer, payer.node, payer.office.instance, dice
         self.seen, self.restarts = collections.Counter(), threading.Lock()
         # Every 25 nonces, one process dies at each of these moments.
         moments = "signer, the node has taken it", "signer, the gateway has signed", "gateway, it has signed"
@@ -135,8 +135,8 @@ class Storm:
             if payer.signer.process.poll() is not None:
                 assert payer.signer.process.returncode == -signal.SIGKILL
                 payer.start(*OPTIONS)
-            for request in payer.firm.waiting():
-                payer.firm.inbox.try_to_approve(request, payer.firm.dora)
+            for request in payer.office.waiting():
+                payer.office.inbox.try_to_approve(request, payer.office.dora)
         with node.lock:
             self.change_chain()
 

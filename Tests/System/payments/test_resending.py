@@ -9,7 +9,7 @@ from evm import ETHER
 from evm_chain import FINALITY, GWEI
 from geth_node import SEND, HTTPFailure
 from geth_pool import Refusal
-from payer import ANN, APPROVED, FUNDS, LARGE, MAX_FEE, SUBJECTS, Firm, Payer, raising
+from payer import ANN, APPROVED, FUNDS, LARGE, MAX_FEE, SUBJECTS, Payer, PayoutOffice, raising
 
 BUMP = "--bump", "--bump-after", "0"
 HIGH = {"maxFeePerGas": hex(9 * GWEI), "maxPriorityFeePerGas": hex(3 * GWEI)}
@@ -136,31 +136,31 @@ def test_bumps_end_at_the_fee_limit_and_the_payment_keeps_its_nonce(payer, limit
     assert payer.paid() == [1, 2]
 
 
-def test_an_approved_payment_is_bumped_without_a_new_approval_in_the_same_run(firm, payer):
-    firm.approve(payer.start(*BUMP, *MAX_FEE).refusal("invoice", LARGE)["request"])
-    before = firm.inbox.all().keys()
+def test_an_approved_payment_is_bumped_without_a_new_approval_in_the_same_run(office, payer):
+    office.approve(payer.start(*BUMP, *MAX_FEE).refusal("invoice", LARGE)["request"])
+    before = office.inbox.all().keys()
     replacement(payer, payer.pay("invoice", LARGE))
-    assert payer.paid() == [LARGE] and firm.inbox.all().keys() == before
+    assert payer.paid() == [LARGE] and office.inbox.all().keys() == before
 
 
 def test_after_its_run_has_ended_the_bump_of_an_approved_payment_is_approved_as_exact_bytes(
         trial, instance, members, folder, stack):
-    firm = Firm(trial, instance, members)
-    payer = Payer(firm, folder, stack).start(*MAX_FEE)
-    firm.approve(payer.refusal("invoice", LARGE)["request"])
+    office = PayoutOffice(members, instance)
+    payer = Payer(office, folder, stack).start(*MAX_FEE)
+    office.approve(payer.refusal("invoice", LARGE)["request"])
     first = payer.pay("invoice", LARGE)
     payer.stop()
     instance.restart("enclave")
     trial.unlock(instance)
-    assert firm.inbox.call("/rules", firm.rules)[0] == 200
+    assert office.inbox.call("/rules", office.rules)[0] == 200
     payer.start(*BUMP, *MAX_FEE)
-    request, = payer.until("the bump waits", firm.waiting)
-    assert "flexible" not in firm.inbox.text(request) and "invoice" in firm.inbox[request]["text"]
+    request, = payer.until("the bump waits", office.waiting)
+    assert "flexible" not in office.inbox.text(request) and "invoice" in office.inbox[request]["text"]
     payer.node.tip = 2 * GWEI  # the bytes that wait must not follow it
     payer.node.drop()
     assert payer.until("the node has it again", payer.node.pooled)[0].hash == first
-    assert payer.payment("invoice")["state"] == "sent" and firm.waiting() == [request]
-    firm.approve(request)
+    assert payer.payment("invoice")["state"] == "sent" and office.waiting() == [request]
+    office.approve(request)
     assert replacement(payer, first).nonce == 0 and payer.paid() == [LARGE]
 
 
@@ -206,25 +206,25 @@ def test_a_cancellation_that_the_node_missed_is_sent_again_after_a_restart(payer
     assert payer.paid() == [0]
 
 
-def test_an_order_that_waits_is_cancelled_at_once_and_no_later_approval_pays(firm, payer):
+def test_an_order_that_waits_is_cancelled_at_once_and_no_later_approval_pays(office, payer):
     request = payer.start().order("invoice", "2 ETH")["request"]
     assert payer.cancel("invoice")["state"] == "cancelled"
-    firm.approve(request)
+    office.approve(request)
     payer.restart()
     assert payer.order("invoice", "2 ETH")["state"] == "cancelled"
     assert payer.refusal("invoice", LARGE)["reason"] == "payment_closed" and not payer.gateway.signed
 
 
-def test_a_rule_with_receivers_permits_a_cancellation_only_with_also_cancel(firm, payer):
+def test_a_rule_with_receivers_permits_a_cancellation_only_with_also_cancel(office, payer):
     rule = SUBJECTS | {"name": "only Ann", "seed_types": ["listed"], "to": ["Ann"], "max_value": "1 ETH"}
     payer.wallet["seed_type"] = "listed"
-    firm.load(rule)
+    office.load(rule)
     first = payer.start().pay("invoice")
     assert payer.cancel("invoice")["reason"] == "not_permitted"
     payer.node.drop()
     assert payer.until("the node has it again", payer.node.pooled)[0].hash == first
     assert payer.payment("invoice")["state"] == "sent"
-    firm.load(rule | {"also": ["cancel"]})
+    office.load(rule | {"also": ["cancel"]})
     dear = {"maxFeePerGas": hex(3000 * GWEI), "maxPriorityFeePerGas": hex(3 * GWEI)}
     assert payer.refusal(value=0, to=payer.address, nonce="0x0", **dear)["reason"] == "not_permitted"
     assert payer.cancel("invoice")["cancelling"]
@@ -242,13 +242,13 @@ def test_a_second_cancellation_is_signed_only_after_prices_have_risen(payer):
 
 
 @pytest.mark.parametrize("asks_again", [True, False], ids=["asked again", "unasked"])
-def test_bumps_go_on_after_a_person_has_rejected_the_cancellation(firm, payer, asks_again):
+def test_bumps_go_on_after_a_person_has_rejected_the_cancellation(office, payer, asks_again):
     payer.wallet["seed_type"] = "listed"
     rule = SUBJECTS | {"seed_types": ["listed"], "max_value": "1 ETH"}
-    firm.load(rule | {"name": "only Ann", "to": ["Ann"]}, rule | APPROVED | {"name": "others"})
+    office.load(rule | {"name": "only Ann", "to": ["Ann"]}, rule | APPROVED | {"name": "others"})
     first = payer.start(*MAX_FEE).pay("invoice")
     assert payer.cancel("invoice")["reason"] == "approval_required"
-    firm.inbox.reject(payer.payment("invoice")["request"], firm.dora, "It is due.")
+    office.inbox.reject(payer.payment("invoice")["request"], office.dora, "It is due.")
     if asks_again:
         assert payer.cancel("invoice")["reason"] == "rejected"
     payer.kill()

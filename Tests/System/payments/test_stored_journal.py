@@ -31,12 +31,12 @@ HASHES = {8: "0x36591c603c88952a04b80c7966059dda437af22e06066a88697d9a9f0d755bb6
           1: "0x4db8a1eb563aec73e7eeeecddbec060f40ba8f82e43dc25768258ee0690a34ba"}
 
 
-def test_a_signers_folder_of_version_12_opens_whole(firm, payer):
+def test_a_signers_folder_of_version_12_opens_whole(office, payer):
     """Its record of the rules is renamed for the quorum of this test, whose rules have version 1."""
     shutil.copytree(SAMPLE, payer.state)
     record, = payer.state.glob("rules-*")
-    record.rename(payer.state / f"rules-{firm.members.quorum_key}")
-    found = json.loads(firm.trial.run("", f"renclave payments --state {payer.state} --json").stdout)["payments"]
+    record.rename(payer.state / f"rules-{office.members.quorum_key}")
+    found = json.loads(office.trial.run("", f"renclave payments --state {payer.state} --json").stdout)["payments"]
     assert [tuple(map(each.get, FIELDS)) for each in found] == PAYMENTS
     assert {each["number"]: each["transaction_id"] for each in found if "transaction_id" in each} == HASHES
     assert {(each["chain_id"], each["from"]) for each in found} == {("1337", SENDER)}

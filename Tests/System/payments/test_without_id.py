@@ -119,18 +119,18 @@ def test_a_refusal_of_bytes_that_may_have_been_taken_before_frees_no_nonce(payer
     assert [each.hash for each in payer.settle()] == [first, second]
 
 
-def test_a_wait_ends_with_its_connection_and_no_later_approval_pays(firm, payer):
-    before = firm.inbox.all().keys()
+def test_a_wait_ends_with_its_connection_and_no_later_approval_pays(office, payer):
+    before = office.inbox.all().keys()
     payer.start("--wait", "600", *MAX_FEE)
     with contextlib.closing(payer.begin(payer.call(value=LARGE))):
-        request, = payer.until("it waits", lambda: firm.inbox.all().keys() - before)
+        request, = payer.until("it waits", lambda: office.inbox.all().keys() - before)
     payer.until("the call has ended", lambda: 'call="eth_sendTransaction"' in payer.signer.ask("metrics")[1])
-    firm.approve(request)
+    office.approve(request)
     payer.restart()
     payer.pay("later")
     payer.settle()
     payer.reaches("later", "mined")
-    assert payer.paid() == [1] and firm.inbox[request]["state"] == "approved"
+    assert payer.paid() == [1] and office.inbox[request]["state"] == "approved"
 
 
 def test_the_twin_of_the_second_of_two_equal_payments_is_warned_of_its_drop_too(payer):

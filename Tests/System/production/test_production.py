@@ -16,9 +16,10 @@ import threading
 import time
 
 import pytest
+from calls import payment
 from debian_guest import PATIENCE, PORT, Guest, fresh_system, leave_network, run
 from instances import ROOT, ask, find_executables, wait_until
-from rules_trial import authorization, payment
+from members import authorization
 from terminal import HIDDEN, converse
 
 MEMBERS = "alice", "bob", "carol"

@@ -59,7 +59,7 @@ class Reader:
 
     def __init__(self, shared, folder):
         self.folder = folder
-        self.environment = shared.trial.environment(shared.instance.url) | {
+        self.environment = shared.environment(shared.instance.url) | {
             "EXAMPLES": str(ROOT / "examples/rules"), "PYTHONPATH": str(ROOT / "clients/python/src"),
             "PYTHONDONTWRITEBYTECODE": "1"}
 

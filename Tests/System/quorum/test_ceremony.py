@@ -12,9 +12,9 @@ import shutil
 import subprocess
 
 import pytest
+from company import PRODUCTION
 from instances import ENVIRONMENT, Instance, another_build, find_executables, free_port
 from terminal import run_at_terminal
-from wallet_trial import PRODUCTION
 
 NAMES = "alice", "bob", "carol"
 FILE = "treasury.quorum"

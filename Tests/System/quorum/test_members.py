@@ -8,9 +8,9 @@ import re
 import shutil
 
 import pytest
+from calls import information
 from instances import another_build, ask, wait_until
-from people import FILE, Company, Person, has_key, restart
-from rules_trial import information
+from people import FILE, CompanyWithHomes, Person, has_key, restart
 from run_length import run_length
 
 
@@ -77,7 +77,7 @@ def test_unlock_and_status_fail_for_an_enclave_with_other_members_than_the_file(
 
 @pytest.mark.parametrize("order", [(0, 1, 2), (2, 1, 0)])
 def test_a_fleet_drops_the_member_at_once_and_restarts_with_the_new_members(homes, stack, order):
-    company = Company(homes, stack, size=3)
+    company = CompanyWithHomes(homes, stack, size=3)
     alice, bob, carol = company.people
     company.load_rules(alice, bob)
     company.form_fleet()
@@ -92,7 +92,7 @@ def test_a_fleet_drops_the_member_at_once_and_restarts_with_the_new_members(home
 
 
 def test_an_instance_that_missed_the_change_takes_it_from_its_peers(homes, stack):
-    company = Company(homes, stack, size=2)
+    company = CompanyWithHomes(homes, stack, size=2)
     company.form_fleet()
     second = company.instances[1]
     second.stop("gateway")
@@ -105,7 +105,7 @@ def test_an_instance_that_missed_the_change_takes_it_from_its_peers(homes, stack
 
 @pytest.mark.random
 def test_no_sequence_of_restarts_joins_and_unlocks_gives_a_removed_member_power(homes, stack):
-    company, source = Company(homes, stack, size=2), random.Random(30)
+    company, source = CompanyWithHomes(homes, stack, size=2), random.Random(30)
     alice, bob, carol = company.people
     company.load_rules(alice, bob)
     company.form_fleet()
@@ -190,7 +190,7 @@ def test_unlock_loads_the_rules_whichever_member_completes_the_key(company, last
 
 
 def test_an_instance_with_the_key_logs_a_peer_that_it_cannot_follow(homes, stack):
-    company = Company(homes, stack, size=2)
+    company = CompanyWithHomes(homes, stack, size=2)
     company.form_fleet()
     second = company.instances[1]
     second.stop("gateway")

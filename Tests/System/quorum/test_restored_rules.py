@@ -3,8 +3,8 @@
 """After a restart, unlock loads the rules that its members stand behind, or says why it cannot."""
 
 import pytest
+from calls import information
 from people import FILE, restart
-from rules_trial import information
 
 
 def test_rules_that_were_in_force_are_never_called_a_draft(company):

@@ -4,7 +4,7 @@
 
 import json
 
-from rules_trial import SMALL
+from calls import SMALL
 
 SUBJECTS = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")} | {"chain_ids": [1]}
 SAFE, POOL, DOLLAR = ("0x" + byte * 20 for byte in ("11", "22", "33"))
@@ -21,8 +21,8 @@ def said(trial, command, code=0, url=""):
 
 
 def load(members, instance, document):
-    members.trial.write("rules.json", document | {"version": 1})
-    members.trial.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
+    members.company.write("rules.json", document | {"version": 1})
+    members.company.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
                       "done; renclave rules load rules.json")
     return members.caller(instance)
 

@@ -9,8 +9,8 @@ import json
 import subprocess
 
 import pytest
+from calls import SMALL, payment
 from instances import ROOT, find_executables, wait_until
-from rules_trial import SMALL, payment
 
 UNCOVERED = "is covered by no signature"
 
@@ -35,7 +35,7 @@ class Log:
     """Its lines end with a batch of four payments, and a single payment."""
 
     def __init__(self, shared):
-        self.trial = shared.trial
+        self.trial = shared
         shared.members.load(shared.instance, SMALL)
         caller = shared.members.caller(shared.instance)
         answer = caller.call("/sign/batch", requests=[payment(nonce=nonce) for nonce in range(4)])

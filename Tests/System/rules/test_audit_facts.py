@@ -9,11 +9,11 @@ import random
 import time
 
 import pytest
+from calls import SMALL, entries, payment
 from embit.psbt import PSBT
 from embit.script import Script
 from embit.transaction import TransactionOutput
 from instances import ROOT, ask, wait_until
-from rules_trial import SMALL, entries, payment
 from wallet_chains import psbt_of
 
 ANN, TOKEN, ETHER = "0x" + "11" * 20, "0x" + "22" * 20, 10**18
@@ -46,7 +46,7 @@ def day(share, ceremony):
                    for nonce, note in enumerate(NOTES)]
     day.answers += [second.call("/sign", **dollars(amount)) for amount in (1_500_000, 250_000)]
     first.refuses("not_permitted", "/sign", note="oops", **payment(9 * ETHER))
-    day.show = lambda options="": day.trial.run("", f"renclave audit show first.jsonl {options}").stdout
+    day.show = lambda options="": day.run("", f"renclave audit show first.jsonl {options}").stdout
     return day
 
 
@@ -58,8 +58,8 @@ def test_an_entry_has_the_chain_the_payer_the_receiver_the_amount_the_fee_and_th
         "kind": "transaction", "chain": "ethereum", "chain_id": 1, "from": day.answers[0]["address"],
         "actions": [{"action": "pay", "to": ANN, "name": "Ann", "amount": str(ETHER // 2)} | ether],
         "fee": {"amount": "21000"} | ether}
-    day.trial.run("", "renclave audit verify first.jsonl")
-    day.trial.run("", "sed 's/500000000000000000/5/' first.jsonl >changed.jsonl; renclave audit verify changed.jsonl",
+    day.run("", "renclave audit verify first.jsonl")
+    day.run("", "sed 's/500000000000000000/5/' first.jsonl >changed.jsonl; renclave audit verify changed.jsonl",
                   1)
 
 
@@ -78,7 +78,7 @@ def test_what_is_signed_again_counts_once_also_in_a_later_period(share, developm
         wallet.call("/sign", **request)
 
     def show(options=""):
-        return shared.trial.run("", f"renclave audit show first.jsonl {options}").stdout
+        return shared.run("", f"renclave audit show first.jsonl {options}").stdout
 
     shown = " ".join(show().split())
     assert "Signed 0.0002 BTC on bitcoin Signed 2 ETH on ethereum 1" in shown and shown.count("signed before") == 3
@@ -108,7 +108,7 @@ def test_the_same_id_on_a_test_network_hides_no_payment_and_a_new_name_adds_none
     shared.members.load(shared.instance, rule, addresses=[
         {"name": "Ann", "chain": "bitcoin", "address": real.tx.vout[0].script_pubkey.address()}])
     wallet.call("/sign", chain="bitcoin", transaction=real.to_string())
-    table = shared.trial.run("", "renclave audit show first.jsonl --csv").stdout
+    table = shared.run("", "renclave audit show first.jsonl --csv").stdout
     assert [row["chain"] for row in csv.DictReader(io.StringIO(table)) if row["action"] == "fee"] == [*psbts]
     activity = json.loads(ask(shared.instance.port, "GET", "/activity")[2])
     assert [each["intent"]["chain"] for each in reversed(activity["signatures"])] == [*psbts]
@@ -123,7 +123,7 @@ def test_entries_are_filtered_by_time_wallet_caller_and_asset(day):
                          f"--wallet {wallet[:16]}", f"--wallet {day.answers[0]['address']}", "--caller slow",
                          "--asset usd", f"--asset {TOKEN}"))] == [8, 0, 0, 2, 6, 0, 2, 2]
     assert "ETH" not in day.show("--asset USD")
-    assert "--since" in day.trial.run("", "renclave audit show first.jsonl --since yesterday", 2).stderr
+    assert "--since" in day.run("", "renclave audit show first.jsonl --since yesterday", 2).stderr
 
 
 def test_in_csv_a_note_stays_text(day):
@@ -146,7 +146,7 @@ def test_every_output_of_a_large_payment_is_in_the_log_and_a_new_gateway_continu
     shared.instance.stop("gateway")
     shared.instance.start("gateway")
     shared.instance.wait(lambda: wallet.ask("/sign", payment())[0] == 200)
-    shown = shared.trial.run("", "renclave audit show first.jsonl --csv --asset BTC").stdout
+    shown = shared.run("", "renclave audit show first.jsonl --csv --asset BTC").stdout
     rows = [row for row in csv.DictReader(io.StringIO(shown)) if row["action"] == "pay"]
     assert len({row["to"] for row in rows}) == 900
     assert {(row["amount"], row["transaction_id"]) for row in rows} == {("0.00001", signed["transaction_id"])}

@@ -12,9 +12,9 @@ import tempfile
 
 import pytest
 from audit_chain import verified_entries
+from calls import SMALL, entries, payment
 from instances import wait_until
 from needs import needs_root
-from rules_trial import SMALL, entries, payment
 
 VERIFY = "renclave audit verify first.jsonl"
 # A signature takes two exchanges with the enclave: it prepares the entry, and then the gateway fetches it.
@@ -168,9 +168,9 @@ def logs(share, ceremony, development_ceremony):
     for each in own, foreign:
         each.members.load(each.instance, SMALL)
         for _ in range(5):
-            each.trial.write("answer.json", each.members.caller(each.instance).call("/sign", **payment()))
-    own.trial.write("foreign.jsonl", (foreign.folder / "first.jsonl").read_text())
-    return own.trial
+            each.write("answer.json", each.members.caller(each.instance).call("/sign", **payment()))
+    own.write("foreign.jsonl", (foreign.folder / "first.jsonl").read_text())
+    return own
 
 
 @pytest.mark.parametrize(("change", "words"), [

@@ -5,9 +5,9 @@
 import subprocess
 
 import pytest
+from calls import LARGE, SMALL, entries, payment
 from instances import Instance, find_executables, wait_until
 from people import restart
-from rules_trial import LARGE, SMALL, entries, payment
 
 
 def test_a_second_gateway_gets_no_entries_and_no_signatures(trial, instance, members):

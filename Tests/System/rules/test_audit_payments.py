@@ -10,8 +10,8 @@ import shutil
 import pytest
 from approvers import Inbox
 from budget_trial import ASSETS, TOKEN
+from calls import SMALL, entries, payment
 from instances import ROOT
-from rules_trial import SMALL, entries, payment
 
 ANN, THIEF = "0x" + "11" * 20, "0x" + "66" * 20
 DOLLARS = SMALL | {"name": "dollars", "contract": "USD", "method": "transfer(address,uint256)", "max_amount": "100 USD"}
@@ -49,7 +49,7 @@ def books(share, ceremony):
     sign("twice", 0, 20, to=own)
     wallet.call("/sign", chain="ethereum", message="hello")
     books.twice = sign("twice", 17, 9)
-    books.rows = table(books.trial, "first.jsonl")
+    books.rows = table(books, "first.jsonl")
     return books
 
 
@@ -78,7 +78,7 @@ def test_a_reused_id_or_nonce_hides_no_receiver_and_no_amount(books):
 def test_an_id_at_two_nonces_says_so_in_its_row_and_in_the_totals(books):
     row = books.rows[-1]
     assert row["payable_times"] == "2" and row["warning"].startswith("MAY BE PAID 2 TIMES")
-    ran = books.trial.run("", "renclave audit show first.jsonl --payments --asset coin")
+    ran = books.run("", "renclave audit show first.jsonl --payments --asset coin")
     assert " ".join(ran.stdout.split()).endswith(
         "Totals, with each payment once Signed 0.000000000000000122 ETH on ethereum 1 "
         "Totals, if every nonce was paid Signed 0.000000000000000139 ETH on ethereum 1")
@@ -88,13 +88,13 @@ def test_an_id_at_two_nonces_says_so_in_its_row_and_in_the_totals(books):
 def test_an_old_id_does_not_keep_a_payment_out_of_a_later_period(books):
     (last,) = (entry for entry in entries(books.instance) if entry.get("transaction_id") == books.twice)
     since = datetime.datetime.fromtimestamp(last["time_ms"] // 1000, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-    assert books.twice in table(books.trial, f"first.jsonl --since {since}")[-1]["transaction_ids"]
-    assert table(books.trial, "first.jsonl --since 2100-01-01") == table(books.trial, "first.jsonl --caller x") == []
+    assert books.twice in table(books, f"first.jsonl --since {since}")[-1]["transaction_ids"]
+    assert table(books, "first.jsonl --since 2100-01-01") == table(books, "first.jsonl --caller x") == []
 
 
 @pytest.mark.parametrize("command", ["show --json", "follow"])
 def test_payments_are_not_for_json_or_a_growing_log(books, command):
-    assert "--payments" in books.trial.run("", f"renclave audit {command} first.jsonl --payments", 2).stderr
+    assert "--payments" in books.run("", f"renclave audit {command} first.jsonl --payments", 2).stderr
 
 
 def test_a_log_of_an_earlier_release_has_a_row_for_each_transaction(trial):
@@ -110,6 +110,6 @@ def test_a_log_an_inbox_and_rules_of_version_12_still_open(trial):
     checked = trial.run("", f"cd '{old}'; renclave rules check rules.json --quorum trial.quorum")
     assert "cancel transactions" in " ".join(checked.stdout.split())
     shutil.copy(old / "audit.jsonl.inbox", trial.folder / "old.jsonl.inbox")
-    with trial.instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
+    with trial.new_instance("old", AUDIT_FILE=str(trial.folder / "old.jsonl")).running() as instance:
         inbox = Inbox(instance)
         assert [inbox.text(each)["payment_id"] for each in inbox.all()] == ["invoice-4711"]

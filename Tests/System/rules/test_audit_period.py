@@ -7,9 +7,9 @@ import json
 import time
 
 import pytest
+from calls import SMALL, entries, payment
 from instances import wait_until
 from people import restart
-from rules_trial import SMALL, entries, payment
 
 NOTICE = "PERIOD ONLY: the rest of the log is not verified"
 
@@ -25,7 +25,7 @@ class Log:
     STEPS = ("a", "b", "c", "batch", "d", "e", "f", "new run", "g", "h", "new file", "i", "j", "k", "l")
 
     def __init__(self, shared):
-        self.trial, instance, members = shared.trial, shared.instance, shared.members
+        self.trial, instance, members = shared, shared.instance, shared.members
         self.began, self.paid = {}, {}
         members.load(instance, SMALL)
         for nonce, step in enumerate(self.STEPS):

@@ -8,8 +8,8 @@ import threading
 
 from audit_chain import verified_entries
 from budget_trial import PAYOUTS, ether, left, load, start_fleet
+from calls import SMALL, entries, information, payment
 from eth_account import Account
-from rules_trial import SMALL, entries, information, payment
 
 BATCH = "/sign/batch"
 

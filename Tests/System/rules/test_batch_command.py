@@ -5,8 +5,8 @@
 import json
 
 import pytest
+from calls import LARGE, SMALL, entries, payment
 from json_servers import HostileGateway
-from rules_trial import LARGE, SMALL, entries, payment
 
 COMMAND = "renclave wallet sign-batch --type hot --data 1 --caller payouts.pem"
 
@@ -16,8 +16,8 @@ def run(ruled):
     ruled.members.load(ruled.instance, SMALL, LARGE)
 
     def run(requests, options="--yes", code=0, url=ruled.instance.url):
-        ruled.trial.write("requests.json", requests)
-        return ruled.trial.run(url, f"{COMMAND} --requests requests.json {options}", code)
+        ruled.write("requests.json", requests)
+        return ruled.run(url, f"{COMMAND} --requests requests.json {options}", code)
 
     return run
 
@@ -46,12 +46,12 @@ def test_it_takes_the_body_of_the_call_and_json_lines(ruled, run, count, write):
 
 
 def test_it_signs_256_from_standard_input_and_its_json_has_the_receipt(ruled, run):
-    ruled.trial.write("many.json", [payment(nonce=nonce) for nonce in range(256)])
-    printed = ruled.trial.run(ruled.instance.url, f"{COMMAND} --requests - --yes --json <many.json | tee answer.json")
+    ruled.write("many.json", [payment(nonce=nonce) for nonce in range(256)])
+    printed = ruled.run(ruled.instance.url, f"{COMMAND} --requests - --yes --json <many.json | tee answer.json")
     results = json.loads(printed.stdout)["results"]
     assert [each["status"] for each in results] == [200] * 256
     assert results[255]["signed_transaction"] == alone(ruled, payment(nonce=255))
-    ruled.trial.run("", "renclave audit verify first.jsonl --receipt answer.json")
+    ruled.run("", "renclave audit verify first.jsonl --receipt answer.json")
 
 
 def test_a_refused_request_keeps_its_place_and_fails_the_command(ruled, run):

@@ -12,13 +12,13 @@ import subprocess
 import pytest
 from approvers import Office
 from audit_chain import verified_entries
+from calls import SMALL, Wallet, entries, payment
 from eth_account import Account
 from eth_account.messages import encode_defunct
 from instances import ENVIRONMENT, PATIENCE, ask, find_executables, wait_until
-from rules_trial import SMALL, Members, entries, payment
+from members import Members
 from solders.pubkey import Pubkey
 from solders.signature import Signature
-from wallet_trial import Wallet
 
 BATCH = "/sign/batch"
 PHRASE, FIRST = "abandon " * 11 + "about", "m/44'/60'/0'/0/0"
@@ -49,9 +49,9 @@ def shop(share, ceremony):
     shop.log = shop.folder / "first.jsonl"
     names = []
     for name in "one", "two", "none":
-        shop.trial.write(name, name)
+        shop.write(name, name)
         option = "" if name == "none" else f"--passphrase-file {name}"
-        shop.trial.run(shop.instance.url,
+        shop.run(shop.instance.url,
                        f"echo {PHRASE} | renclave wallet import {name}.wallet --phrase-file - {option}")
         file = json.loads((shop.folder / f"{name}.wallet").read_text())
         names.append(file["wallet_id"])
@@ -147,8 +147,8 @@ def test_256_requests_have_256_entries_and_one_signature_which_is_the_receipt(sh
     assert ["signature" in entry for entry in own] == [False] * 255 + [True]
     assert answer["receipt"] == {name: own[-1][name] for name in ("run", "number", "hash", "signature")}
     assert not any("receipt" in result for result in answer["results"])
-    shop.trial.write("answer.json", answer)
-    shop.trial.run(shop.instance.url, "renclave audit verify first.jsonl --head --receipt answer.json")
+    shop.write("answer.json", answer)
+    shop.run(shop.instance.url, "renclave audit verify first.jsonl --head --receipt answer.json")
 
 
 def test_a_dry_run_in_a_batch_signs_and_records_nothing(shop):

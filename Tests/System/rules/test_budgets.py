@@ -14,14 +14,15 @@ import threading
 
 import pytest
 from budget_trial import DAILY, ETHER, PAYOUTS, SUBJECTS, TOKEN, ether, left, load, start_fleet, write
+from calls import LARGE, entries, information, payment
+from company import Company
 from instances import ROOT, ask, wait_until
-from rules_trial import LARGE, Members, entries, information, payment
+from members import Members
 from solders import system_program
 from solders.hash import Hash
 from solders.message import Message
 from solders.pubkey import Pubkey
 from wallet_chains import psbt_of
-from wallet_trial import Trial
 
 DOLLARS = {"name": "dollars", "limit": "100 USD", "window": "1h"}
 TOKENS = SUBJECTS | {"name": "tokens", "chain_ids": [1, 56], "contract": "USD", "method": "transfer(address,uint256)",
@@ -147,7 +148,7 @@ def test_counts_outlive_new_rules_which_renew_the_grant(trial, instance, members
     (PAYOUTS | {"approvals": 2, "allows": ["delegate"]}, DAILY, "does not read: delegate")])
 def test_a_budget_that_could_not_hold_is_an_error(ruled, rule, budget, words):
     write(ruled.members, rule, budgets=[budget])
-    assert words in ruled.trial.run("", "renclave rules check rules.json", code=1).stderr
+    assert words in ruled.run("", "renclave rules check rules.json", code=1).stderr
 
 
 def test_32_clients_race_for_the_last_of_a_budget(instance, members):
@@ -281,7 +282,7 @@ def test_a_fleet_has_one_budget_through_a_rolling_restart_a_kill_and_a_freeze(tr
 
 
 def test_files_of_version_5_open(folder):
-    old = Trial(shutil.copytree(ROOT / "Tests/Vectors/files/5", folder / "old"))
+    old = Company(shutil.copytree(ROOT / "Tests/Vectors/files/5", folder / "old"))
     assert "was frozen by carol" in old.run("",
                                             "renclave audit verify audit.jsonl; renclave audit show audit.jsonl").stdout
     approve = "renclave rules approve rules.json --key alice.secret --yes"

@@ -5,7 +5,7 @@
 import json
 
 import pytest
-from rules_trial import LARGE, SMALL, entries, on_socket, payment
+from calls import LARGE, SMALL, entries, on_socket, payment
 
 
 def request(*value, **fields):
@@ -19,7 +19,7 @@ BODY = request() + " "
 def shared(share, ceremony):
     shared = share(ceremony)
     shared.members.load(shared.instance, SMALL, LARGE)
-    shared.trial.run("", "renclave caller create stranger")
+    shared.run("", "renclave caller create stranger")
     return shared
 
 

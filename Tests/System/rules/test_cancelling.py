@@ -6,7 +6,7 @@ import json
 
 import pytest
 from budget_trial import ASSETS, PAYOUTS, SUBJECTS, TOKEN, ether, left, load
-from rules_trial import payment
+from calls import payment
 
 ANN = "0x" + "11" * 20
 CANCEL = {"also": ["cancel"]}
@@ -58,7 +58,7 @@ def test_a_rule_with_approvals_demands_them_and_approvers_read_that_it_cancels(r
     ruled.members.load(ruled.instance, DOLLARS | CANCEL | {"approvals": 2}, assets=ASSETS)
     waiting = ruled.wallet.refuses("approval_required", "/sign", **cancellation(ruled.wallet, nonce=7))
     assert "Cancel: a waiting transaction of the wallet: the one with the nonce 7" in waiting["operation"]["words"]
-    listed = " ".join(ruled.trial.run(ruled.instance.url, "renclave inbox list").stdout.split())
+    listed = " ".join(ruled.run(ruled.instance.url, "renclave inbox list").stdout.split())
     assert "Cancel a waiting transaction of the wallet: the one with the nonce 7 Fee" in listed
 
 
@@ -66,8 +66,8 @@ def test_exposure_tells_the_fee_of_a_cancellation_that_an_earlier_rule_does_not_
     guard = DOLLARS | {"name": "guard", "approvals": 2, "chain_ids": [1]}
     rules = guard, DOLLARS | CANCEL | {"chain_ids": [1]}
     ruled.members.load(ruled.instance, *rules, assets=ASSETS)
-    ruled.trial.write("one.json", ruled.members.document(*rules, assets=ASSETS))
-    told = json.loads(ruled.trial.run("", "renclave rules exposure one.json --json").stdout)
+    ruled.write("one.json", ruled.members.document(*rules, assets=ASSETS))
+    told = json.loads(ruled.run("", "renclave rules exposure one.json --json").stdout)
     (found,) = told["callers"][0]["requests"]
     assert found["most"] == "42000"
     assert found["request"]["transaction"]["to"] == found["request"]["transaction"]["from"]

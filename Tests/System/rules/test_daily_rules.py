@@ -131,14 +131,14 @@ def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):
         for token in re.findall(r"\w+", tokens) or [coin]:
             with subtests.test(chain=chain, token=token):
                 file = f"{chain}-{token}.json"
-                shown = said(ruled.trial, f"renclave rules new {file} --chain {chain} --token {token} --daily 7; "
+                shown = said(ruled, f"renclave rules new {file} --chain {chain} --token {token} --daily 7; "
                                           f"renclave rules check {file}")
                 shown = shown.replace("Warning: This quorum has rules already", "")
                 assert "Warning" not in shown and "knows no" not in shown and f"{fee} {coin} for one" in shown
-                document = json.loads((ruled.trial.folder / file).read_text())
+                document = json.loads((ruled.folder / file).read_text())
                 jsonschema.validate(document, SCHEMA)
                 assert document["rules"][0].get("chain_ids", []) == [*map(int, chain_id.split())]
-                found = exposure(ruled.trial, file)
+                found = exposure(ruled, file)
                 assert found["total"].startswith("at most") and f"7 {token} in any 24h" in found["total"]
                 assert token == coin or f"{daily} {coin} in any 24h" in found["total"]
                 assert chain == "tron" or all(each["request"] for each in found["requests"])
@@ -148,22 +148,22 @@ def test_each_known_token_gets_bounded_rules_as_the_page_says(ruled, subtests):
     ("--chain solana", "7 SOL"), ("--chain tron", "7 TRX"), ("--chain bitcoin", "7 BTC"),
     (f"--chain-id 1337 --token EUR --contract {ANN} --decimals 2 --daily-fees 3", "3 ETH")])
 def test_coins_and_other_tokens_get_bounded_rules_too(ruled, options, total):
-    ruled.trial.run("", f"rm -f other.json; renclave rules new other.json --daily 7 {options}")
-    assert exposure(ruled.trial, "other.json")["total"].startswith(f"at most {total} in any 24h")
+    ruled.run("", f"rm -f other.json; renclave rules new other.json --daily 7 {options}")
+    assert exposure(ruled, "other.json")["total"].startswith(f"at most {total} in any 24h")
 
 
 @pytest.mark.parametrize("options,chain_id", [
     ("--chain cosmos", "cosmoshub-4"), ("--chain aptos --daily 7", 1)])
 def test_a_chain_id_has_the_form_of_its_network(ruled, options, chain_id):
-    ruled.trial.run("", f"rm -f other.json; renclave rules new other.json {options} --chain-id {chain_id}")
-    rules = json.loads((ruled.trial.folder / "other.json").read_text())["rules"]
+    ruled.run("", f"rm -f other.json; renclave rules new other.json {options} --chain-id {chain_id}")
+    rules = json.loads((ruled.folder / "other.json").read_text())["rules"]
     assert [rule["chain_ids"] for rule in rules] == [[chain_id]] * 2
 
 
 def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
-    shown = said(ruled.trial, f"renclave rules new noble.json {NOBLE} --daily 7 {NOBLE_USDC}")
+    shown = said(ruled, f"renclave rules new noble.json {NOBLE} --daily 7 {NOBLE_USDC}")
     assert "included; at most 0.1 USDC for one transaction" in shown
-    text = (ruled.trial.folder / "noble.json").read_text()
+    text = (ruled.folder / "noble.json").read_text()
     rule = json.loads(text)["rules"][0]
     assert (rule["chain_ids"], rule["max_fee"], rule["budgets"]) == (["noble-1"], "0.1 USDC", ["daily USDC"])
     assert "ATOM" not in text
@@ -180,13 +180,13 @@ def test_on_noble_the_token_pays_the_fees_within_its_budget(ruled):
     ("--daily 1", 2, "needs --chain"), ("--chain base --chain-id 1 --daily 1", 2, "only for ethereum"),
     ("--chain base --daily 1 --wallet payouts.pem", 1, "not a sealed wallet")])
 def test_wrong_options_are_named_and_nothing_is_written(ruled, options, code, words):
-    assert words in said(ruled.trial, f"renclave rules new never.json --caller never {options}", code)
-    assert not [*ruled.trial.folder.glob("never.*")]
+    assert words in said(ruled, f"renclave rules new never.json --caller never {options}", code)
+    assert not [*ruled.folder.glob("never.*")]
 
 
 def test_without_the_options_for_a_limit_the_first_document_is_as_it_always_was(ruled):
-    ruled.trial.run("", "renclave rules new first.json")
-    text = (ruled.trial.folder / "first.json").read_text()
+    ruled.run("", "renclave rules new first.json")
+    text = (ruled.folder / "first.json").read_text()
     document = json.loads(text)
     subjects = '"callers": ["payouts"], "seed_types": ["hot"], "chain": "ethereum", "chain_ids": [11155111]'
     assert text == f"""{{
@@ -216,9 +216,9 @@ def test_without_the_options_for_a_limit_the_first_document_is_as_it_always_was(
     ({"chain_id": 56}, "Note: The tool knows no USDC on BNB Smart Chain")])
 def test_members_are_warned_of_a_known_symbol_with_another_meaning(ruled, change, words):
     asset = {"symbol": "USDC", "chain": "ethereum", "chain_id": BASE, "contract": USDC.lower(), "decimals": 6}
-    ruled.trial.write("assets.json", ruled.members.document(assets=[asset | change], version=2))
-    assert words in said(ruled.trial, "renclave rules check assets.json")
-    assert words in said(ruled.trial, "renclave rules approve assets.json --as carol", 2)
+    ruled.write("assets.json", ruled.members.document(assets=[asset | change], version=2))
+    assert words in said(ruled, "renclave rules check assets.json")
+    assert words in said(ruled, "renclave rules approve assets.json --as carol", 2)
 
 
 def test_another_caller_asset_and_chain_get_budgets_of_their_own(trial, instance, members, base):

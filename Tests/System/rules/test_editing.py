@@ -7,7 +7,7 @@ import re
 
 import pytest
 from approvers import KeyHolder, PasskeyHolder
-from rules_trial import LARGE, SMALL
+from calls import LARGE, SMALL
 
 ANN, BEN, TOKEN = ("0x" + digits * 20 for digits in ("11", "22", "33"))
 ASSETS = [{"symbol": "ETH", "chain": "ethereum", "chain_id": 1},
@@ -27,8 +27,8 @@ class Desk:
     """The file rules.json, and the commands for it."""
 
     def __init__(self, shared):
-        self.trial, self.members, self.url = shared.trial, shared.members, shared.instance.url
-        self.file = shared.trial.folder / "rules.json"
+        self.trial, self.members, self.url = shared, shared.members, shared.instance.url
+        self.file = shared.folder / "rules.json"
 
     def write(self, *rules, **fields):
         self.trial.write("rules.json", self.members.document(*rules, assets=ASSETS, version=5) | fields)

@@ -5,10 +5,10 @@
 import random
 
 import pytest
+from calls import Wallet
 from embit.finalizer import finalize_psbt
 from embit.psbt import PSBT
 from wallet_chains import holds, psbt_of
-from wallet_trial import Wallet
 
 PHRASE, OTHER = "abandon " * 11 + "about", "zoo " * 11 + "wrong"
 

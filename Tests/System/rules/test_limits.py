@@ -7,13 +7,12 @@ import random
 
 import pytest
 import rlp
+from calls import LARGE, SMALL, Wallet, information, payment
 from embit import script
 from embit.psbt import PSBT
 from embit.transaction import Transaction, TransactionInput, TransactionOutput
 from instances import ask, wait_until
-from rules_trial import LARGE, SMALL, information, payment
 from wallet_chains import SCRIPTS, claim
-from wallet_trial import Wallet
 
 PHRASE = "abandon " * 11 + "about"
 EXCHANGE = script.Script(b"\0\x14" + bytes(20))
@@ -175,7 +174,7 @@ def test_ready_to_sign_demands_rules_and_an_audit_log(trial, members):
         return json.loads(ask(instance.port, "GET", "/readyz")[2] or '{"reason":"down"}').get("reason")
 
     for log, last in ({"AUDIT_FILE": str(trial.folder / "ready.jsonl")}, None), ({}, "audit: AUDIT_FILE is not set"):
-        instance = trial.instance("ready", READY_STATE="ReadyToSign", **log)
+        instance = trial.new_instance("ready", READY_STATE="ReadyToSign", **log)
         instance.is_ready = lambda instance=instance: "state" in information(instance)
         with instance.running():
             assert reason(instance).startswith("state")

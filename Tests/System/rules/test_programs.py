@@ -264,7 +264,7 @@ def test_the_screen_and_the_audit_log_name_the_owner_of_a_token_account(cluster,
     assert "owner" not in cluster.wallet.call("/sign", dry_run=True, **stranger)["intent"]["actions"][0]
     assert f'the receiver is {ANN} ("Ann")' in " ".join(cluster.wallet.call("/sign", dry_run=True, **request)["words"])
     cluster.wallet.call("/sign", **request)
-    trial = cluster.shared.trial
+    trial = cluster.shared
     rows = csv.DictReader(trial.run("", "renclave audit show first.jsonl --csv").stdout.splitlines())
     row = [row for row in rows if row["action"] == "pay"][-1]
     assert (row["to"], row["owner"], row["name"]) == (str(get_associated_token_address(ANN, WRAPPED)), str(ANN), "Ann")

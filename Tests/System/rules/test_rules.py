@@ -7,10 +7,9 @@ import json
 import random
 
 import pytest
+from calls import LARGE, SMALL, Wallet, information, payment
 from instances import ROOT, ask, wait_until
-from rules_trial import LARGE, SMALL, information, payment
 from wallet_chains import psbt_of
-from wallet_trial import Wallet
 
 PHRASE = "abandon " * 11 + "about"
 
@@ -95,7 +94,7 @@ def test_the_examples_sign_their_calls(trial, instance, members, wallet, command
 
 def test_rules_go_with_the_key_and_a_fleet_takes_the_newest(trial, instance, members):
     old = members.load(instance, SMALL)
-    with trial.instance("second", PEERS=instance.url, EXPECTED_QUORUM_KEY=members.quorum_key).running() as second:
+    with trial.new_instance("second", PEERS=instance.url, EXPECTED_QUORUM_KEY=members.quorum_key).running() as second:
         wait_until("it has the key", lambda: information(second).get("rules"))
         assert information(second)["rules"]["version"] == members.version
         members.caller(second).refuses("audit_unavailable", "/sign", **payment())
@@ -117,7 +116,7 @@ def test_a_gateway_that_forwards_the_key_cannot_replace_or_drop_its_rules(trial,
 
     old = members.load(instance, SMALL)
     members.load(instance, SMALL, LARGE)
-    with trial.instance("second").running() as second:
+    with trial.new_instance("second").running() as second:
         source, target = Wallet(instance), Wallet(second)
         manifest = json.loads(ask(instance.port, "GET", "/enclave/manifest")[2])
         envelope = {"manifest_envelope": manifest["manifest_envelope"]}

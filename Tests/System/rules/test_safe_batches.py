@@ -8,7 +8,6 @@ import re
 
 import pytest
 from approvers import Inbox
-from client_trial import load_with_grant
 from eth_abi import encode
 from evm import DOLLAR, ETHER, NOBODY, Safe, Treasury
 from instances import ROOT
@@ -224,7 +223,7 @@ def test_arguments_hold_for_each_call_and_what_they_spend_adds_up(safe):
 def test_the_longest_batch_counts_against_a_budget_and_each_payment_is_in_the_audit_log(safe, trial, instance, members):
     rules, names = safe.document(BATCHES | {"budgets": ["payroll"]},
                                  budgets=[{"name": "payroll", "limit": "150 USD", "window": "1d"}])
-    load_with_grant(members, instance, *rules, **names)
+    members.load_with_grant(instance, *rules, **names)
     wallet, staff = members.caller(instance), [f"0x{number:040}" for number in range(1, MOST_CALLS + 1)]
     payroll = safe.batch(*(safe.dollars(Web3.to_checksum_address(to), 1) for to in staff))
     wallet.call("/sign", chain="ethereum", typed_data=payroll)
@@ -302,7 +301,7 @@ def test_the_analysis_knows_that_the_word_permits_more(safe):
 def test_rules_and_a_log_of_version_16_still_open(ruled):
     def run(command):
         old = ROOT / "Tests/Vectors/files/16/evm"
-        return " ".join(ruled.trial.run("", f"cd '{old}'; renclave {command} --quorum trial.quorum").stdout.split())
+        return " ".join(ruled.run("", f"cd '{old}'; renclave {command} --quorum trial.quorum").stdout.split())
 
     checked, shown = run("rules check rules.json"), run("audit show audit.jsonl")
     assert "also in batches" in checked and "2000d" in checked

@@ -117,7 +117,7 @@ def test_a_caller_stakes_splits_and_withdraws_any_amount(staker):
     assert staker.send(staker.deactivate("b"))
     assert staker.send(staker.withdraw("b", staker.payer, 19 * SOL), staker.withdraw("b", ANN, SOL))
     assert staker.holdings("ab") == (99 * SOL - 4 * 5000, {str(GOOD)})
-    shown = " ".join(staker.shared.trial.run("", "renclave audit show first.jsonl").stdout.split())
+    shown = " ".join(staker.shared.run("", "renclave audit show first.jsonl").stdout.split())
     assert f"stake 50 SOL to {staker.account('a')}" in shown and f"stake to {GOOD}" in shown
 
 
@@ -170,7 +170,7 @@ def test_a_rule_for_what_is_unread_counts_a_new_stake_and_shows_it_as_one(staker
 def test_dropping_the_word_beside_the_program_permits_more_validators(staker):
     rule = {"name": "rule 0", "callers": ["payouts"], "seed_types": ["hot"], "chain": "solana",
             "programs": [str(STAKE)]} | LIMITS | {"to": [str(GOOD)]}
-    members, instance, trial = staker.shared.members, staker.shared.instance, staker.shared.trial
+    members, instance, trial = staker.shared.members, staker.shared.instance, staker.shared
     members.load(instance, rule | {"also": ["staking"]})
     trial.write("next.json", members.document(rule) | {"version": members.version + 1})
     ran = trial.run(instance.url, "renclave rules approve next.json --as carol", 2)
@@ -214,5 +214,5 @@ def test_the_wallet_loses_no_more_than_the_intent_said(staker):
 
 def test_rules_of_version_16_still_open(ruled):
     files = ROOT / "Tests/Vectors/files"
-    ran = ruled.trial.run("", f"cd '{files}'; renclave rules check 16/staking/rules.json --quorum 6/trial.quorum")
+    ran = ruled.run("", f"cd '{files}'; renclave rules check 16/staking/rules.json --quorum 6/trial.quorum")
     assert "stake ANY amount" in " ".join((ran.stdout + ran.stderr).split())

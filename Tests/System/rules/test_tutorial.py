@@ -6,8 +6,9 @@ import re
 import shutil
 import subprocess
 
+from calls import Wallet
+from company import marked_commands
 from instances import ENVIRONMENT, ROOT, Quorum, Server, ask, find_executables
-from wallet_trial import Wallet, marked_commands
 
 TRIAL_KEY = "make --assume-old=build-trial trial-key"
 

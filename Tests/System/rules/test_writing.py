@@ -7,8 +7,8 @@ import re
 
 import jsonschema
 import pytest
+from calls import LARGE, SMALL, payment
 from instances import ROOT
-from rules_trial import LARGE, SMALL, payment
 
 SCHEMA = json.loads((ROOT / "docs/rules.schema.json").read_text())
 EXAMPLES = {path.stem: json.loads(path.read_text()) for path in sorted((ROOT / "examples/rules").glob("*.json"))}
@@ -20,10 +20,10 @@ def exposure(trial, file):
 
 def load_example(members, instance, example):
     """With the grant for its budgets. Return the caller."""
-    members.trial.write("rules.json", members.document(
+    members.company.write("rules.json", members.document(
         *(rule | {"callers": ["payouts"]} for rule in example["rules"]), version=1,
         **{field: example.get(field, []) for field in ("assets", "addresses", "budgets")}))
-    members.trial.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
+    members.company.run(instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name --yes; "
                       "done; renclave rules load rules.json")
     return members.caller(instance)
 
@@ -88,7 +88,7 @@ def test_a_large_access_list_does_not_lead_past_a_rule_with_budgets(trial, insta
 def test_rules_and_a_log_of_version_9_still_open(ruled):
     def run(command):
         old = ROOT / "Tests/Vectors/files/9/rules"
-        return ruled.trial.run("", f"cd '{old}'; renclave {command} --quorum trial.quorum").stdout
+        return ruled.run("", f"cd '{old}'; renclave {command} --quorum trial.quorum").stdout
 
     assert "payouts: permitted" in run("rules check rules.json request.json")  # with a large access list
     assert "All " in run("audit verify audit.jsonl --receipt answer.json")
@@ -98,8 +98,8 @@ def test_rules_and_a_log_of_version_9_still_open(ruled):
 def test_the_schema_has_the_fields_that_the_enclave_reads(ruled):
     for kind, field in ("rule", "rules"), ("asset", "assets"), ("address", "addresses"), ("caller", "callers"):
         document = EXAMPLES["safe-treasury"] | {field: [{"?": 1}]}
-        ruled.trial.write("wrong.json", document)
-        said = ruled.trial.run("", "renclave rules exposure wrong.json", 1).stderr
+        ruled.write("wrong.json", document)
+        said = ruled.run("", "renclave rules exposure wrong.json", 1).stderr
         known = set(re.findall(r"\w+", said.split("fields are")[1])) - {"and"}
         assert known == SCHEMA["$defs"][kind]["properties"].keys()
         with pytest.raises(jsonschema.ValidationError):
@@ -118,7 +118,7 @@ def test_a_first_document_can_be_approved_and_loaded_as_it_is(trial, instance, c
 
 
 def test_exposure_names_the_most_for_one_request_and_that_the_total_has_no_limit(ruled):
-    trial, members = ruled.trial, ruled.members
+    trial, members = ruled, ruled.members
     trial.write("both.json",
                 members.document(SMALL | {"chain_ids": [1], "max_value": str(10**17)}, LARGE) | {"version": 1})
     shown = " ".join(trial.run("", "renclave rules exposure both.json").stdout.split())
@@ -143,8 +143,8 @@ CALL = {"contract": "0x" + "33" * 20, "chain_ids": [1], "max_fee": "0"}
 def test_exposure_counts_every_token_that_arguments_or_a_domain_name(ruled, fields, most):
     rule = {name: SMALL[name] for name in ("name", "callers", "seed_types", "chain")} | fields
     assets = [DOLLAR | {"chain_id": 56, "contract": "0x" + "44" * 20, "decimals": 18}, DOLLAR]
-    ruled.trial.write("one.json", ruled.members.document(rule, assets=assets) | {"version": 1})
-    found, = exposure(ruled.trial, "one.json")["requests"]
+    ruled.write("one.json", ruled.members.document(rule, assets=assets) | {"version": 1})
+    found, = exposure(ruled, "one.json")["requests"]
     assert (found["asset"], found["most"]) == (DOLLAR["contract"], most) and found["request"]
 
 
@@ -214,8 +214,8 @@ OWNERSHIP = {"contract": "0x" + "22" * 20, "method": "transferOwnership(address 
 def said_of(ruled, command, rule, code=0, **fields):
     """All that a command of `renclave rules` prints about a document with one rule."""
     document = ruled.members.document(SUBJECTS | rule, assets=ASSETS, version=ruled.members.version + 1, **fields)
-    ruled.trial.write("one.json", document)
-    ran = ruled.trial.run("", f"renclave rules {command} one.json", code)
+    ruled.write("one.json", document)
+    ran = ruled.run("", f"renclave rules {command} one.json", code)
     return " ".join((ran.stdout + ran.stderr).split())
 
 
@@ -269,4 +269,4 @@ def test_a_usual_mistake_is_called_by_its_name(ruled, rule, fields, says):
 
 
 def test_the_help_names_the_default_chain(ruled):
-    assert "default: ethereum" in " ".join(ruled.trial.run("", "renclave rules new --help").stdout.split())
+    assert "default: ethereum" in " ".join(ruled.run("", "renclave rules new --help").stdout.split())

@@ -16,6 +16,7 @@ import time
 
 import pytest
 from budget_trial import ASSETS, DAILY, PAYOUTS
+from calls import LARGE, SMALL
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
@@ -24,7 +25,6 @@ from invited import Invited, invitation, protect
 from json_servers import HostileGateway, JSONServer
 from needs import lacks_tool
 from people import FILE
-from rules_trial import LARGE, SMALL
 from server_company import ServerCompany
 
 WITH_TPM, WITHOUT_TPM = "93a894094874449090caf2fc93cab553", "5a1c6a86df9d4096b1d5a65e0862f19a"
@@ -105,8 +105,8 @@ def test_a_whole_installation_passes_and_nothing_is_changed(servers, folder):
     company = servers()
     alice, first = company.alice, company.first
     (alice.home / "rules.json").write_text(json.dumps({
-        "format": "renclave/rules/v1", "quorum_key": company.quorum_key, "namespace": "treasury", "version": 1,
-        "valid_until": "2100-01-01", "callers": [company.caller], "assets": ASSETS, "budgets": [DAILY],
+        "format": "renclave/rules/v1", "quorum_key": company.members.quorum_key, "namespace": "treasury", "version": 1,
+        "valid_until": "2100-01-01", "callers": company.members.callers, "assets": ASSETS, "budgets": [DAILY],
         "rules": [PAYOUTS]}))
     for person in alice, company.bob:
         person.run(first, "rules", "approve", alice.home / "rules.json", "--quorum", FILE, "--yes")
@@ -155,7 +155,7 @@ def test_a_drill_counts_for_90_days_and_not_from_the_future(user, server):
 
 
 def test_a_trial_is_unfit_and_nothing_is_ok_without_a_gateway(user, trial):
-    with trial.instance("bare").running() as bare:
+    with trial.new_instance("bare").running() as bare:
         report = Report(user, "--url", bare.url).says("ready", "failure", "locked").says("level", "failure", "trial")
         report.says("tokens", "failure", "API_TOKENS_FILE").says("audit", "failure", "AUDIT_FILE")
         report.says("tls", "ok", "loopback").says("webhook", "warning").says("disk", "unchecked")
@@ -169,7 +169,7 @@ def test_a_trial_is_unfit_and_nothing_is_ok_without_a_gateway(user, trial):
 def test_a_gateway_cannot_make_a_trial_look_like_production(user, server, instance, stack):
     proxy = stack.enter_context(HostileGateway(instance).running())
     for level, result in ("nitro", "not_applicable"), ("server", "unchecked"):
-        claims = {"mode": "production", "attestation": level, "quorum_key_fingerprint": server.quorum_key}
+        claims = {"mode": "production", "attestation": level, "quorum_key_fingerprint": server.members.quorum_key}
         proxy.changes["/enclave/info"] = lambda answer, claims=claims: answer | claims
         Report(user, "--url", proxy.url).says("level", "unchecked", "--quorum").says("tpm", result)
     Report(user, "--url", proxy.url, "--quorum", server.alice.file).says("level", "failure", "none of the machines")
@@ -234,7 +234,7 @@ def test_a_problem_of_the_stored_state_is_shown(user, proxy, fields, result, wor
 
 def test_a_full_disk_fails_with_its_audit_log(user, trial, folder):
     (folder / "disk").mkdir()
-    instance = trial.instance("full", AUDIT_FILE=str(folder / "disk/audit.jsonl"))
+    instance = trial.new_instance("full", AUDIT_FILE=str(folder / "disk/audit.jsonl"))
     instance.commands["gateway"][:0] = in_namespace(f"mount -n -t tmpfs -o size=3500k tmpfs {folder}/disk")
     with instance.running():
         Report(user, "--url", instance.url).says("disk", "failure", "3 MiB").says("audit", "failure", "cannot be")
@@ -246,7 +246,7 @@ def test_a_webhook_is_ok_only_after_it_took_an_event(user, members, instance, st
     members.load(instance, LARGE)
     instance.restart("gateway", WEBHOOK_URL=receiver.url)
     Report(user, "--url", instance.url).says("webhook", "unchecked", "no event")
-    members.trial.run(instance.url, "renclave freeze --as alice --yes")
+    members.company.run(instance.url, "renclave freeze --as alice --yes")
     for status, result in (500, "failure"), (200, "ok"):
         receiver.answer = lambda *_, status=status: (status, b"")
         wait_until(result, lambda result=result: "webhook" in Report(user, "--url", instance.url).points(result), 0.2)

@@ -12,6 +12,7 @@ import struct
 import subprocess
 
 import pytest
+from calls import information
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA512
@@ -20,7 +21,6 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from instances import ENVIRONMENT, PATIENCE, ROOT, Instance, Quorum, ask, find_executables
 from needs import lacks_tool
 from people import Person
-from rules_trial import information
 from servers import ServerInstance, can_run, make_identity
 
 SAMPLES = ROOT / "Tests/Vectors/files/10"

@@ -67,7 +67,7 @@ def freeze_and_kill(world):
 @pytest.mark.parametrize("seed", range(run_length(short=1, long=10)))
 def test_kills_lose_no_payment_and_no_freeze_and_cost_at_most_one_percent(
         server_homes, folder, stack, auto_unlock, seed):
-    world = ServerWorld(server_homes(folder, auto_unlock), stack, 1, auto_unlock).open()
+    world = ServerWorld(server_homes(folder, auto_unlock), stack, 1, auto_unlock).begin()
     chance = random.Random(f"{seed} {auto_unlock}")
     freezes = chance.sample(range(KILLS), 2)
     for kill in range(KILLS):

@@ -6,8 +6,8 @@ import types
 
 from browser import running_browser, running_console
 from budget_trial import ETHER, PAYOUTS, TOKEN
+from calls import payment
 from instances import ENVIRONMENT, find_executables
-from rules_trial import payment
 from server_world import ServerWorld
 from world import TOKENS
 
@@ -23,7 +23,7 @@ def test_a_phone_approves_a_payment_and_its_freeze_outlives_a_reboot(server_home
     console = stack.enter_context(running_console(laptop, machine.url))
     stack.enter_context(browser.phone())
     browser.open(console.url)
-    world.open(rules=[PAYOUTS, LARGE], approvers=[browser.register("fay") | {"may_freeze": True}])
+    world.begin(rules=[PAYOUTS, LARGE], approvers=[browser.register("fay") | {"may_freeze": True}])
     request = payment(0, to=TOKEN, data=f"0xa9059cbb{7:064x}{125_000 * 10**6:064x}")
     browser.view("request", world.wallet(machine).refuses("approval_required", "/sign", **request)["request"])
     assert browser.text(".sum") == "125,000 USD"

@@ -21,7 +21,7 @@ FREEZE = "freeze", "--quorum", FILE, "--yes"
 @pytest.fixture
 def three(server_homes, folder, stack):
     def three(auto_unlock):
-        world = ServerWorld(server_homes(folder, auto_unlock), stack, 3, auto_unlock).open()
+        world = ServerWorld(server_homes(folder, auto_unlock), stack, 3, auto_unlock).begin()
         assert refusal(world, world.first, 4 * ETHER) is None
         return world, *world.machines
 

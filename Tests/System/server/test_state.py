@@ -27,7 +27,7 @@ FLAWS = {
 
 @pytest.fixture
 def world(server_homes, folder, stack):
-    world = ServerWorld(server_homes(folder, True), stack, 1, True).open()
+    world = ServerWorld(server_homes(folder, True), stack, 1, True).begin()
     assert "reason" not in world.pay(world.first, 4 * ETHER)
     return world
 

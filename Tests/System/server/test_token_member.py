@@ -5,9 +5,9 @@
 import json
 
 from approvers import Inbox
+from calls import information, payment
 from people import FILE, restart
 from proposals import NORTHWIND, Board
-from rules_trial import information, payment
 from server_company import ServerCompany
 from token_holder import TokenHolder
 

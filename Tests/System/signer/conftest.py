@@ -7,6 +7,7 @@ import itertools
 import json
 
 import pytest
+from approvers import Office
 from json_servers import EthereumNode, HostileGateway
 from signer_process import running_signer
 
@@ -23,11 +24,11 @@ RULES = [
 ]
 
 
-class Bench:
+class Bench(Office):
     """An instance with rules, and what a test starts beside it."""
 
     def __init__(self, shared):
-        self.trial, self.instance, self.members = shared.trial, shared.instance, shared.members
+        super().__init__(shared.members, shared.instance)
         self._wallets = itertools.count()
         self.load()
 

@@ -127,7 +127,7 @@ def test_a_gateway_that_fails_is_asked_once(signer, gateway):
 
 def test_it_goes_on_after_a_restart_of_the_enclave_over_tls_with_tokens(trial):
     token = trial.run("", "renclave token create all --role operator --file tokens").stdout.strip()
-    instance = trial.instance("secure", API_TOKENS_FILE=str(trial.folder / "tokens"))
+    instance = trial.new_instance("secure", API_TOKENS_FILE=str(trial.folder / "tokens"))
     instance.use_tls()
     plain = trial.environment
     trial.environment = lambda url: plain(url) | {"RENCLAVE_TOKEN": token,

@@ -102,7 +102,7 @@ def test_the_program_of_the_trial_signs_after_one_command(share, development_cer
     server = Server("readme", shared.folder, {"signer": [*shlex.split(command), "--listen", f"127.0.0.1:{port}"]},
                     {"RENCLAVE_URL": shared.instance.url})
     server.port = int(port)
-    shared.trial.write("program.py", program.replace("8550", port))
+    shared.write("program.py", program.replace("8550", port))
     with server.running():
-        address, signed = shared.trial.run("", "python program.py").stdout.split()
+        address, signed = shared.run("", "python program.py").stdout.split()
     assert Account.recover_transaction(signed) == address

@@ -5,6 +5,7 @@
 import json
 
 import pytest
+from approvers import Office
 from eth_account import Account
 from eth_account.messages import encode_defunct
 from evm import DOLLAR, ETHER, compiled
@@ -18,18 +19,19 @@ FEES, ANN = {"name": "fees", "seed_type": "cold", "seed_data": "1"}, "0x" + "11"
 HELLO = {"chain": "ethereum", "message": "hello"}
 
 
-class Firm:
+class NamedWallets(Office):
     """Every wallet may sign messages. Only `old` and `fees` may pay."""
 
     def __init__(self, bench, chain):
-        self.bench, self.trial, self.chain, self.minter = bench, bench.trial, chain, {"from": chain.eth.accounts[0]}
+        super().__init__(bench.members, bench.instance)
+        self.chain, self.minter = chain, {"from": chain.eth.accounts[0]}
         code = chain.eth.contract(**compiled("token"))
         receipt = chain.eth.get_transaction_receipt(code.constructor().transact(self.minter))
         self.token = chain.eth.contract(receipt.contractAddress, abi=code.abi)
-        self.hot, self.cold = create(bench, "hot"), create(bench, "cold")
-        self.others = [FEES, import_key(bench, "old", OLD.key, "ethereum"),
-                       import_key(bench, "sol", SOL.secret(), "solana"),
-                       import_key(bench, "trx", TRX.to_bytes(), "tron")]
+        self.hot, self.cold = create(self.trial, "hot"), create(self.trial, "cold")
+        self.others = [FEES, import_key(self.trial, "old", OLD.key, "ethereum"),
+                       import_key(self.trial, "sol", SOL.secret(), "solana"),
+                       import_key(self.trial, "trx", TRX.to_bytes(), "tron")]
         self.load(self.hot, self.cold)
 
     def load(self, *wallets):
@@ -40,22 +42,20 @@ class Firm:
         messages = [{"name": chain, "callers": ["payouts"], "wallets": names, "chain": chain, "allows": ["message"]}
                     for chain, names in (("ethereum", ["hot", "cold", "old", "fees"]), ("solana", ["sol"]),
                                          ("tron", ["trx"]))]
-        self.bench.members.version += 1
-        self.trial.write("rules.json", self.bench.members.document(
+        self.members.write(
             paying | {"name": "ether", "max_value": "1 ETH"}, dollars | {"name": "dollars", "budgets": ["daily"]},
             dollars | {"name": "others", "callers": ["slow"], "budgets": ["theirs"]}, *messages,
             wallets=[*wallets, *self.others],
             budgets=[{"name": name, "limit": "100 USDC", "window": "24h"} for name in ("daily", "theirs")],
             assets=[place | {"symbol": "ETH"},
-                    place | {"symbol": "USDC", "contract": self.token.address, "decimals": 6}]))
-        self.trial.run(self.bench.instance.url, "for name in alice bob; do renclave rules approve rules.json "
-                                                "--as $name --yes; done; renclave rules load rules.json")
+                    place | {"symbol": "USDC", "contract": self.token.address, "decimals": 6}])
+        self.members.load_file(self.instance)
 
     def signer(self, *arguments, gateway=None):
-        return running_signer(self.trial, gateway or self.bench.instance.url, "--caller", "payouts.pem", *arguments)
+        return running_signer(self.trial, gateway or self.instance.url, "--caller", "payouts.pem", *arguments)
 
     def run(self, words, code=0):
-        return self.trial.run(self.bench.instance.url, f"renclave {words} --caller payouts.pem", code)
+        return self.trial.run(self.instance.url, f"renclave {words} --caller payouts.pem", code)
 
     def address(self, wallet):
         return self.run(f"wallet address {wallet} --chain ethereum").stdout.strip()
@@ -67,14 +67,14 @@ class Firm:
 
 
 @pytest.fixture(scope="module")
-def firm(bench, chain):
-    return Firm(bench, chain)
+def office(bench, chain):
+    return NamedWallets(bench, chain)
 
 
 @pytest.fixture(scope="module")
-def mixed(firm, hostile):
+def mixed(office, hostile):
     """`fees` is given by its type and data, and `trx` by its file."""
-    with firm.signer("sol", "old", "hot", "trx.wallet", "--type", "cold", "--data", "1", "--count", "2",
+    with office.signer("sol", "old", "hot", "trx.wallet", "--type", "cold", "--data", "1", "--count", "2",
                      gateway=hostile.url) as signer:
         yield signer
 
@@ -83,18 +83,18 @@ def signer_of(signature):
     return Account.recover_message(encode_defunct(text="hello"), signature=bytes.fromhex(signature.removeprefix("0x")))
 
 
-def test_an_imported_key_is_one_account_for_json_rpc_and_web3signer(firm, mixed):
+def test_an_imported_key_is_one_account_for_json_rpc_and_web3signer(office, mixed):
     accounts = mixed.result("eth_accounts")
-    assert accounts[:2] == [OLD.address, firm.address("hot.wallet")] and len(accounts) == 5
+    assert accounts[:2] == [OLD.address, office.address("hot.wallet")] and len(accounts) == 5
     assert signer_of(mixed.result("personal_sign", "0x" + b"hello".hex(), OLD.address)) == OLD.address
-    fields = {"chainId": firm.chain.id, "nonce": 0, "to": ANN, "value": 1, "gas": 21000, "gasPrice": 1}
+    fields = {"chainId": office.chain.id, "nonce": 0, "to": ANN, "value": 1, "gas": 21000, "gasPrice": 1}
     expected = OLD.sign_transaction(fields)
     call = {"jsonrpc": "2.0", "id": 1, "method": "eth_signTransaction", "params": [fields | {"from": OLD.address}]}
     assert [each["result"] for each in mixed.ask("", [call, call])[1]] == [expected.raw_transaction.to_0x_hex()] * 2
     assert mixed.ask("api/v1/eth1/publicKeys")[1][0] == OLD._key_obj.public_key.to_hex()
 
 
-def test_a_body_without_a_wallet_gets_the_first_that_has_keys_for_its_chain(firm, mixed):
+def test_a_body_without_a_wallet_gets_the_first_that_has_keys_for_its_chain(office, mixed):
     assert mixed.ask("derive-address", {})[1]["address"] == str(SOL.pubkey())
     assert mixed.ask("derive-address", {"chain": "ethereum"})[1]["address"] == OLD.address
     assert "xpub" in mixed.ask("derive-account", {"chain": "bitcoin"})[1]
@@ -106,12 +106,12 @@ def test_a_body_without_a_wallet_gets_the_first_that_has_keys_for_its_chain(firm
     assert mixed.ask("sign", HELLO | {"path": "m/44'/60'/0'/0/0"})[1]["reason"] == "not_supported"
 
 
-def test_a_client_gets_by_name_only_the_wallets_of_the_signer(firm, mixed, gateway):
-    hot, tron = firm.address("hot.wallet"), TRX.public_key.to_base58check_address()
+def test_a_client_gets_by_name_only_the_wallets_of_the_signer(office, mixed, gateway):
+    hot, tron = office.address("hot.wallet"), TRX.public_key.to_base58check_address()
     assert signer_of(mixed.ask("sign", HELLO | {"wallet_name": "hot"})[1]["signature"]) == hot
     assert mixed.ask("sign", HELLO | {"wallet_name": "trx", "chain": "tron"})[1]["address"] == tron
     fees = mixed.ask("derive-address", {"wallet_name": "fees", "chain": "ethereum"})[1]
-    assert fees["address"] == firm.address("fees")
+    assert fees["address"] == office.address("fees")
     requests = [HELLO, HELLO | {"wallet_name": "old"}, HELLO | {"wallet_name": "cold"}]
     *signed, refused = mixed.ask("sign/batch", {"wallet_name": "hot", "requests": requests})[1]["results"]
     assert [signer_of(each["signature"]) for each in signed] == [hot, OLD.address]
@@ -120,7 +120,7 @@ def test_a_client_gets_by_name_only_the_wallets_of_the_signer(firm, mixed, gatew
         assert mixed.ask(path, body | {"wallet_name": "cold"})[1]["reason"] == "bad_wallet"
         assert mixed.ask(path, body | {"wallet_name": "hot", "passphrase": "x"})[1]["reason"] == "unknown_field"
     assert mixed.ask("wallets/address", {"wallet_name": "cold", "chain": "tron"})[0] == 404
-    assert "wallet_name" not in repr(gateway.bodies) and firm.cold["wallet"] not in repr(gateway.bodies)
+    assert "wallet_name" not in repr(gateway.bodies) and office.cold["wallet"] not in repr(gateway.bodies)
 
 
 def test_the_signature_of_another_wallet_is_caught_for_a_name(mixed, gateway):
@@ -129,46 +129,46 @@ def test_the_signature_of_another_wallet_is_caught_for_a_name(mixed, gateway):
     assert mixed.ask("sign", HELLO | {"wallet_name": "old"})[1]["reason"] == "forged_answer"
 
 
-def test_a_running_signer_keeps_its_wallet_when_the_name_moves(firm, stack):
-    signer, first = stack.enter_context(firm.signer("hot")), firm.address("hot.wallet")
-    stack.callback(firm.load, firm.hot, firm.cold)
-    firm.load(firm.cold | {"name": "hot"}, firm.hot | {"name": "cold"})
-    assert firm.address("hot") == firm.address("cold.wallet")
+def test_a_running_signer_keeps_its_wallet_when_the_name_moves(office, stack):
+    signer, first = stack.enter_context(office.signer("hot")), office.address("hot.wallet")
+    stack.callback(office.load, office.hot, office.cold)
+    office.load(office.cold | {"name": "hot"}, office.hot | {"name": "cold"})
+    assert office.address("hot") == office.address("cold.wallet")
     assert signer.result("eth_accounts") == [first]
     for source in {}, {"wallet_name": "hot"}:
         assert signer.ask("derive-address", source | {"chain": "ethereum"})[1]["address"] == first
         assert signer_of(signer.ask("sign", source | HELLO)[1]["signature"]) == first
 
 
-def test_a_signer_with_only_a_solana_key_has_no_accounts_and_takes_no_node(firm):
-    with firm.signer("sol.wallet") as signer:
+def test_a_signer_with_only_a_solana_key_has_no_accounts_and_takes_no_node(office):
+    with office.signer("sol.wallet") as signer:
         assert signer.result("eth_accounts") == signer.ask("api/v1/eth1/publicKeys")[1] == []
         assert signer.ask("derive-address", {"chain": "solana"})[1]["address"] == str(SOL.pubkey())
         assert signer.ask("sign", HELLO)[1]["reason"] == "not_supported"
     start = "signer --listen 127.0.0.1:0"
-    assert "key for ethereum" in firm.run(f"{start} sol --node {firm.chain.url}", 1).stderr
-    assert "no paths" in firm.run(f"{start} old --count 2", 1).stderr
+    assert "key for ethereum" in office.run(f"{start} sol --node {office.chain.url}", 1).stderr
+    assert "no paths" in office.run(f"{start} old --count 2", 1).stderr
 
 
-def test_send_pays_a_coin_and_a_token_with_a_named_key_and_its_budget_falls(firm, mixed):
+def test_send_pays_a_coin_and_a_token_with_a_named_key_and_its_budget_falls(office, mixed):
     def left():
         return {budget["name"]: budget["left"] for budget in mixed.ask("budgets")[1]["budgets"]}
 
-    firm.fund(OLD.address)
+    office.fund(OLD.address)
     assert left() == {"daily": "100 USDC"}
-    own = f"--to {ANN} --node {firm.chain.url} --wallet old --state journal --confirmations 1 --yes"
-    firm.run(f"send 0.5 ETH --id coin {own}")
-    firm.run(f"send 60 USDC --id token {own}")
-    assert "too little left" in firm.run(f"send 60 USDC --id more {own}", 1).stderr
-    with firm.chain.lock:
-        assert firm.chain.eth.get_balance(ANN) == ETHER // 2
-        assert firm.token.functions.balanceOf(ANN).call(firm.minter) == 60 * DOLLAR
+    own = f"--to {ANN} --node {office.chain.url} --wallet old --state journal --confirmations 1 --yes"
+    office.run(f"send 0.5 ETH --id coin {own}")
+    office.run(f"send 60 USDC --id token {own}")
+    assert "too little left" in office.run(f"send 60 USDC --id more {own}", 1).stderr
+    with office.chain.lock:
+        assert office.chain.eth.get_balance(ANN) == ETHER // 2
+        assert office.token.functions.balanceOf(ANN).call(office.minter) == 60 * DOLLAR
     assert left() == {"daily": "40 USDC"}
 
 
-def test_the_forecast_knows_named_derived_and_imported_wallets(firm, folder):
-    firm.trial.write("bare", json.loads((firm.trial.folder / "old.wallet").read_text())["wallet"])
-    with firm.signer("bare", "fees", "hot", "--type", "cold", "--data", "2", "--node", firm.chain.url, "--state",
+def test_the_forecast_knows_named_derived_and_imported_wallets(office, folder):
+    office.trial.write("bare", json.loads((office.trial.folder / "old.wallet").read_text())["wallet"])
+    with office.signer("bare", "fees", "hot", "--type", "cold", "--data", "2", "--node", office.chain.url, "--state",
                      str(folder)) as signer:
         rows = [{"id": "a", "to": ANN, "amount": "0.1 ETH"}]
         checks = [signer.ask("payments/check", {"from": each, "payments": rows})[1]

@@ -12,10 +12,10 @@ import threading
 
 import pytest
 from approvers import Inbox, KeyHolder
+from company import marked_commands
 from evm import DOLLAR, ETHER, compiled
 from instances import PATIENCE, ask, wait_until
 from terminal import run_at_terminal
-from wallet_trial import marked_commands
 from web3 import HTTPProvider, Web3
 
 NORTHWIND, OTHER, DORA, NUMBERS = "0x" + "11" * 20, "0x" + "22" * 20, KeyHolder("dora"), itertools.count(1)
@@ -55,8 +55,7 @@ class Books:
 
     def load(self, **names):
         self.trial.write("rules.json", self.document(**names))
-        self.trial.run(self.bench.instance.url, "for name in alice bob; do renclave rules approve rules.json "
-                                                "--as $name --yes; done; renclave rules load rules.json")
+        self.bench.members.load_file(self.bench.instance)
 
     def fund(self, address):
         with self.chain.lock:

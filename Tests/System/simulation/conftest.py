@@ -8,7 +8,7 @@ from world import World
 
 
 def after_a_payment(world):
-    assert "reason" not in world.open().pay(world.first, 4 * ETHER)
+    assert "reason" not in world.begin().pay(world.first, 4 * ETHER)
     return world
 
 

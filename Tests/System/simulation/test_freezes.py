@@ -7,9 +7,9 @@ import pathlib
 import shutil
 
 import pytest
+from company import Company
 from instances import ROOT, ask
 from people import FILE
-from wallet_trial import Trial
 
 
 def restart(world):
@@ -104,9 +104,9 @@ def test_a_gateway_whose_enclave_is_down_keeps_a_freeze_for_it(fleet, place):
 @pytest.mark.parametrize(("version", "logs", "kept"), [
     ("5", "audit.jsonl", [(1, True)]), ("9/freeze", "audit.jsonl.0 audit.jsonl", [(1, True), (2, False)])])
 def test_the_files_of_each_version_open(folder, version, logs, kept):
-    old = Trial(shutil.copytree(ROOT / "Tests/Vectors/files" / version, folder / "old"))
+    old = Company(shutil.copytree(ROOT / "Tests/Vectors/files" / version, folder / "old"))
     old.run("", f"renclave audit verify {logs}")
-    with old.instance("old", AUDIT_FILE=str(old.folder / "audit.jsonl")).running() as instance:
+    with old.new_instance("old", AUDIT_FILE=str(old.folder / "audit.jsonl")).running() as instance:
         freezes = json.loads(ask(instance.port, "GET", "/budgets/offers")[2])["freezes"]
     statuses = [json.loads(each["text"]) for each in freezes]
     assert [(status["rules_version"], status["frozen"]) for status in statuses] == kept

@@ -28,7 +28,8 @@ class NamedWorld(World):
         (folder / "nsswitch.conf").write_text("hosts: files\n")
         super().__init__(folder, stack, len(names))
 
-    def _machine(self, name, stack):
+    def new_instance(self, name):
+        stack = self._stack
         machine, address = Machine(name, self.folder, stack), f"127.0.0.{len(self.records) + 2}"
         relay = stack.enter_context(Relay(machine.port, (address, self.port)))
         stack.callback(relay.shutdown)
@@ -61,7 +62,7 @@ def named(homes, stack):
         world.mend()
         # A log that begins after the first grant would cause a warning of its own.
         wait_until("all logs have begun", lambda: all(each.log.stat().st_size for each in world.machines))
-        world.open()
+        world.begin()
         wait_for_rules(world)
         assert "reason" not in world.pay(world.first, 8 * ETHER)
         return world

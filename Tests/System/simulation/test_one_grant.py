@@ -106,7 +106,7 @@ def test_a_new_grant_replaces_an_ended_one_so_that_no_old_renewal_revives_it(hom
     first, second = world.machines
     world.draft_rules(first, world.alice, world.bob)
     world.load_without_grant(first, world.bob)
-    wait_until("the rules arrive", lambda: second.status["rules_version"] == world.version, 0.1)
+    wait_until("the rules arrive", lambda: second.status["rules_version"] == world.members.version, 0.1)
     world.change_member(first, world.carol)
     for person in world.alice, world.people[2]:
         world.grant(second, person)

@@ -224,7 +224,7 @@ class ServerDay(Day):
 @pytest.mark.parametrize("seed", SEEDS)
 def test_limits_and_freezes_hold_and_the_hints_bring_payments_back(homes, stack, seed):
     size, plot = THEMES[seed % len(THEMES)]
-    Day(World(homes, stack, size).open(), seed).live(plot, random.Random(seed), STEPS)
+    Day(World(homes, stack, size).begin(), seed).live(plot, random.Random(seed), STEPS)
 
 
 @pytest.mark.random
@@ -232,4 +232,4 @@ def test_limits_and_freezes_hold_and_the_hints_bring_payments_back(homes, stack,
 def test_the_same_holds_on_servers(server_homes, folder, stack, seed):
     (size, plot), auto_unlock = SERVER_THEMES[seed % len(SERVER_THEMES)], seed % 2 == 0
     world = ServerWorld(server_homes(folder, auto_unlock), stack, size, auto_unlock)
-    ServerDay(world.open(), seed).live(plot, random.Random(seed), SERVER_STEPS)
+    ServerDay(world.begin(), seed).live(plot, random.Random(seed), SERVER_STEPS)

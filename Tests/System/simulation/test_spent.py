@@ -8,9 +8,9 @@ import shutil
 import time
 
 from budget_trial import ETHER, ether, left
+from calls import entries
 from instances import ask, wait_until
 from people import FILE
-from rules_trial import entries
 from world import QUICK, TOKENS, World
 
 GRANT = "budget", "grant", "--quorum", FILE, "--yes", "--machines-gone"
@@ -91,7 +91,7 @@ def test_a_flaw_within_the_window_gives_no_figures(single, subtests):
 
 
 def test_files_and_gaps_from_before_the_window_are_not_needed(homes, stack):
-    world = World(homes, stack, 1).open(budgets=[QUICK], rules=[TOKENS])
+    world = World(homes, stack, 1).begin(budgets=[QUICK], rules=[TOKENS])
     world.first.rotate_log()
     pathlib.Path(world.first.logs[0]).unlink()
     for _ in range(3):
@@ -153,7 +153,7 @@ def test_a_holder_that_returns_with_an_empty_disk_has_not_spent_nothing(single):
 
 
 def test_figures_for_the_shorter_window_of_older_rules_are_not_enough(homes, stack):
-    world = World(homes, stack, 1).open(budgets=[QUICK], rules=[TOKENS])
+    world = World(homes, stack, 1).begin(budgets=[QUICK], rules=[TOKENS])
     world.first.relay.is_cut = True
     world.draft_rules(world.first, world.bob, world.carol)
     world.mend()

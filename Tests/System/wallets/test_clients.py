@@ -7,6 +7,7 @@ import json
 import random
 
 import pytest
+from calls import Wallet
 from embit.psbt import PSBT
 from instances import ROOT
 from solders.account import Account
@@ -18,7 +19,6 @@ from solders.message import MessageV0, to_bytes_versioned
 from solders.pubkey import Pubkey
 from solders.transaction import VersionedTransaction
 from wallet_chains import holds, psbt_of
-from wallet_trial import Wallet
 
 PHRASE = "abandon " * 11 + "about"
 CASES = {f"{path.parent.name}/{path.stem}": json.loads(path.read_text())
@@ -31,8 +31,8 @@ PLAIN = [name for name, case in CASES.items() if "rules" not in case]
 def free(share, development_ceremony):
     """A trial without rules, and its instance. hot.wallet has the test phrase."""
     shared = share(development_ceremony)
-    shared.trial.write("hot.wallet", Wallet(shared.instance).call("/wallets", seed_phrase=PHRASE))
-    return shared.trial, shared.instance
+    shared.write("hot.wallet", Wallet(shared.instance).call("/wallets", seed_phrase=PHRASE))
+    return shared, shared.instance
 
 
 @pytest.fixture(scope="module")

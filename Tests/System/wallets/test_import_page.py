@@ -6,12 +6,12 @@ import evm_chain
 import geth_node
 import geth_pool
 import pytest
+from company import marked_commands
 from eth_account import Account
 from evm import DOLLAR, ETHER, compiled
 from evm_chain import GWEI, decoded, unhex
 from imported_keys import ETHEREUM, SECRET
 from payer import call_data
-from wallet_trial import marked_commands
 
 BASE, USDC = 8453, "0x833589fCD6eDb6E08f4c7C32D4f71b54bdA02913"
 NORTHWIND = "0x52908400098527886E0F7030069857D2E4169EE7"

@@ -9,8 +9,9 @@ import re
 
 import cbor2
 import pytest
-from approvers import Inbox
+from approvers import Inbox, Office
 from budget_trial import ether, left, load
+from calls import SMALL, entries, payment
 from eth_account import Account
 from eth_account.messages import encode_defunct
 from evm import typed
@@ -32,7 +33,6 @@ from imported_keys import (
 from instances import ROOT
 from json_servers import HostileGateway
 from needs import needs_root
-from rules_trial import SMALL, entries, payment
 from solders.hash import Hash
 from solders.keypair import Keypair
 from solders.pubkey import Pubkey
@@ -48,12 +48,12 @@ READERS = {"ethereum": lambda text: bytes(Account.from_key(text).key),
            "solana": lambda text: bytes(Keypair.from_base58_string(text).secret())}
 
 
-class Company:
+class KeyOffice(Office):
     """SECRET is imported for each chain, through a gateway that keeps all traffic."""
 
     def __init__(self, shared, gateway):
-        self.trial, self.instance, self.members, self.gateway = shared.trial, shared.instance, shared.members, gateway
-        self.answers = []
+        super().__init__(shared.members, shared.instance)
+        self.gateway, self.answers = gateway, []
         for path in "/wallets", "/wallets/export", "/derive-address", "/sign":
             gateway.changes[path] = lambda answer: self.answers.append(answer) or answer
         self.importer = Importer(self.trial, gateway.url)
@@ -74,7 +74,7 @@ class Company:
                 {"name": "export", "callers": ["payouts"], "wallets": [*map(key_id, ADDRESSES)], "allows": ["export"],
                  "recipients": [self.trial.public_key("alice")]}]
 
-    def wallet(self, chain):
+    def wallet_on(self, chain):
         return self.members.caller(self.instance, wallet=self.files[chain]["wallet"])
 
     def run(self, command, code=0):
@@ -88,10 +88,10 @@ class Company:
 
 
 @pytest.fixture(scope="module")
-def company(share, ceremony):
+def office(share, ceremony):
     shared = share(ceremony)
     with HostileGateway(shared.instance).running() as gateway:
-        yield Company(shared, gateway)
+        yield KeyOffice(shared, gateway)
 
 
 def signed_by_eth_account(request):
@@ -100,13 +100,13 @@ def signed_by_eth_account(request):
 
 
 @pytest.mark.parametrize("chain", ADDRESSES)
-def test_a_key_has_its_old_address_and_no_path(company, chain):
-    answer = company.wallet(chain).call("/derive-address")
+def test_a_key_has_its_old_address_and_no_path(office, chain):
+    answer = office.wallet_on(chain).call("/derive-address")
     assert (answer["address"], answer["chain"]) == (ADDRESSES[chain], chain) and "path" not in answer
 
 
-def test_signatures_equal_those_of_eth_account(company):
-    wallet, request = company.wallet("ethereum"), payment(chainId=10)
+def test_signatures_equal_those_of_eth_account(office):
+    wallet, request = office.wallet_on("ethereum"), payment(chainId=10)
     assert wallet.call("/sign", **request)["signed_transaction"] == signed_by_eth_account(request)
     mail = typed("Mail", "string text", {"name": "Post"}, text="hello")
     for content, expected in (({"message": "hello"}, ETHEREUM.sign_message(encode_defunct(text="hello"))),
@@ -116,49 +116,49 @@ def test_signatures_equal_those_of_eth_account(company):
     wallet.refuses("not_permitted", "/sign", **payment(101, chainId=10))
 
 
-def test_signatures_equal_those_of_tronpy(company):
+def test_signatures_equal_those_of_tronpy(office):
     account = TronAccount()
     account.key, account.address = TRON, ADDRESSES["tron"]
-    transaction, wallet = account.payment(USDT, 100), company.wallet("tron")
+    transaction, wallet = account.payment(USDT, 100), office.wallet_on("tron")
     assert account.answer(transaction).items() <= wallet.call("/sign", chain="tron", transaction=transaction).items()
     wallet.refuses("not_permitted", "/sign", chain="tron", transaction=account.payment(USDT, 101))
 
 
-def test_signatures_equal_those_of_solders(company):
+def test_signatures_equal_those_of_solders(office):
     pay = transfer({"from_pubkey": SOLANA.pubkey(), "to_pubkey": Pubkey(bytes(range(32))), "lamports": 100})
     expected = Transaction.new_signed_with_payer([pay], SOLANA.pubkey(), [SOLANA], Hash(bytes(range(32))))
-    answer = company.wallet("solana").call("/sign", chain="solana",
+    answer = office.wallet_on("solana").call("/sign", chain="solana",
                                            transaction=base64.b64encode(expected.message_data()).decode())
     assert base64.b64decode(answer["signed_transaction"]) == bytes(expected)
 
 
-def test_a_budget_counts_single_calls_and_batches(company):
-    wallet, requests = company.wallet("ethereum"), [ether(4, 1), ether(4, 2), ether(1, 3)]
+def test_a_budget_counts_single_calls_and_batches(office):
+    wallet, requests = office.wallet_on("ethereum"), [ether(4, 1), ether(4, 2), ether(1, 3)]
     wallet.call("/sign", **ether(3, 0))
     results = wallet.call("/sign/batch", requests=requests)["results"]
     assert [each.get("signed_transaction") or each["reason"] for each in results] == [
         signed_by_eth_account(requests[0]), "over_budget", signed_by_eth_account(requests[2])]
-    assert left(company.instance) == ["2 ETH"]
-    company.trial.run(company.instance.url, "renclave audit verify first.jsonl --head")
+    assert left(office.instance) == ["2 ETH"]
+    office.trial.run(office.instance.url, "renclave audit verify first.jsonl --head")
 
 
-def test_members_approve_with_files_and_see_that_the_key_is_imported(company):
-    wallet, request = company.wallet("ethereum"), payment(1, chainId=5)
-    approvals = company.members.approvals(wallet.refuses("approval_required", "/sign", **request))
-    screen = company.run("approve-operation wanted.json --as alice --yes").stderr
+def test_members_approve_with_files_and_see_that_the_key_is_imported(office):
+    wallet, request = office.wallet_on("ethereum"), payment(1, chainId=5)
+    approvals = office.members.approvals(wallet.refuses("approval_required", "/sign", **request))
+    screen = office.run("approve-operation wanted.json --as alice --yes").stderr
     assert re.search(r"(?m)^Imported ", screen) and "m/44" not in screen, screen
     assert wallet.call("/sign", **request, **approvals)["signed_transaction"] == signed_by_eth_account(request)
 
 
-def test_members_approve_in_the_inbox_and_see_that_the_key_is_imported(company):
-    wallet, request = company.wallet("ethereum"), payment(2, chainId=5)
+def test_members_approve_in_the_inbox_and_see_that_the_key_is_imported(office):
+    wallet, request = office.wallet_on("ethereum"), payment(2, chainId=5)
     waiting = wallet.refuses("approval_required", "/sign", **request)["request"]
-    assert "Imported" in [line["label"] for line in Inbox(company.instance).text(waiting)["details"]]
+    assert "Imported" in [line["label"] for line in Inbox(office.instance).text(waiting)["details"]]
     for name in "alice", "bob":
-        company.trial.run(company.instance.url, f"renclave inbox approve {waiting} --as {name} --yes")
+        office.trial.run(office.instance.url, f"renclave inbox approve {waiting} --as {name} --yes")
     signed = wallet.call("/sign", **request)
     assert signed["signed_transaction"] == signed_by_eth_account(request)
-    assert entries(company.instance)[-1]["transaction_id"] == signed["transaction_id"]
+    assert entries(office.instance)[-1]["transaction_id"] == signed["transaction_id"]
 
 
 @pytest.mark.parametrize(("route", "field", "fields"), [
@@ -168,30 +168,30 @@ def test_members_approve_in_the_inbox_and_see_that_the_key_is_imported(company):
     ("/derive-address", "chain", {"chain": "bitcoin"}), ("/derive-address", "chain", {"chain": "solana"}),
     ("/derive-address", "path", {"path": "m/44'/60'/0'/0/1"}), ("/derive-address", "count", {"count": 2}),
     ("/derive-address", "passphrase", {"passphrase": "x"}), ("/derive-account", None, {"chain": "ethereum"})])
-def test_a_key_refuses_other_chains_paths_passphrases_and_accounts(company, route, field, fields):
-    answer = company.wallet("ethereum").refuses("not_supported", route, **fields)
+def test_a_key_refuses_other_chains_paths_passphrases_and_accounts(office, route, field, fields):
+    answer = office.wallet_on("ethereum").refuses("not_supported", route, **fields)
     assert field in (None, answer.get("field"))
 
 
-def test_a_batch_refuses_the_other_chains_of_a_key(company):
+def test_a_batch_refuses_the_other_chains_of_a_key(office):
     requests = [{"chain": chain, "message": "a"} for chain in ("ethereum", "tron", "solana")]
-    assert [each.get("reason") for each in company.wallet("tron").call("/sign/batch", requests=requests)["results"]] \
+    assert [each.get("reason") for each in office.wallet_on("tron").call("/sign/batch", requests=requests)["results"]] \
         == ["not_supported", None, "not_supported"]
 
 
-def test_a_sealed_key_does_not_open_for_another_chain_or_as_a_phrase(company):
-    text = company.files["ethereum"]["wallet"]
-    company.wallet("ethereum").call("/derive-address")
+def test_a_sealed_key_does_not_open_for_another_chain_or_as_a_phrase(office):
+    text = office.files["ethereum"]["wallet"]
+    office.wallet_on("ethereum").call("/derive-address")
     for mark, chain in ("rk1_tron_", "tron"), ("rk1_solana_", "solana"), ("rk1_xrp_", "xrp"), ("rw1_", "ethereum"):
-        changed = company.members.caller(company.instance, wallet=text.replace("rk1_ethereum_", mark))
+        changed = office.members.caller(office.instance, wallet=text.replace("rk1_ethereum_", mark))
         changed.refuses("bad_wallet", "/derive-address", chain=chain)
-        company.trial.write("changed.wallet", changed.source["wallet"])
-        assert not company.run(f"recover trial.quorum changed.wallet {KEYS}", 1).stdout
+        office.trial.write("changed.wallet", changed.source["wallet"])
+        assert not office.run(f"recover trial.quorum changed.wallet {KEYS}", 1).stdout
 
 
-def test_a_program_imports_without_the_tool_and_the_enclave_checks_its_key(company):
-    wallet = company.members.caller(company.instance, label="own")
-    live = cbor2.loads(cbor2.loads(base64.b64decode(entries(company.instance)[0]["document"]))[2])["public_key"]
+def test_a_program_imports_without_the_tool_and_the_enclave_checks_its_key(office):
+    wallet = office.members.caller(office.instance, label="own")
+    live = cbor2.loads(cbor2.loads(base64.b64decode(entries(office.instance)[0]["document"]))[2])["public_key"]
 
     def sealed(key, chain):
         return envelope(json.dumps({"private_key": key, "chain": chain}), live)
@@ -202,36 +202,36 @@ def test_a_program_imports_without_the_tool_and_the_enclave_checks_its_key(compa
 
 
 @pytest.mark.parametrize("chain", ADDRESSES)
-def test_export_and_recover_give_the_key_as_its_library_and_the_tool_take_it(company, chain):
-    exported, as_json = company.export(chain), company.export(chain, "--json").stdout
-    recovered = company.trial.run("", f"renclave recover trial.quorum {company.files[chain]['file']} {KEYS}")
+def test_export_and_recover_give_the_key_as_its_library_and_the_tool_take_it(office, chain):
+    exported, as_json = office.export(chain), office.export(chain, "--json").stdout
+    recovered = office.trial.run("", f"renclave recover trial.quorum {office.files[chain]['file']} {KEYS}")
     assert READERS[chain](exported.stdout.strip()) == SECRET and recovered.stdout == exported.stdout
     assert ADDRESSES[chain] in exported.stderr and ADDRESSES[chain] in recovered.stderr
     assert json.loads(as_json) == {"private_key": exported.stdout.strip(), "chain": chain, "address": ADDRESSES[chain]}
     for text in exported.stdout, as_json:
-        assert company.importer.wallet(text, chain, options="--caller payouts.pem")["wallet_id"] == key_id(chain)
-    sealed = bytes.fromhex(json.loads((company.trial.folder / "answer").read_text())["sealed_phrase"])
-    assert json.loads(open_envelope(sealed, company.trial.folder / "keys/renclave/trial/alice.secret")) == {
+        assert office.importer.wallet(text, chain, options="--caller payouts.pem")["wallet_id"] == key_id(chain)
+    sealed = bytes.fromhex(json.loads((office.trial.folder / "answer").read_text())["sealed_phrase"])
+    assert json.loads(open_envelope(sealed, office.trial.folder / "keys/renclave/trial/alice.secret")) == {
         "private_key": SECRET.hex(), "chain": chain}
 
 
-def test_a_key_is_exported_only_to_a_recipient_in_the_rules(company):
-    company.wallet("tron").refuses("not_permitted", "/wallets/export", recipient=company.trial.public_key("bob"))
+def test_a_key_is_exported_only_to_a_recipient_in_the_rules(office):
+    office.wallet_on("tron").refuses("not_permitted", "/wallets/export", recipient=office.trial.public_key("bob"))
 
 
 def test_without_rules_a_trial_exports_a_key_to_the_screen(share, development_ceremony):
     shared = share(development_ceremony)
-    file = Importer(shared.trial, shared.instance.url).wallet(WRITTEN["solana"], "solana")["file"]
-    assert shared.trial.run(shared.instance.url, f"renclave wallet export {file}").stdout == f"{SOLANA}\n"
+    file = Importer(shared, shared.instance.url).wallet(WRITTEN["solana"], "solana")["file"]
+    assert shared.run(shared.instance.url, f"renclave wallet export {file}").stdout == f"{SOLANA}\n"
 
 
-def test_every_copy_of_the_rules_is_a_backup_of_the_wallets_that_it_names(company):
+def test_every_copy_of_the_rules_is_a_backup_of_the_wallets_that_it_names(office):
     def recover(wallet, code=0):
-        return company.trial.run("", f"renclave recover trial.quorum {wallet} {KEYS}", code)
+        return office.trial.run("", f"renclave recover trial.quorum {wallet} {KEYS}", code)
 
     names = [{"name": chain, "wallet": file["wallet"], "wallet_id": file["wallet_id"]}
-             for chain, file in company.files.items()]
-    company.trial.write("ended.json", company.members.document(
+             for chain, file in office.files.items()]
+    office.trial.write("ended.json", office.members.document(
         SMALL, valid_until="2020-01-01",
         wallets=[*names, {"name": "fees", "seed_type": "hot", "seed_data": "1", "strength": 128}]))
     assert recover("tron --rules ended.json").stdout == f"{SECRET.hex()}\n"
@@ -252,21 +252,21 @@ def test_sealed_keys_of_version_13_have_the_documented_bytes_and_still_open(tria
         assert READERS[chain](ran.stdout.strip()) == SECRET
 
 
-def test_a_new_sealed_key_has_the_documented_bytes(company):
-    folder = company.trial.folder
+def test_a_new_sealed_key_has_the_documented_bytes(office):
+    folder = office.trial.folder
     seed = quorum_seed(folder / "trial.quorum", *(folder / f"keys/renclave/trial/{n}.secret" for n in ("bob", "carol")))
-    for chain, file in company.files.items():
+    for chain, file in office.files.items():
         assert open_sealed_key(file["wallet"], seed, "trial") == (chain, SECRET, "")
 
 
 @pytest.fixture
-def used(company):
+def used(office):
     """Each key has been imported and exported, and has signed."""
-    for chain, file in company.files.items():
-        company.export(chain)
-        company.run(f"wallet sign {file['file']} --chain {chain} --message a --caller payouts.pem --yes")
-        company.wallet(chain).call("/sign/batch", requests=[{"chain": chain, "message": "a"}] * 2)
-    return company
+    for chain, file in office.files.items():
+        office.export(chain)
+        office.run(f"wallet sign {file['file']} --chain {chain} --message a --caller payouts.pem --yes")
+        office.wallet_on(chain).call("/sign/batch", requests=[{"chain": chain, "message": "a"}] * 2)
+    return office
 
 
 def test_no_key_is_in_the_traffic_of_the_gateway_or_in_a_log(used):

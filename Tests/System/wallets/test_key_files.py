@@ -31,13 +31,13 @@ def shared(share, ceremony):
 
 @pytest.fixture
 def importer(shared):
-    return Importer(shared.trial, shared.instance.url)
+    return Importer(shared, shared.instance.url)
 
 
 @pytest.fixture
 def offline(shared):
     """Without a gateway, so a message about the key shows that nothing was sent before it."""
-    return Importer(shared.trial, "http://127.0.0.1:1")
+    return Importer(shared, "http://127.0.0.1:1")
 
 
 def changed(keystore, **fields):
@@ -115,7 +115,7 @@ def test_the_keystores_of_eth_account_give_their_key(importer, keystore, chain, 
 def test_a_key_and_a_password_can_be_typed_and_are_not_shown(shared, importer):
     def typed(name, key_file, question, answer):
         command = ["renclave", "wallet", "import", name, "--key-file", key_file, "--chain", "ethereum"]
-        code, shown = run_at_terminal(command, shared.trial.environment(shared.instance.url), shared.folder,
+        code, shown = run_at_terminal(command, shared.environment(shared.instance.url), shared.folder,
                                       [(f"{question} (not shown): ", answer)])
         assert code == 0 and ADDRESSES["ethereum"] in shown and answer not in shown, shown
 
@@ -124,7 +124,7 @@ def test_a_key_and_a_password_can_be_typed_and_are_not_shown(shared, importer):
 
 
 def test_a_key_can_come_from_a_variable(shared):
-    ran = shared.trial.run(shared.instance.url, f"export KEY={HEX}; printenv KEY | "
+    ran = shared.run(shared.instance.url, f"export KEY={HEX}; printenv KEY | "
                                                 "renclave wallet import piped.wallet --key-file - --chain tron --json")
     assert json.loads(ran.stdout)["address"] == ADDRESSES["tron"]
 
@@ -190,8 +190,8 @@ def test_options_that_do_not_fit_a_key_are_refused(offline):
 
 
 def test_a_key_that_is_given_as_a_phrase_is_told_of_the_option_for_keys(shared, importer):
-    command, environment = "renclave wallet import no.wallet", shared.trial.environment(shared.instance.url)
-    said = [shared.trial.run(shared.instance.url, f"{command} --phrase-file {importer.write(content)}", 1).stderr
+    command, environment = "renclave wallet import no.wallet", shared.environment(shared.instance.url)
+    said = [shared.run(shared.instance.url, f"{command} --phrase-file {importer.write(content)}", 1).stderr
             for content in (HEX, f"KEY=0x{HEX}", SCRYPT, BASE58, SOLANA.to_json(), ec.PrivateKey(SECRET).wif())]
     said.append(run_at_terminal(command.split(), environment, shared.folder, [("empty one): ", BASE58)])[1])
     for text in said:
@@ -206,4 +206,4 @@ def test_nothing_is_saved_that_a_gateway_has_changed(shared, importer, subtests)
                              ("/derive-address", {"proof": None})):
             with subtests.test(path, fields=[*fields]):
                 gateway.changes = {path: lambda answer, fields=fields: answer | fields}
-                assert "not proven" in Importer(shared.trial, gateway.url).refusal(HEX)
+                assert "not proven" in Importer(shared, gateway.url).refusal(HEX)

@@ -5,10 +5,10 @@
 import json
 
 import pytest
+from calls import Wallet
 from embit import bip32, bip39
 from eth_account import Account
 from instances import ask, wait_until
-from wallet_trial import Wallet
 
 KEYS = "--key keys/renclave/trial/alice.secret keys/renclave/trial/carol.secret"
 
@@ -17,7 +17,7 @@ KEYS = "--key keys/renclave/trial/alice.secret keys/renclave/trial/carol.secret"
 def development(share, development_ceremony):
     """A trial that signs everything, and its instance."""
     shared = share(development_ceremony, has_audit_log=False)
-    return shared.trial, shared.instance
+    return shared, shared.instance
 
 
 @pytest.fixture

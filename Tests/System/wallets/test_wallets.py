@@ -13,6 +13,7 @@ import threading
 
 import pytest
 import wallet_chains
+from calls import Wallet
 from embit import bip39
 from embit.descriptor import Descriptor, checksum
 from eth_account import Account
@@ -22,7 +23,6 @@ from run_length import TRANSACTIONS
 from signer_process import run_example
 from solders.pubkey import Pubkey
 from solders.signature import Signature
-from wallet_trial import Wallet
 
 PHRASE = bip39.mnemonic_from_bytes(hashlib.sha256(b"test-wallets").digest())
 FIRST = "m/44'/60'/0'/0/0"
@@ -49,7 +49,7 @@ def instance(trial):
 def shared(share, development_ceremony):
     """Its folder has PHRASE as old.wallet."""
     shared = share(development_ceremony, has_audit_log=False)
-    shared.trial.run(shared.instance.url, f"echo {PHRASE} | renclave wallet import old.wallet --phrase-file -")
+    shared.run(shared.instance.url, f"echo {PHRASE} | renclave wallet import old.wallet --phrase-file -")
     return shared
 
 
@@ -66,7 +66,7 @@ def test_every_source_gives_the_addresses_of_its_phrase_on_every_enclave_with_th
     wallets = [*derived, own, *(Wallet(instance, PHRASE, passphrase=each, **own.source) for each in "ab"),
                Wallet(instance, PHRASE, seed_phrase=PHRASE),
                Wallet(instance, PHRASE, encrypted_seed_phrase=own.source["wallet"])]
-    with trial.instance("second").running() as second:
+    with trial.new_instance("second").running() as second:
         Wallet(second, **own.source).refuses("wrong_state", "/derive-address", chain="ethereum")
         Wallet(second).call("/derive-address", chain="ethereum", seed_phrase=PHRASE)
         trial.run(second.url, f"renclave unlock trial.quorum --from {instance.url}")
@@ -156,7 +156,7 @@ def test_the_tool_imports_a_phrase_and_shows_its_addresses(trial, instance):
 
 @pytest.fixture
 def run(shared):
-    return lambda command, code=0: shared.trial.run(shared.instance.url, f"renclave {command}", code)
+    return lambda command, code=0: shared.run(shared.instance.url, f"renclave {command}", code)
 
 
 def test_the_tool_shows_what_it_signs(shared, wallet, run):
@@ -207,7 +207,7 @@ def lying_gateway(instance, request, answer):
 
 
 def test_the_tool_shows_and_saves_nothing_that_a_gateway_has_changed(shared, subtests):
-    trial, instance = shared.trial, shared.instance
+    trial, instance = shared, shared.instance
     other = sealed(instance).source
     address = "address old.wallet --chain ethereum"
     payment = {"chainId": 1, "nonce": 0, "to": "0x" + "11" * 20, "value": 2, "gas": 21000, "gasPrice": 1}
