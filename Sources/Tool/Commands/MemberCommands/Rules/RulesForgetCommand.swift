@@ -34,7 +34,7 @@ struct RulesForgetCommand: ToolCommand {
         guard try memory.knows(version) else {
             throw CommandFailure.failed("You have not seen version \(version). The highest is \(try memory.highest).")
         }
-        let known = try? memory.approved(version: version)  // Forgetting is also the way to remove a damaged draft.
+        let known = try? memory.approved(version: version) // Forgetting is also the way to remove a damaged draft.
         if try memory.wasInForce(version) {
             session.output.remark("Warning: Version \(version) has been in force, so it is not a draft.")
         } else if let known, manifests.contains(where: known.isComplete) {
