@@ -215,36 +215,35 @@ package final class Rule: Sendable {
     }
 }
 
-// MARK: Side effects
+// MARK: Barriers
 
-// A caller can add a side effect at will. That must not take a request past the rule for it, to one that demands less.
-// `docs/reference/rules-unread.md` lists the side effects.
+// A caller can add a side effect or fail a safeguard at will. That must not take a request past the rule for it, to one
+// that requires less. `docs/reference/rules-unread.md` lists both.
 extension Rule {
     /// Whether this rule may decide in the place of an earlier one.
-    func demandsAsMuch(as earlier: Rule) -> Bool {
+    package func demandsAsMuch(as earlier: Rule) -> Bool {
         guard earlier.budgets.isEmpty || !budgets.isEmpty || canFollow(earlier) else { return false }
         guard earlier.approvals > 0 else { return true }
         return approvals >= earlier.approvals && approvalTerms.areWithin(earlier.approvalTerms)
     }
 
-    /// Whether every condition holds, or fails only by a side effect.
+    /// Whether a request fails this rule only by safeguards and side effects, if at all.
     func isMeant(for use: WalletUse, by caller: String) -> Bool {
         guard let intent = judged(use).intent else { return false }
         let plain = view(of: use.with(intent.withoutSideEffects))
         guard firstFailure(of: places, after: 0, BatchReading(plain), caller) == nil else { return false }
         let read = readingOfCalls(in: plain)
         return effects.allSatisfy {
-            objection(of: $0, to: read, by: caller) == nil || failsBySideEffect($0, read.whole)
+            objection(of: $0, to: read, by: caller) == nil || !passesOn(read.whole, failing: $0)
         }
     }
 
-    /// The two side effects that depend on the rule: a hand-over by one of its programs, and zero of a token that it
-    /// has no budget for.
-    private func failsBySideEffect(_ failed: any Condition, _ use: WalletUse) -> Bool {
-        guard let intent = use.intent else { return false }
-        if failed is Delegations { return intent.delegations.allSatisfy(programs.lists(programOf:)) }
-        guard let budgets = failed as? Budgets else { return false }
-        return budgets.uncounted(in: intent).allSatisfy { $0.amount == .zero }
+    /// Whether a request that fails a condition may go on to a rule that requires less.
+    private func passesOn(_ use: WalletUse, failing condition: any Condition) -> Bool {
+        guard let intent = use.intent else { return true }
+        if let safeguard = condition as? any Safeguard { return safeguard.passesOn(intent, from: self) }
+        if let budgets = condition as? Budgets { return budgets.leavesPaymentUncounted(in: intent) }
+        return true
     }
 }
 

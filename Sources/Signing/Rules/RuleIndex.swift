@@ -8,8 +8,8 @@ import Networks
 ///
 /// It permits nothing: each candidate is then judged by all its conditions. It must never leave out a rule that
 /// matches, because a later one would decide instead. So it leaves a rule out only if the rule states the values that
-/// it permits for a fact, and the operation's value is known and not among them. No side effect is such a fact,
-/// so a rule that fails only by one is a candidate too.
+/// it permits for a fact, and the operation's value is known and not among them. No safeguard or side effect is
+/// such a fact, so a rule that fails only by those is a candidate too.
 struct RuleIndex: Sendable {
     /// One bit for each rule.
     private typealias Places = SIMD8<UInt64>

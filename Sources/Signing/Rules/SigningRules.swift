@@ -146,7 +146,8 @@ package final class SigningRules: Sendable {
 
     private enum Finding {
         case match(Match)
-        /// The first rule that matches demands less than an earlier one, which fails only by a side effect.
+        /// The first rule that matches demands less than an earlier one, which fails only by a safeguard or a
+        /// side effect.
         case barred(Rule, by: Rule)
         case nothing
     }

@@ -160,14 +160,26 @@ extension SigningRules {
             if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
                 review.remarks.append("Warning: The rule \(quote(rule.name)) is unreachable: \(cause).")
                 review.areAllReachable = false
-            } else if let other = (0..<index).first(where: { shapes[index].overlaps(shapes[$0]) }) {
-                let isFallback = !rules[other].budgets.isEmpty && rule.canFollow(rules[other])
-                review.remarks.append(
-                    "Note: The rule \(quote(rule.name)) overlaps \(quote(rules[other].name)), "
-                        + "which decides where both match\(isFallback ? ", while its budgets have room" : "").")
+            } else if let remark = Self.remarkOnOverlap(of: shapes[index], with: shapes[..<index], quote: quote) {
+                review.remarks.append(remark)
             }
         }
         return review
+    }
+
+    private static func remarkOnOverlap(
+        of later: RuleShape, with earlier: ArraySlice<RuleShape>, quote: Quoting
+    ) -> String? {
+        let (overlapped, name) = (earlier.lazy.filter(later.overlaps).map(\.rule), quote(later.rule.name))
+        if let stricter = overlapped.first(where: { !later.rule.demandsAsMuch(as: $0) }) {
+            let other = quote(stricter.name)
+            return "Warning: The rule \(name) overlaps \(other), but requires less. A request that goes beyond "
+                + "\(other) can be easier to get signed than one within it. Make \(name) as strict, or move it first."
+        }
+        guard let first = overlapped.first else { return nil }
+        let isFallback = !first.budgets.isEmpty && later.rule.canFollow(first)
+        return "Note: The rule \(name) overlaps \(quote(first.name)), which decides where both match"
+            + (isFallback ? ", if its budgets have room for the request." : ".")
     }
 
     /// For each rule, an earlier one that leaves nothing for it to decide; nil if in doubt.

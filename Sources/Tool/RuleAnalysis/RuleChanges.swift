@@ -132,22 +132,34 @@ extension SigningRules {
                         RuleChange("\(name) STARTS FROM ZERO, with \(budget.words)", permitsMore: !old.budgets.isEmpty)
                     ]
                 }
-                return Self.changes(of: name, from: same, to: budget)
+                return changes(of: name, from: same, to: budget)
             }
     }
 
     /// An asset that joins a budget gets all of its limit, and for a Safe or Permit2 it can then move at all.
-    private static func changes(of name: String, from old: Budget, to new: Budget) -> [RuleChange] {
+    private func changes(of name: String, from old: Budget, to new: Budget) -> [RuleChange] {
         var changes: [RuleChange] = []
         if old.limit != new.limit {
             changes.append(
                 RuleChange("\(name) changes from \(old.words) to \(new.words)", permitsMore: new.limit > old.limit))
         }
-        if Set(old.assets) != Set(new.assets) {
-            let lines = difference(old.assets.map(\.statement), new.assets.map(\.statement))
+        let (before, after) = (reachable(old.assets, under: new), reachable(new.assets, under: new))
+        if Set(before) != Set(after) {
+            let lines = Self.difference(before.map(\.statement), after.map(\.statement))
             changes.append(RuleChange("\(name) counts OTHER ASSETS", lines, permitsMore: true))
         }
         return changes
+    }
+
+    /// Those on the chains of the rules that name a budget. It never counts the others, though they have its symbol.
+    private func reachable(_ assets: [Names.KnownAsset], under budget: Budget) -> [Names.KnownAsset] {
+        let counted = rules.filter { $0.budgets.contains { $0.identity == budget.identity } }
+        return assets.filter { asset in
+            counted.contains { rule in
+                let isOnChain = rule.chainIDs.identifiers?.contains { asset.isOn($0) } ?? true
+                return rule.kind.network?.name == asset.network && isOnChain
+            }
+        }
     }
 
     /// The first rule that matches decides. If another order permits more, the rule that gains says so.
@@ -169,8 +181,9 @@ extension SigningRules {
         let gone = old.rules.filter { rule in !rules.contains { $0.name == rule.name } }
         var changes = gone.map { RuleChange("The rule \(quote($0.name)) is removed", permitsMore: false) }
         let (before, after) = (old.rules.map(RuleShape.init), rules.map(RuleShape.init))
+        let barriers = Barrier.all(among: before)
         for (index, rule) in rules.enumerated() {
-            let permitsMore = !wasPermitted(after[index], behind: after[..<index], by: before)
+            let permitsMore = !wasPermitted(after[index], behind: after[..<index], by: before, with: barriers)
             let name = "The rule \(quote(rule.name))"
             guard let same = old.rules.first(where: { $0.name == rule.name }) else {
                 changes.append(
@@ -192,9 +205,9 @@ extension SigningRules {
     /// Whether the old rules permitted all that a rule decides, with approvals that are no harder to get.
     ///
     /// An old rule must cover it. And if a rule before that one was stricter, or ended the search after short
-    /// budgets, it must still come first.
+    /// budgets, it must still come first. What a barrier refused must still be refused.
     private func wasPermitted(
-        _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape]
+        _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape], with barriers: [Barrier]
     ) -> Bool {
         let outsiders = outsiders
         // After short budgets, the search goes past a rule that has neither budgets nor approvals.
@@ -203,7 +216,8 @@ extension SigningRules {
             guard keeper.kind.budgets.isEmpty, keeper.kind.approvals == 0 else { return true }
             return !earlier[..<place].contains { $0.passes(over: keeper, to: rule) }
         }.map { earlier[$0] }
-        return old.indices.contains { place in
+        let firstLifted = barriers.first { !$0.stillHolds(against: rule, behind: earlier) }?.placeOfWeaker
+        return old[..<(firstLifted ?? old.count)].indices.contains { place in
             guard rule.demandsAsMuch(as: old[place], outsiders: outsiders), old[place].covers(rule),
                 old[place].budgets.isSubset(of: rule.budgets)
             else { return false }

@@ -61,7 +61,7 @@ private struct Comparison {
         case .tokenLimit: !judgesPayments || coversTokens
         case .feeLimit: !subject.isTransaction || covers(\.feeLimit) && coversFeeInToken
         case .lifetimeLimit: coversLifetime
-        case .budgets: coversBudgets
+        case .budgets: coversBudgets && coversFeesOfDeployments
         case .canWait: !isTransaction || waitsAsLong
         }
     }
@@ -253,6 +253,15 @@ private struct Comparison {
         return theirs.allSatisfy { asset in
             mine.contains { $0.contract == asset.contract && $0.chainID == asset.chainID }
         }
+    }
+
+    /// With budgets, the symbols of a rule's tokens can also keep its deployments on their chains.
+    private var coversFeesOfDeployments: Bool {
+        guard subject == .deploy, !wide.budgets.isEmpty, !wide.tokenLimit.entries.isEmpty else { return true }
+        let (mine, theirs) = (
+            wide.tokenLimit.entries.map(\.asset.chainID), narrow.tokenLimit.entries.map(\.asset.chainID)
+        )
+        return Set(mine) == Set(theirs) && wide.budgets.isSubset(of: narrow.budgets)
     }
 
     /// A rule loads only if its budgets count all that its other conditions name, on the chains that it names.

@@ -75,6 +75,9 @@ extension RuleShape {
         !sharedSubjects(other, whateverIsCalled: cancelling != .never || other.cancelling != .never).isEmpty
     }
 
+    /// The same for requests that no method judges, such as a change of control.
+    func meetsWhateverIsCalled(_ other: RuleShape) -> Bool { !sharedSubjects(other, whateverIsCalled: true).isEmpty }
+
     private func sharedSubjects(_ other: RuleShape, whateverIsCalled: Bool = false) -> Set<OperationKind> {
         guard wallets.meets(other.wallets), !callers.isDisjoint(with: other.callers) else { return [] }
         return subjects.intersection(other.subjects).filter { subject in

@@ -23,7 +23,7 @@ extension SigningRules {
         return try SigningRules(Array(text.utf8))
     }
 
-    fileprivate func permitsMore(than old: SigningRules) -> Bool {
+    func permitsMore(than old: SigningRules) -> Bool {
         changes(from: old, quote: ForeignText.quoted).contains(where: \.permitsMore)
     }
 }

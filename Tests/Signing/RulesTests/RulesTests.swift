@@ -12,7 +12,7 @@ import VectorKit
 @Suite("Rules decide")
 struct RulesTests {
     /// The model: it compares words, and decodes nothing.
-    private func matches(_ rule: RuleDraft, _ draft: OperationDraft) -> Bool {
+    private func matches(_ rule: RuleDraft, _ draft: OperationDraft, ifItCouldWait: Bool = false) -> Bool {
         func names(_ field: String) -> Bool { rule[field]?.contains(draft.facts[field] ?? "") == true }
         func admits(_ field: String) -> Bool { rule[field] == nil || names(field) }
         func limit(_ field: String) -> Int? { rule[field].flatMap { Int($0[0]) } }
@@ -23,7 +23,7 @@ struct RulesTests {
         // No generated message has a durable nonce.
         let fits =
             draft.facts["chain"] == "solana"
-            ? rule["approvals"] == nil && (draft.tokens == 0 || names("contract"))
+            ? (ifItCouldWait || rule["approvals"] == nil) && (draft.tokens == 0 || names("contract"))
             : rule["method"]?[0] == draft.facts["method"] && admits("contract")
         let coins = limit("max_value") ?? (rule["contract"] == nil ? Int.max : 0)
         guard fits, draft.isReadable, draft.value <= coins else { return false }
@@ -44,7 +44,9 @@ struct RulesTests {
                 rules.rules.prefix(index).contains { $0.covers(rules.rules[index]) }
             }
             for (draft, operation) in zip(drafts, operations) {
-                let expected = written.firstIndex { matches($0, draft) }
+                // A rule with approvals that fails only by the blockhash bars the later ones, which have none.
+                let meant = written.firstIndex { matches($0, draft, ifItCouldWait: true) }
+                let expected = meant.flatMap { matches(written[$0], draft) ? $0 : nil }
                 let decided = rules.rule(for: operation, by: draft.facts["callers"] ?? "").flatMap { Int($0.name) }
                 guard decided == expected, !unreachable.contains(decided ?? -1) else {
                     Issue.record("rule \(decided ?? -1), not \(expected ?? -1): \(draft) \(World.document(written))")

@@ -11,13 +11,16 @@ struct Budgets: ContentCondition {
 
     private let budgets: [Budget]
     /// Without `max_fee`, a budget must count the fee.
-    private let mustCountFee: Bool
+    private let hasNoFeeLimit: Bool
+    /// The chains on which its other transactions can match, by `chain_ids` and the symbols in its limits.
+    private let chains: Set<ChainID?>
 
     static func need(for subject: OperationKind, in rule: WrittenRule) -> Need { .optional }
 
     init(_ rule: WrittenRule, reach: Reach) throws {
         budgets = rule.kind.budgets
-        mustCountFee = reach.fee == .unlimited
+        hasNoFeeLimit = reach.fee == .unlimited
+        self.chains = Set(reach.chains ?? [])
         guard let node = rule[Self.name], let network = rule.kind.network else { return }
         guard let chains = reach.chains else {
             throw node.refusal(.badRules, "cannot count on every chain, so the rule needs \"chain_ids\"")
@@ -31,7 +34,7 @@ struct Budgets: ContentCondition {
                     "has no budget for \(asset == .coin ? "the coin" : token)\(place), which the rule can pay",
                     hint: "add one, or narrow the rule with \"chain_ids\", \"contract\" or \"max_value\"")
             }
-            if rule.kind.allowsTransactions, mustCountFee, !budgets.cover(.coin, on: network, chainID: chain) {
+            if rule.kind.allowsTransactions, hasNoFeeLimit, !budgets.cover(.coin, on: network, chainID: chain) {
                 throw node.refusal(.badRules, "has no budget for the fee\(place), so the rule needs \"max_fee\"")
             }
         }
@@ -65,18 +68,30 @@ struct Budgets: ContentCondition {
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard !budgets.isEmpty, let intent = use.intent else { return nil }
-        return uncounted(in: intent).first.map { "None of its budgets counts \($0)" }
+        let fee = intent.fee.flatMap { mustCountFee(of: intent) ? Money($0.amount, .coin) : nil }
+        let costs = intent.spending + (fee.map { [$0] } ?? [])
+        return costs.first { isUncounted($0, in: intent) }.map { "None of its budgets counts \($0)" }
     }
 
-    /// What an intent costs beyond the budgets of a rule that has some.
-    func uncounted(in intent: Intent) -> [Money] {
-        var costs = intent.spending
-        if let fee = intent.fee, mustCountFee { costs.append(Money(fee.amount, .coin)) }
-        return costs.filter { cost in
-            // Zero of a token can be worth much: ERC-721 has the selectors of ERC-20, with an id for the amount.
-            let isNothing = cost.asset == .coin && cost.amount == .zero
-            return !isNothing && !budgets.cover(cost.asset, on: intent.network, chainID: intent.chainID)
-        }
+    /// Whether it fails by more than a side effect, which is zero of a token, or the fee of a deployment on another
+    /// chain.
+    func leavesPaymentUncounted(in intent: Intent) -> Bool {
+        let fee = intent.fee.flatMap { hasNoFeeLimit ? Money($0.amount, .coin) : nil }
+        let costs = intent.spending + (fee.map { [$0] } ?? [])
+        return costs.contains { $0.amount != .zero && isUncounted($0, in: intent) }
+    }
+
+    private func isUncounted(_ cost: Money, in intent: Intent) -> Bool {
+        // Zero of a token can be worth much: ERC-721 has the selectors of ERC-20, with an id for the amount.
+        let isNothing = cost.asset == .coin && cost.amount == .zero
+        return !isNothing && !budgets.cover(cost.asset, on: intent.network, chainID: intent.chainID)
+    }
+
+    /// A budget for the coin seems to limit all fees, but no token's symbol keeps a deployment on the rule's chains.
+    private func mustCountFee(of intent: Intent) -> Bool {
+        if hasNoFeeLimit { return true }
+        guard intent.deploys, !chains.contains(intent.chainID) else { return false }
+        return budgets.cover(.coin, on: intent.network, chainID: nil)
     }
 
     func statements(in names: RuleNames) -> [Statement] { budgets.map { ("budget", "\"\($0.name)\": \($0.words)") } }

@@ -13,6 +13,13 @@ import VectorKit
 
 /// The second model of rules: it follows `docs/reference/rules.md` on what the generators know, and decodes nothing.
 extension Sketch {
+    /// Whether at most an expiring blockhash keeps it from permitting a request.
+    fileprivate func isMeant(for deed: Deed) -> Bool {
+        var durable = deed
+        durable.isDurable = true
+        return permits(durable)
+    }
+
     fileprivate func permits(_ deed: Deed) -> Bool {
         guard chain == deed.chain, chain != "ethereum" || chainIDs?.contains(deed.chainID) ?? true else { return false }
         guard deed.feature == nil || also, deed.fee <= maxFee ?? .max else { return false }
@@ -67,6 +74,15 @@ extension Sketch {
     }
 }
 
+extension [Sketch] {
+    /// The first that permits a request, unless it has no approvals and an earlier one with approvals is meant for it.
+    fileprivate func deciding(_ deed: Deed) -> Int? {
+        guard let first = firstIndex(where: { $0.permits(deed) }) else { return nil }
+        let isBarred = !self[first].approvals && self[..<first].contains { $0.approvals && $0.isMeant(for: deed) }
+        return isBarred ? nil : first
+    }
+}
+
 @Suite("rules for calls, typed data and all three families")
 struct ModelTests {
     private let deeds: [(deed: Deed, use: WalletUse)]
@@ -96,7 +112,7 @@ struct ModelTests {
                 rules.rules.prefix(index).contains { $0.covers(rules.rules[index]) }
             }
             for (deed, use) in deeds {
-                let expected = sketches.firstIndex { $0.permits(deed) }
+                let expected = sketches.deciding(deed)
                 let found = rules.rule(for: use, by: "app").flatMap { Int($0.name) }
                 try #require(
                     found == expected, "\(deed) under \([found, expected].compactMap(\.self).map { sketches[$0] })")

@@ -29,6 +29,10 @@ extension SigningRules.Match {
     }
 }
 
+extension Network {
+    fileprivate var familyName: String { "\(family)".prefix { $0 != "(" }.description }
+}
+
 extension SigningRules {
     /// The ways that a caller can take, if need be by spending earlier budgets. A spent budget closes later ways too.
     fileprivate func openWays(for use: WalletUse) -> [Match] {
@@ -74,7 +78,7 @@ struct AnalysisTests {
             let exposures = rules.exposures(of: "app")
             for request in scene.requests {
                 for way in rules.openWays(for: request.use) where way.rule.approvals == 0 {
-                    signed["\(scene.network.family)".prefix { $0 != "(" }.description, default: 0] += 1
+                    signed[scene.network.familyName, default: 0] += 1
                     if way.rule.features.permitsCancelling, way.use.intent?.isCancellation == true { cancelled += 1 }
                     guard let gap = Self.gap(in: exposures, for: way) else { continue }
                     Issue.record("\(gap) is missing, by rule \(way.rule.name) for \(request)\n\(scene)")
@@ -165,6 +169,36 @@ struct AnalysisTests {
                         && $0.cost(of: after) >= budget.cost(of: before)
                 }
         }
+    }
+
+    // MARK: Barriers
+
+    @Test("a change is marked if it lifts a barrier")
+    func barriers() {
+        let onEthereum = Specimen.all.filter { specimen in
+            specimen.network.family.hasManyCoins && specimen.coins == Amount(100) && specimen.fee == Amount(200_000)
+        }
+        let byFamily = Dictionary(grouping: Specimen.all, by: \.network.familyName).sorted { $0.key < $1.key }.map(
+            \.value)
+        var families: Set<String> = []
+        var wider = 0
+        for seed in 7_000_000..<7_000_000 + UInt64(Self.length(1200)) {
+            let isForAccessLists = seed % 3 == 0
+            let family = byFamily[Int(seed) / 3 % byFamily.count]
+            var scene = Scene(seed: seed, ruleCount: 3, flaws: 0, among: isForAccessLists ? onEthereum : family)
+            if isForAccessLists { scene.putAccessListsBehindBudget() } else { scene.makeFirstRuleStrictest() }
+            guard let rules = try? SigningRules(scene.document),
+                scene.requests.contains(where: { rules.barrier(to: $0.use, by: "app") != nil })
+            else { continue }
+            families.insert(scene.network.familyName)
+            #expect(rules.changes(from: rules, quote: ForeignText.quoted).isEmpty, "\(scene)")
+            _ = Self.checkSignatures(in: scene, under: rules)
+            for other in scene.rules.indices.flatMap(scene.variants(ofRule:)) {
+                guard let second = try? SigningRules(other.document) else { continue }
+                wider += Self.checkChanges(between: (scene, rules), and: (other, second))
+            }
+        }
+        #expect(families.isSuperset(of: ["evm", "solana"]) && wider > 50, "\(families), \(wider) wider")
     }
 
     // MARK: Budgets beside approvals
