@@ -160,18 +160,18 @@ extension SigningRules {
             if let cause = rule.hasWallets ? cover : "it has neither seed_types nor wallets" {
                 review.remarks.append("Warning: The rule \(quote(rule.name)) is unreachable: \(cause).")
                 review.areAllReachable = false
-            } else if let remark = Self.remarkOnOverlap(of: shapes[index], with: shapes[..<index], quote: quote) {
+            } else if let remark = remarkOnOverlap(of: shapes[index], with: shapes[..<index], quote: quote) {
                 review.remarks.append(remark)
             }
         }
         return review
     }
 
-    private static func remarkOnOverlap(
+    private func remarkOnOverlap(
         of later: RuleShape, with earlier: ArraySlice<RuleShape>, quote: Quoting
     ) -> String? {
         let (overlapped, name) = (earlier.lazy.filter(later.overlaps).map(\.rule), quote(later.rule.name))
-        if let stricter = overlapped.first(where: { !later.rule.demandsAsMuch(as: $0) }) {
+        if let stricter = overlapped.first(where: { requiresLess(later.rule, than: $0) }) {
             let other = quote(stricter.name)
             return "Warning: The rule \(name) overlaps \(other), but requires less. A request that goes beyond "
                 + "\(other) can be easier to get signed than one within it. Make \(name) as strict, or move it first."
@@ -180,6 +180,15 @@ extension SigningRules {
         let isFallback = !first.budgets.isEmpty && later.rule.canFollow(first)
         return "Note: The rule \(name) overlaps \(quote(first.name)), which decides where both match"
             + (isFallback ? ", if its budgets have room for the request." : ".")
+    }
+
+    /// Other approvers are no weaker if they use keys in place of passkeys, or are members in place of outsiders.
+    private func requiresLess(_ later: Rule, than earlier: Rule) -> Bool {
+        guard !later.demandsAsMuch(as: earlier) else { return false }
+        guard later.approvals >= earlier.approvals, later.needsApprovalByKey else { return true }
+        let (terms, before) = (later.approvalTerms, earlier.approvalTerms)
+        if terms.mostPasskeys != before.mostPasskeys { return terms.mostPasskeys > before.mostPasskeys }
+        return terms.names != nil || outsiders.isDisjoint(with: before.names ?? [])
     }
 
     /// For each rule, an earlier one that leaves nothing for it to decide; nil if in doubt.

@@ -100,6 +100,14 @@ struct RuleOrderTests {
             ])
     }
 
+    @Test("members who take over from an approver without a share get no warning")
+    func membersAfterOutsider() throws {
+        let dora = #""approvers":[{"name":"dora","public_key":"\#(World.recipients[0])"}],"#
+        let first = onEthereum + #","approvals":1,"approvers":["dora"],"budgets":["daily"]"#
+        let found = remarks(try .with(rules: [first, onEthereum + #","approvals":2"#], ether + dora))
+        #expect(found.count == 1 && found[0].hasPrefix("Note: "))
+    }
+
     @Test("an asset with a budget's symbol changes that budget only on the chains of its rules")
     func sameSymbolElsewhere() throws {
         func rules(on chains: [Int], countedOn counted: [Int]) throws -> SigningRules {

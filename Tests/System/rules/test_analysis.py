@@ -53,12 +53,13 @@ def test_a_method_of_a_safe_and_staking_are_listed_as_not_counted(trial, instanc
     assert found["total"] == "no limit" and wallet.call("/sign", **found["requests"][0]["request"])["signature"]
 
 
-def test_any_change_of_the_assets_of_a_budget_is_marked(trial, instance, members):
+def test_a_change_of_a_budgets_assets_is_marked_on_the_chains_of_its_rules(trial, instance, members):
     token = {"symbol": "USD", "chain": "ethereum", "chain_id": 1, "contract": DOLLAR, "decimals": 6}
     budgets = [ETHER, {"name": "pol", "limit": "100000 POL", "window": "24h"},
                {"name": "dollars", "limit": "5 USD", "window": "24h"}]
     others = [coin("ETH", 10), coin("POL", 137), token]
-    document = members.document(SUBJECTS | {"budgets": ["ether", "pol", "dollars"]}, budgets=budgets)
+    rule = SUBJECTS | {"chain_ids": [1, 10], "budgets": ["ether", "pol", "dollars"]}
+    document = members.document(rule, budgets=budgets)
     load(members, instance, document | {"assets": [coin("ETH", 1), *others]})
     for assets, budget in ([coin("POL", 1)], "pol"), ([coin("ETH", 1), token | {"chain_id": 10}], "dollars"):
         trial.write("next.json", document | {"assets": assets + others, "version": 2})
