@@ -146,7 +146,7 @@ package final class SigningRules: Sendable {
 
     private enum Finding {
         case match(Match)
-        /// The first rule that matches demands less than an earlier one, which fails only by a safeguard or a
+        /// The first rule that matches requires less than an earlier one, which fails only by a safeguard or a
         /// side effect.
         case barred(Rule, by: Rule)
         case nothing
