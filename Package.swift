@@ -283,6 +283,7 @@ let tests: [Target] = [
     .testKit("Kits/CReference", ["CPrimitives"]),
     .testKit("Kits/VectorKit"),
     .testKit("Kits/ProcessKit", ["CLinux", "Protocol"]),
+    .testKit("Kits/ModelKit", ["ProcessKit"]),
     .testProgram("Executables/abi-probe", ["ABI", "Chains", "Intent", "Networks", "TextFormats"]),
     .testProgram("Executables/sandbox-probe", ["CLinux"]),
     .testProgram(

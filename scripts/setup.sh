@@ -58,6 +58,8 @@ openssh-client|ssh-keygen|signs the checksums of a release in a test
 openssl|openssl|makes certificates for the tests of TLS
 strace|strace|stops a process at each step of a signature, in a test
 valgrind|valgrind|checks that operations on secrets run in constant time
+spin|spin|checks the protocol models, and simulates them for the Swift tests
+gcc|gcc|preprocesses those models, and compiles their checkers
 iproute2|ip|creates the network namespaces of the network tests
 nftables|nft|creates the NAT rules for the TAP device in the network tests
 shellcheck|shellcheck|checks all shell scripts
