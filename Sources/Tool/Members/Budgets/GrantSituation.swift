@@ -26,8 +26,7 @@ package struct GrantSituation: Sendable {
     enum Target {
         case ticket([UInt8])
         case unreached
-        /// Completes "You approve no grant: …".
-        case blocked(String)
+        case blocked(GrantRefusal)
     }
 
     /// How many members have approved a new grant for a ticket.
@@ -50,18 +49,11 @@ package struct GrantSituation: Sendable {
     ///
     /// - Parameter own: the ticket that this member has approved last.
     func target(after own: [UInt8]?) -> Target {
-        if let moving = runs.first(where: { $0.status.custody == .expected }) {
-            return .blocked("a grant may be on its way to \(moving.words). Try again in a minute")
-        }
+        if let moving = runs.first(where: { $0.status.custody == .expected }) { return .blocked(.moving(to: moving)) }
         // An ended grant can be renewed, and an approval stays valid. A new grant for the same run replaces both.
         let bound = runs.filter { $0.status.grant != nil || $0.status.ticket == own }
         let tickets = Set(bound.map(\.status.ticket) + [waiting].compactMap(\.self).filter { $0 == own })
-        guard tickets.count <= 1 else {
-            return .blocked(
-                "more than one enclave has an ended grant or your approval: "
-                    + bound.map(\.words).joined(separator: "; ") + ". Kill all but one, and try again. "
-                    + GrantOnServer.erasing)
-        }
+        guard tickets.count <= 1 else { return .blocked(.split(bound)) }
         let open = [waiting].compactMap(\.self) + runs.map(\.status.ticket)
         let most = open.map(support).max()
         guard let ticket = tickets.first ?? open.first(where: { support(for: $0) == most }) else { return .unreached }

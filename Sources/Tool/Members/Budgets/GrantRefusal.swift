@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import GatewayAccess
+
+/// Why a member approves no grant.
+enum GrantRefusal: Sendable {
+    /// Runs hold different grants.
+    case rivals
+    case stored(GrantOnServer)
+    /// A run holds a grant, and the member has approved a later one.
+    case replaced
+    /// A run holds a grant, and another could still take the member's approval of a new one.
+    case pending
+    /// This run expects a handover.
+    case moving(to: ProvenRun)
+    /// Each of these runs could come to hold a grant.
+    case split([ProvenRun])
+    case unreached
+    /// The member has not confirmed that the other enclaves are gone.
+    case unconfirmed(GrantDoubt)
+    case noFigures
+    /// An earlier proof no longer holds, for this reason.
+    case changed(String)
+    /// The answers do not cover the enclaves of the latest proof.
+    case unsteady
+
+    /// Completes "You approve no grant: …".
+    var words: String {
+        switch self {
+        case .rivals: "more than one run holds a grant. See: renclave budget show"
+        case .stored(let keeper): keeper.words
+        case .replaced: "a run holds a grant that you have replaced. Stop its machine. \(GrantOnServer.erasing)"
+        case .pending:
+            "you approved another one in the last seven days, which a run could still take. "
+                + "Let other members renew this one"
+        case .moving(let run): "a grant may be on its way to \(run.words). Try again in a minute"
+        case .split(let runs):
+            "more than one enclave has an ended grant or your approval: \(runs.map(\.words).joined(separator: "; ")). "
+                + "Kill all but one, and try again. \(GrantOnServer.erasing)"
+        case .unreached: "no enclave with the key was reached"
+        case .unconfirmed(let doubt): doubt.words
+        case .noFigures: "you have accepted no figures for what is spent"
+        case .changed(let change): "\(change). Run the command again"
+        case .unsteady: "the enclaves have changed meanwhile. Run the command again"
+        }
+    }
+}
