@@ -354,9 +354,9 @@ let tests: [Target] = [
         "Tool/ToolTests",
         [
             "Attestation", "AuditLog", "AuditReader", "CommandKit", "Contract", "DevelopmentAttestation",
-            "EmulatedAttestation", "ExpertCommands", "GatewayAPI", "GatewayAccess", "MemberFormats", "Members",
-            "OperatorCommands", "Primitives", "Protocol", "Quorum", "RootCommand", "Rules", "SecretMemory", "Session",
-            "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore, .nioPosix,
+            "EmulatedAttestation", "ExpertCommands", "GatewayAPI", "GatewayAccess", "MachineCreation", "MemberFormats",
+            "Members", "OperatorCommands", "Primitives", "Protocol", "Quorum", "RootCommand", "Rules", "SecretMemory",
+            "Session", "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore, .nioPosix,
         ]),
     .tests("Tool/SignerTests", ["Session", "Signer"]),
     .executableTarget(
