@@ -97,6 +97,8 @@ struct GrantDecision: Sendable {
         guard let record, record.grant != grant.identifier else { return nil }
         if grant.since <= record.since { return .replaced }
         if record.isPending(at: now) { return .pending }
+        // Once that grant had ended, other members could complete this member's approval without any question.
+        if record.isPending(at: grant.validUntil) { return .replaced }
         return nil
     }
 }

@@ -8,7 +8,7 @@ enum GrantRefusal: Sendable {
     /// Runs hold different grants.
     case rivals
     case stored(GrantOnServer)
-    /// A run holds a grant, and the member has approved a later one.
+    /// A run holds a grant, and the member has approved one that may have replaced it.
     case replaced
     /// A run holds a grant, and another could still take the member's approval of a new one.
     case pending

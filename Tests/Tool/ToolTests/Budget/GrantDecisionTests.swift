@@ -41,6 +41,13 @@ struct GrantDecisionTests {
             "none is renewed while an approval is open", .of(8, since: 40, until: 150, lapses: 101), sees: active,
             does: "you approved another one"),
         Case("it is after that", .of(8, since: 40, until: 150, lapses: 100), sees: active, does: renewal),
+        Case(
+            "but not one that ended while the approval was open", .of(8, since: 40, until: 150, lapses: 91),
+            sees: ended,
+            does: "ask beyond [1]", "assume everything", "prove", newGrant),
+        Case(
+            "one that outlasted the approval is", .of(8, since: 40, until: 150, lapses: 90), sees: ended,
+            does: renewal),
         Case("two are reported", sees: active.run(2, holding: 8, until: 150), does: "more than one run holds a grant"),
     ]
 
