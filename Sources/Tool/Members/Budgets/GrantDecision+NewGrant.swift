@@ -109,8 +109,8 @@ extension GrantDecision {
     private func record(ofNew terms: GrantTerms, in situation: GrantSituation, at now: Int64) -> GrantMemory.Record {
         let run = situation.runs.first { $0.status.ticket == terms.grant }
         let time = run?.status.time ?? now - Limits.clockSkewMilliseconds
-        var signedEnd = end
-        if let record, record.grant == terms.grant { signedEnd = max(end, record.validUntil) }
+        // The host may never deliver the new grant, and can then still use the member's renewal of the old one.
+        let signedEnd = max(end, record?.validUntil ?? 0)
         return GrantMemory.Record(
             grant: terms.grant, validUntil: signedEnd, since: max(time, (record?.since ?? 0) + 1), members: members,
             first: GrantTerms(grant: terms.grant, terms.kind, rulesVersion: 0, validUntil: end))

@@ -76,6 +76,9 @@ struct GrantDecisionTests {
         Case(
             "a line proves only the run that gets it", lost, sees: one.run(2).offline,
             does: "ask beyond [1]", "assume everything", "prove", newGrant),
+        Case(
+            "the later end of the old one is remembered", .of(9, until: 300), sees: one,
+            does: "ask beyond [1]", "assume everything", "prove", "approve 1 from 0 to 107, remember 1 until 300"),
         Case("no means no", lost, sees: one, does: "ask beyond [1]", "no run shows the grant") { $0.confirms = false },
         Case("figures are required", sees: one, does: "assume none", "you have accepted no") {
             $0.acceptsFigures = false
