@@ -40,6 +40,10 @@ extension GrantDecision {
     func beginNewGrant(for ticket: [UInt8], in situation: GrantSituation, at now: Int64) -> Step {
         let draft = Draft(ticket: ticket, situation: situation, past: past(before: ticket, at: now))
         guard let doubt = draft.past.doubt else { return askWhatIsSpent(draft) }
+        // The question leaves out the enclave that the member is unlocking, although it may have the key by now.
+        if let waiting = situation.waiting, !situation.covers(waiting, inPlaceOf: ticket) {
+            return .decline(.waitingUnproven)
+        }
         let cleared = situation.clearedMachines
         let proof = GrantProof(
             runs: situation.provenRuns(beside: ticket), machines: cleared, unprovenMachines: machines.except(cleared))

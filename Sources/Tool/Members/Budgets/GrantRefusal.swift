@@ -17,6 +17,8 @@ enum GrantRefusal: Sendable {
     /// Each of these runs could come to hold a grant.
     case split([ProvenRun])
     case unreached
+    /// Another run would get the grant, and the enclave that the member is unlocking has given no proof.
+    case waitingUnproven
     /// The member has not confirmed that the other enclaves are gone.
     case unconfirmed(GrantDoubt)
     case noFigures
@@ -39,6 +41,9 @@ enum GrantRefusal: Sendable {
             "more than one enclave has an ended grant or your approval: \(runs.map(\.words).joined(separator: "; ")). "
                 + "Kill all but one, and try again. \(GrantOnServer.erasing)"
         case .unreached: "no enclave with the key was reached"
+        case .waitingUnproven:
+            "it would go to another run, and the enclave that you are unlocking cannot prove yet that it holds none. "
+                + "Once it has the key, run: renclave budget grant"
         case .unconfirmed(let doubt): doubt.words
         case .noFigures: "you have accepted no figures for what is spent"
         case .changed(let change): "\(change). Run the command again"

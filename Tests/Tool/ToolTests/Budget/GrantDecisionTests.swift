@@ -103,6 +103,13 @@ struct GrantDecisionTests {
         Case(
             "the enclave that is being unlocked", lost, sees: .waiting(1).run(2),
             does: "ask beyond [2]", "assume", "prove", newGrant),
+        Case(
+            "no other while that one is left out of the question", lost, sees: .waiting(2).run(1).approved(1),
+            does: "it would go to another run"),
+        Case(
+            "another if it has proved that it holds none", lost, sees: .waiting(2).run(1).run(2).approved(1),
+            does: "ask beyond [1, 2]", "assume", "prove", newGrant),
+        Case("or if there is no question", sees: .waiting(2).run(1).approved(1), does: "assume", "prove", newGrant),
         Case("none during a handover", sees: one.run(2, .expected), does: "a grant may be on its way to the run 02"),
         Case(
             "none if two could come to hold one", .of(2, since: 95, until: 150, lapses: 105), sees: ended.run(2),
