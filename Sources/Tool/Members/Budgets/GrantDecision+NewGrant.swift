@@ -68,8 +68,8 @@ extension GrantDecision {
         let hasFoundGrant = situation.runs.holder?.status.custody == .held || situation.keeper != nil
         if hasFoundGrant { return begin(in: situation, at: now) }
         if let change = situation.change(since: check.previous) { return .decline(.changed(change)) }
-        // A locked server has no ticket that would show a handover. If it has joined since, its run proves twice.
-        if situation.hasNewRuns(since: check.previous) {
+        // A locked server has no ticket that would show a handover. If it has had the key since, it proves again.
+        if situation.hasNewRuns(since: check.previous) || situation.hasRelockedServer(since: check.previous) {
             guard check.round <= situation.machines.count else { return .decline(.unsteady) }
             return .proveAgain(Check(draft: check.draft, loss: check.loss, previous: situation, round: check.round + 1))
         }

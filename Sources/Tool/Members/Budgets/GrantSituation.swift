@@ -91,4 +91,14 @@ package struct GrantSituation: Sendable {
         }
         return nil
     }
+
+    /// Whether a server that is locked in both proofs has had the key in between, and so could have passed a grant on.
+    /// Only a run with the key moves the time until which its state is fresh.
+    func hasRelockedServer(since earlier: GrantSituation) -> Bool {
+        let lockedBefore = earlier.machines.filter { $0.status.run == nil }
+        return machines.contains { server in
+            guard server.status.run == nil, let freshUntil = server.status.stored?.freshUntil else { return false }
+            return lockedBefore.contains { $0.machine == server.machine && $0.status.stored?.freshUntil != freshUntil }
+        }
+    }
 }

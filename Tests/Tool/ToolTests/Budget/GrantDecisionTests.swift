@@ -127,6 +127,11 @@ struct GrantDecisionTests {
             "a server that has joined proves twice", sees: one.server(), one.run(2).server(run: 2),
             does: "assume", "prove", "prove", newGrant),
         Case(
+            "so does one that has had the key and is locked again", sees: one.server(freshUntil: 1),
+            one.server(freshUntil: 2),
+            does: "assume", "prove", "prove", newGrant),
+        Case("one that has stayed locked does not", sees: one.server(freshUntil: 1), does: "assume", "prove", newGrant),
+        Case(
             "the rounds are limited", sees: one.server(), one.run(2).server(run: 2), one.run(2).run(3).server(run: 2),
             does: "assume", "prove", "prove", unsteady),
         Case(
