@@ -15,6 +15,8 @@ extension GrantDecision {
         /// The first proof, which the member's answers refer to.
         fileprivate let situation: GrantSituation
         fileprivate let past: Past
+        /// The number of that proof, from 0.
+        fileprivate let round: Int
     }
 
     /// A new grant that waits for the next proof.
@@ -22,7 +24,7 @@ extension GrantDecision {
         fileprivate let draft: Draft
         fileprivate let loss: GrantTerms.Loss
         fileprivate let previous: GrantSituation
-        /// From 1.
+        /// The number of the next proof.
         fileprivate let round: Int
     }
 
@@ -37,8 +39,8 @@ extension GrantDecision {
         var end: Int64 = 0
     }
 
-    func beginNewGrant(for ticket: [UInt8], in situation: GrantSituation, at now: Int64) -> Step {
-        let draft = Draft(ticket: ticket, situation: situation, past: past(before: ticket, at: now))
+    func beginNewGrant(for ticket: [UInt8], in situation: GrantSituation, at now: Int64, round: Int) -> Step {
+        let draft = Draft(ticket: ticket, situation: situation, past: past(before: ticket, at: now), round: round)
         guard let doubt = draft.past.doubt else { return askWhatIsSpent(draft) }
         // The question leaves out the enclave that the member is unlocking, although it may have the key by now.
         if let waiting = situation.waiting, !situation.covers(waiting, inPlaceOf: ticket) {
@@ -60,7 +62,7 @@ extension GrantDecision {
     /// - Parameter loss: nil if the member accepts no figures.
     func resume(_ draft: Draft, counting loss: GrantTerms.Loss?) -> Step {
         guard let loss else { return .decline(.noFigures) }
-        return .proveAgain(Check(draft: draft, loss: loss, previous: draft.situation, round: 1))
+        return .proveAgain(Check(draft: draft, loss: loss, previous: draft.situation, round: draft.round + 1))
     }
 
     /// Continues with a proof that was requested after the answers.
@@ -71,6 +73,8 @@ extension GrantDecision {
         // A locked server has no ticket that would show a handover. If it has had the key since, it proves again.
         if situation.hasNewRuns(since: check.previous) || situation.hasRelockedServer(since: check.previous) {
             guard check.round <= situation.machines.count else { return .decline(.unsteady) }
+            // It could also have kept the grant during the answer, and then passed it to a machine without a proof.
+            if isAnswerAboutUnprovenMachines(check.draft) { return begin(in: situation, at: now, round: check.round) }
             return .proveAgain(Check(draft: check.draft, loss: check.loss, previous: situation, round: check.round + 1))
         }
         // Another member may have chosen a run meanwhile.
@@ -82,6 +86,10 @@ extension GrantDecision {
             check.loss, notBefore: check.draft.past.end, before: now + Limits.longestApprovalMilliseconds)
         let terms = GrantTerms(grant: ticket, kind, rulesVersion: rulesVersion, validUntil: end)
         return .finish(.sign(terms, record(ofNew: terms, in: situation, at: now)))
+    }
+
+    private func isAnswerAboutUnprovenMachines(_ draft: Draft) -> Bool {
+        draft.past.doubt != nil && !machines.except(draft.situation.clearedMachines).isEmpty
     }
 
     private func askWhatIsSpent(_ draft: Draft) -> Step {

@@ -47,7 +47,9 @@ struct GrantDecision: Sendable {
     var machines: [Machine] = []
 
     /// The first step of a command.
-    func begin(in situation: GrantSituation, at now: Int64) -> Step {
+    ///
+    /// - Parameter round: the number of this proof, if the command starts over.
+    func begin(in situation: GrantSituation, at now: Int64, round: Int = 0) -> Step {
         guard situation.failure != nil || situation.runs.rivalHolders.isEmpty else { return .decline(.rivals) }
         if let keeper = situation.keeper {
             guard let record, knowsAllGrants, end > record.validUntil else { return .decline(.stored(keeper)) }
@@ -58,7 +60,7 @@ struct GrantDecision: Sendable {
         case .blocked(let refusal):
             return .decline(refusal)
         case .ticket(let ticket):
-            return beginNewGrant(for: ticket, in: situation, at: now)
+            return beginNewGrant(for: ticket, in: situation, at: now, round: round)
         case .unreached:
             guard let record, knowsAllGrants else { return .decline(.unreached) }
             return .finish(renewal(of: record))

@@ -115,7 +115,7 @@ extension GrantSituation {
         return situation
     }
 
-    /// Adds the status of the only server, which is locked unless a run is named.
+    /// Adds the status of the first server, which is locked unless a run is named.
     func server(run: UInt8? = nil, _ grant: MachineStatus.Grant = .none, freshUntil: Int64? = nil) -> Self {
         var status = MachineStatus(time: 0)
         status.run = run.map { [UInt8](repeating: $0, count: 16) }
@@ -123,7 +123,9 @@ extension GrantSituation {
         status.stored = MachineStatus.Stored(quorumKey: [], manifestHash: [], manifestNonce: 0)
         status.stored?.freshUntil = freshUntil
         var situation = self
-        situation.machines = Self.servers.map { ProvenMachine(machine: $0, status: status, peer: nil, hasBooted: true) }
+        situation.machines = Self.servers.prefix(1).map {
+            ProvenMachine(machine: $0, status: status, peer: nil, hasBooted: true)
+        }
         return situation
     }
 
@@ -134,7 +136,10 @@ extension GrantSituation {
         return situation
     }
 
-    static let servers = [try? NewMachine(name: "first").certificate].compactMap { $0.flatMap(Machine.init) }
+    /// Only the first gives a status.
+    static let servers = ["first", "second"].compactMap {
+        (try? NewMachine(name: $0).certificate).flatMap(Machine.init)
+    }
 
     private func adding(_ name: UInt8, ticket: UInt8, _ custody: RunStatus.Custody, _ grant: RunStatus.Grant?) -> Self {
         let status = RunStatus(

@@ -132,6 +132,14 @@ struct GrantDecisionTests {
             does: "assume", "prove", "prove", newGrant),
         Case("one that has stayed locked does not", sees: one.server(freshUntil: 1), does: "assume", "prove", newGrant),
         Case(
+            "the member is asked again if a machine gave no proof", lost, sees: one.server(), one.run(2).server(run: 2),
+            does: "ask beyond [1]", "assume", "prove", "ask beyond [1, 2]", "assume", "prove", newGrant
+        ) { $0.decision.machines = GrantSituation.servers },
+        Case(
+            "but not if all did", lost, sees: one.server(), one.run(2).server(run: 2),
+            does: "ask beyond [1]", "assume", "prove", "prove", newGrant
+        ) { $0.decision.machines = [GrantSituation.servers[0]] },
+        Case(
             "the rounds are limited", sees: one.server(), one.run(2).server(run: 2), one.run(2).run(3).server(run: 2),
             does: "assume", "prove", "prove", unsteady),
         Case(
