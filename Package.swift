@@ -312,6 +312,12 @@ let tests: [Target] = [
             "Contract", "GatewayAPI", "HTTPClient", "HostGateway", "Prometheus", "Protocol", "Settings", "TAPNetwork",
             .httpTypes, .logging, .metrics, .nioCore, .nioEmbedded, .nioHTTP1, .nioPosix,
         ]),
+    .tests(
+        "ModelTests",
+        [
+            "Contract", "EnclaveCore", "GatewayAccess", "MachineCreation", "Members", "ModelKit", "Quorum", "Rules",
+            "Session", "TextFormats", "VectorKit",
+        ]),
     .tests("ProtocolTests", ["ProcessKit", "Protocol", "TextFormats", "VectorKit"]),
     .tests("Base/SettingsTests", ["Settings", "TextFormats"]),
     .tests("Base/StructuredLogTests", ["StructuredLog", "TextFormats", .logging]),
