@@ -68,23 +68,24 @@ struct Budgets: ContentCondition {
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard !budgets.isEmpty, let intent = use.intent else { return nil }
-        let fee = intent.fee.flatMap { mustCountFee(of: intent) ? Money($0.amount, .coin) : nil }
-        let costs = intent.spending + (fee.map { [$0] } ?? [])
-        return costs.first { isUncounted($0, in: intent) }.map { "None of its budgets counts \($0)" }
+        return uncounted(in: intent, withFee: mustCountFee(of: intent)).first.map { "None of its budgets counts \($0)" }
     }
 
     /// Whether it fails by more than a side effect, which is zero of a token, or the fee of a deployment on another
     /// chain.
     func leavesPaymentUncounted(in intent: Intent) -> Bool {
-        let fee = intent.fee.flatMap { hasNoFeeLimit ? Money($0.amount, .coin) : nil }
-        let costs = intent.spending + (fee.map { [$0] } ?? [])
-        return costs.contains { $0.amount != .zero && isUncounted($0, in: intent) }
+        uncounted(in: intent, withFee: hasNoFeeLimit).contains { $0.amount != .zero }
     }
 
-    private func isUncounted(_ cost: Money, in intent: Intent) -> Bool {
-        // Zero of a token can be worth much: ERC-721 has the selectors of ERC-20, with an id for the amount.
-        let isNothing = cost.asset == .coin && cost.amount == .zero
-        return !isNothing && !budgets.cover(cost.asset, on: intent.network, chainID: intent.chainID)
+    /// The costs that none of the budgets counts.
+    private func uncounted(in intent: Intent, withFee: Bool) -> [Money] {
+        var costs = intent.spending
+        if withFee, let fee = intent.fee { costs.append(Money(fee.amount, .coin)) }
+        return costs.filter { cost in
+            // Zero of a token can be worth much: ERC-721 has the selectors of ERC-20, with an id for the amount.
+            let isNothing = cost.asset == .coin && cost.amount == .zero
+            return !isNothing && !budgets.cover(cost.asset, on: intent.network, chainID: intent.chainID)
+        }
     }
 
     /// A budget for the coin seems to limit all fees, but no token's symbol keeps a deployment on the rule's chains.
