@@ -97,15 +97,6 @@ package final class Rule: Sendable {
     /// Whether passkeys alone are too few, so that a taken console cannot have an operation approved.
     package var needsApprovalByKey: Bool { approvalTerms.mostPasskeys < approvals }
 
-    /// Whether it can decide in the place of an earlier rule whose budgets are short. Passkeys must not get past
-    /// budgets that stand beside approvals.
-    package func canFollow(_ short: Rule) -> Bool {
-        guard short.approvals > 0 else { return approvals > 0 || !budgets.isEmpty }
-        guard !budgets.isEmpty else { return needsApprovalByKey }
-        // With the same budgets, it could sign only if an amount returned between two looks.
-        return !Set(budgets.map(\.identity)).isSuperset(of: short.budgets.map(\.identity))
-    }
-
     /// Whether it permits calls or transactions without reading them.
     package var readsNothing: Bool { kind.transactions == .anyCall || kind.permitsUnread }
 
@@ -220,13 +211,6 @@ package final class Rule: Sendable {
 // A caller can add a side effect or fail a safeguard at will. That must not take a request past the rule for it, to one
 // that requires less. `docs/reference/rules-unread.md` lists both.
 extension Rule {
-    /// Whether this rule may decide in the place of an earlier one.
-    package func demandsAsMuch(as earlier: Rule) -> Bool {
-        guard earlier.budgets.isEmpty || !budgets.isEmpty || canFollow(earlier) else { return false }
-        guard earlier.approvals > 0 else { return true }
-        return approvals >= earlier.approvals && approvalTerms.areWithin(earlier.approvalTerms)
-    }
-
     /// Whether a request fails this rule only by safeguards and side effects, if at all.
     func isMeant(for use: WalletUse, by caller: String) -> Bool {
         guard let intent = judged(use).intent else { return false }

@@ -137,12 +137,7 @@ package final class SigningRules: Sendable {
     }
 
     /// The first rule that matches, unless it has a ``barrier(to:by:)``.
-    ///
-    /// - Parameter short: a match whose budgets have too little left. Only a later rule that can follow it, and all
-    ///   that it has followed, takes its place.
-    package func match(_ use: WalletUse, by caller: String, after short: Match? = nil) -> Match? {
-        if case .match(let match) = search(use, by: caller, after: short) { match } else { nil }
-    }
+    package func match(_ use: WalletUse, by caller: String) -> Match? { search(use, by: caller, after: nil).match }
 
     private enum Finding {
         case match(Match)
@@ -150,8 +145,14 @@ package final class SigningRules: Sendable {
         /// side effect.
         case barred(Rule, by: Rule)
         case nothing
+
+        var match: Match? {
+            if case .match(let match) = self { match } else { nil }
+        }
     }
 
+    /// - Parameter short: a match whose budgets have too little left. Only a later rule that can follow it, and all
+    ///   that it has followed, takes its place.
     private func search(_ use: WalletUse, by caller: String, after short: Match?) -> Finding {
         let passed = short.map { $0.passed + [$0.rule] } ?? []
         var failed: [Rule] = []
@@ -162,10 +163,10 @@ package final class SigningRules: Sendable {
                 continue
             }
             if let short, place <= short.place { continue }
-            guard passed.allSatisfy(rule.canFollow) else {
-                // Approvals without budgets always end the search, so that no later rule signs what they guard.
-                if rule.kind.reliesOnApprovers { return .nothing }
-                continue
+            switch rule.step(after: passed) {
+            case .decides: break
+            case .isSkipped: continue
+            case .endsSearch: return .nothing
             }
             if let stricter = failed.first(where: { !rule.demandsAsMuch(as: $0) && $0.isMeant(for: use, by: caller) }) {
                 return .barred(rule, by: stricter)
@@ -197,7 +198,7 @@ package final class SigningRules: Sendable {
 
     /// A match, and all that can decide in its place. Only the last one can be without budgets.
     package func fallbacks(from first: Match, _ use: WalletUse, by caller: String) -> some Sequence<Match> {
-        sequence(first: first) { $0.rule.budgets.isEmpty ? nil : self.match(use, by: caller, after: $0) }
+        sequence(first: first) { $0.rule.budgets.isEmpty ? nil : self.search(use, by: caller, after: $0).match }
     }
 
     /// Of the caller's rules for this chain, the one that gets furthest; nil if it has no such rule.

@@ -84,10 +84,11 @@ extension SigningRules {
         var all: [Exposure] = []
         for (index, rule) in rules.enumerated() where isOpen(rule) && shapes[index].callers.contains(caller) {
             // These keep what they match from the rule, and the thief cannot get past them.
-            let guards = shapes[..<index].filter { earlier in
-                guard earlier.budgets.isEmpty else { return !rule.canFollow(earlier.rule) }
-                return earlier.kind.approvals > 0 && !isOpen(earlier.rule)
-            }
+            let guards = (0..<index).filter { place in
+                let earlier = rules[place]
+                let holdsBack = !earlier.budgets.isEmpty || earlier.approvals > 0 && !isOpen(earlier)
+                return holdsBack && shapes[place].passage(to: shapes[index], behind: shapes[..<place]).isClosed
+            }.map { shapes[$0] }
             let wholes = shapes[index].parts(for: caller) + shapes[index].cancellingParts(for: caller)
             let parts = wholes.flatMap(\.withinBudgets).map { whole in
                 (whole, whole.singleCases.lazy.filter { part in !guards.contains { $0.covers(part) } })

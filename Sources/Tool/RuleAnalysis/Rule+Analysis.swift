@@ -170,15 +170,15 @@ extension SigningRules {
     private func remarkOnOverlap(
         of later: RuleShape, with earlier: ArraySlice<RuleShape>, quote: Quoting
     ) -> String? {
-        let (overlapped, name) = (earlier.lazy.filter(later.overlaps).map(\.rule), quote(later.rule.name))
-        if let stricter = overlapped.first(where: { requiresLess(later.rule, than: $0) }) {
+        let (overlapped, name) = (earlier.lazy.filter(later.overlaps), quote(later.rule.name))
+        if let stricter = overlapped.first(where: { requiresLess(later.rule, than: $0.rule) })?.rule {
             let other = quote(stricter.name)
             return "Warning: The rule \(name) overlaps \(other), but requires less. A request that goes beyond "
                 + "\(other) can be easier to get signed than one within it. Make \(name) as strict, or move it first."
         }
         guard let first = overlapped.first else { return nil }
-        let isFallback = !first.budgets.isEmpty && later.rule.canFollow(first)
-        return "Note: The rule \(name) overlaps \(quote(first.name)), which decides where both match"
+        let isFallback = first.passage(to: later) == .whenShort
+        return "Note: The rule \(name) overlaps \(quote(first.rule.name)), which decides where both match"
             + (isFallback ? ", if its budgets have room for the request." : ".")
     }
 
@@ -196,13 +196,7 @@ extension SigningRules {
 
     private static func hiders(among shapes: [RuleShape]) -> [Rule?] {
         shapes.enumerated().map { place, later in
-            let hider = shapes[..<place].enumerated().first { index, earlier in
-                guard earlier.hides(later) else { return false }
-                // The search for a rule that follows short budgets goes past all others, but not past approvers.
-                return earlier.kind.reliesOnApprovers
-                    || !shapes[..<index].contains { $0.passes(over: earlier, to: later) }
-            }
-            return hider?.element.rule
+            (0..<place).first { shapes[$0].hides(later, behind: shapes[..<$0]) }.map { shapes[$0].rule }
         }
     }
 

@@ -210,25 +210,21 @@ extension SigningRules {
         _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape], with barriers: [Barrier]
     ) -> Bool {
         let outsiders = outsiders
-        // After short budgets, the search goes past a rule that has neither budgets nor approvals.
-        let keepers = earlier.indices.filter { place in
-            let keeper = earlier[place]
-            guard keeper.kind.budgets.isEmpty, keeper.kind.approvals == 0 else { return true }
-            return !earlier[..<place].contains { $0.passes(over: keeper, to: rule) }
-        }.map { earlier[$0] }
         let firstLifted = barriers.first { !$0.stillHolds(against: rule, behind: earlier) }?.placeOfWeaker
         return old[..<(firstLifted ?? old.count)].indices.contains { place in
             guard rule.demandsAsMuch(as: old[place], outsiders: outsiders), old[place].covers(rule),
                 old[place].budgets.isSubset(of: rule.budgets)
             else { return false }
             return old[..<place].enumerated().allSatisfy { index, guarding in
-                let couldFollow = !guarding.budgets.isEmpty && old[place].rule.canFollow(guarding.rule)
+                let couldFollow = guarding.passage(to: old[place]) == .whenShort
                 let demandedMore = !rule.demandsAsMuch(as: guarding, outsiders: outsiders)
-                let hidIt = !guarding.budgets.isEmpty && !couldFollow
-                let endedSearch =
-                    guarding.kind.reliesOnApprovers && old[..<index].contains { $0.passes(over: guarding, to: rule) }
-                guard demandedMore || hidIt || endedSearch, guarding.meets(rule) else { return true }
-                return keepers.contains { $0.keeps(guarding, from: rule, whichCouldFollow: couldFollow) }
+                let hidIt = !guarding.kind.budgets.isEmpty && !couldFollow
+                guard guarding.meets(rule),
+                    demandedMore || hidIt || guarding.passage(to: rule, behind: old[..<index]) == .endsSearch
+                else { return true }
+                return earlier.indices.contains {
+                    earlier[$0].keeps(guarding, from: rule, whichCouldFollow: couldFollow, behind: earlier[..<$0])
+                }
             }
         }
     }
@@ -260,15 +256,24 @@ extension SigningRules {
 extension RuleShape {
     /// Whether it keeps from a later rule all that an old rule kept from it.
     ///
-    /// - Parameter couldFollow: whether the later rule took over when the old one's budgets were short. It may still do
-    ///   so, but no sooner.
-    fileprivate func keeps(_ old: RuleShape, from later: RuleShape, whichCouldFollow couldFollow: Bool) -> Bool {
+    /// - Parameters:
+    ///   - couldFollow: whether the later rule took over when the old one's budgets were short. It may still do so, but
+    ///     no sooner.
+    ///   - earlier: the rules before this one.
+    fileprivate func keeps(
+        _ old: RuleShape, from later: RuleShape, whichCouldFollow couldFollow: Bool,
+        behind earlier: ArraySlice<RuleShape>
+    ) -> Bool {
         guard covers(old) else { return false }
-        guard !budgets.isEmpty, later.rule.canFollow(rule) else { return true }
-        let isShortNoSooner = kind.budgets.allSatisfy { budget in
-            old.kind.budgets.contains { $0.identity == budget.identity && $0.limit <= budget.limit }
+        switch passage(to: later, behind: earlier) {
+        case .closed, .endsSearch: return true
+        case .skipped: return false
+        case .whenShort:
+            let isShortNoSooner = kind.budgets.allSatisfy { budget in
+                old.kind.budgets.contains { $0.identity == budget.identity && $0.limit <= budget.limit }
+            }
+            return couldFollow && isShortNoSooner
         }
-        return couldFollow && isShortNoSooner
     }
 }
 

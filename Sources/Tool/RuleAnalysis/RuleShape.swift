@@ -53,16 +53,17 @@ struct RuleShape {
     /// Whether a later rule never decides, because this one comes first. If in doubt, it may decide.
     ///
     /// What approvals permit without a word is not what a rule is written for, so it does not count.
-    func hides(_ later: RuleShape) -> Bool {
+    ///
+    /// - Parameter earlier: the rules before this one.
+    func hides(_ later: RuleShape, behind earlier: ArraySlice<RuleShape> = []) -> Bool {
         var meant = later
         meant.features = later.rule.features.permitted
-        let isPassedOver = !later.rule.canFollow(rule) || later.budgets.isSuperset(of: budgets)
-        return (budgets.isEmpty || isPassedOver) && covers(meant)
-    }
-
-    /// Whether a later rule can take over when these budgets are short, though a rule between the two cannot.
-    func passes(over between: RuleShape, to later: RuleShape) -> Bool {
-        !kind.budgets.isEmpty && !between.rule.canFollow(rule) && later.rule.canFollow(rule) && meets(later)
+        guard covers(meant) else { return false }
+        switch passage(to: later, behind: earlier) {
+        case .closed, .endsSearch: return true
+        case .whenShort: return later.budgets.isSuperset(of: budgets)
+        case .skipped: return false
+        }
     }
 }
 
