@@ -26,10 +26,21 @@ extension Rule {
         return !Set(budgets.map(\.identity)).isSuperset(of: short.budgets.map(\.identity))
     }
 
-    /// Whether this rule may decide in the place of an earlier one.
+    /// Whether getting a signature under this rule is no easier than under an earlier one.
     package func demandsAsMuch(as earlier: Rule) -> Bool {
         guard earlier.budgets.isEmpty || !budgets.isEmpty || canFollow(earlier) else { return false }
         guard earlier.approvals > 0 else { return true }
-        return approvals >= earlier.approvals && approvalTerms.areWithin(earlier.approvalTerms)
+        guard approvals >= earlier.approvals, approvalsByKey >= earlier.approvalsByKey else { return false }
+        return approvalTerms.areWithin(earlier.approvalTerms) || hasStrongerApprovers(than: earlier)
     }
+
+    /// Other people are a way around those whom a rule lists, except in these cases.
+    private func hasStrongerApprovers(than earlier: Rule) -> Bool {
+        // Such a rule takes over anyway, as soon as a request exceeds the budgets.
+        if !earlier.budgets.isEmpty, !earlier.needsApprovalByKey, needsApprovalByKey { return true }
+        guard !approvalTerms.namesOutsider else { return false }
+        return earlier.approvalTerms.namesOutsider || approvals > earlier.approvals
+    }
+
+    private var approvalsByKey: Int { approvals - approvalTerms.mostPasskeys }
 }

@@ -171,7 +171,7 @@ extension SigningRules {
         of later: RuleShape, with earlier: ArraySlice<RuleShape>, quote: Quoting
     ) -> String? {
         let (overlapped, name) = (earlier.lazy.filter(later.overlaps), quote(later.rule.name))
-        if let stricter = overlapped.first(where: { requiresLess(later.rule, than: $0.rule) })?.rule {
+        if let stricter = overlapped.first(where: { !later.rule.demandsAsMuch(as: $0.rule) })?.rule {
             let other = quote(stricter.name)
             return "Warning: The rule \(name) overlaps \(other), but requires less. A request that goes beyond "
                 + "\(other) can be easier to get signed than one within it. Make \(name) as strict, or move it first."
@@ -180,15 +180,6 @@ extension SigningRules {
         let isFallback = first.passage(to: later) == .whenShort
         return "Note: The rule \(name) overlaps \(quote(first.rule.name)), which decides where both match"
             + (isFallback ? ", if its budgets have room for the request." : ".")
-    }
-
-    /// Other approvers are no weaker if they use keys in place of passkeys, or are members in place of outsiders.
-    private func requiresLess(_ later: Rule, than earlier: Rule) -> Bool {
-        guard !later.demandsAsMuch(as: earlier) else { return false }
-        guard later.approvals >= earlier.approvals, later.needsApprovalByKey else { return true }
-        let (terms, before) = (later.approvalTerms, earlier.approvalTerms)
-        if terms.mostPasskeys != before.mostPasskeys { return terms.mostPasskeys > before.mostPasskeys }
-        return terms.names != nil || outsiders.isDisjoint(with: before.names ?? [])
     }
 
     /// For each rule, an earlier one that leaves nothing for it to decide; nil if in doubt.

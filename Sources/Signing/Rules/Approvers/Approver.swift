@@ -77,7 +77,8 @@ package struct ApprovalTerms: Equatable, Sendable {
     package let names: Set<String>?
     /// How many approvals may come from passkeys.
     package let mostPasskeys: Int
-    private let namesOutsider: Bool
+    /// Whether a person without a share counts.
+    let namesOutsider: Bool
 
     init(_ object: JSONBody, _ kind: RuleKind, approvers: [Approver]) throws {
         if Self.fields.contains(where: { object[$0] != nil }) {
@@ -96,9 +97,8 @@ package struct ApprovalTerms: Equatable, Sendable {
             hint: "give those a rule of their own")
     }
 
-    /// Whether they count no further people, and no more passkeys.
+    /// Whether they count no further people.
     func areWithin(_ other: ApprovalTerms) -> Bool {
-        guard mostPasskeys <= other.mostPasskeys else { return false }
         guard let permitted = other.names else { return !namesOutsider }
         guard let names else { return false }
         return names.isSubset(of: permitted)

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Intent
+import RuleAnalysis
+import Rules
+import Testing
+
+@Suite("the enclave and the warnings agree on which rule requires less")
+struct StrictnessTests {
+    private static let vocabulary = """
+        "assets":[{"symbol":"ETH","chain":"ethereum","chain_id":1}],
+        "budgets":[{"name":"daily","limit":"1 ETH","window":"24h"}],
+        "approvers":[{"name":"dora","public_key":"\(World.recipients[0])"},
+        {"name":"erik","public_key":"\(World.recipients[1])"}],
+        """
+
+    private static func terms(_ approvals: Int, _ names: String = "", passkeys: Int = 0) -> String {
+        let list = names.isEmpty ? "" : #","approvers":\#(names.split(separator: " ").map(String.init))"#
+        return #""approvals":\#(approvals),"passkeys":\#(passkeys)\#(list)"#
+    }
+
+    private static let byPhone = terms(1, "erik", passkeys: 1)
+    private static let pairs: [(String, String, Bool)] = [
+        (terms(2), terms(1), true), (terms(2), terms(2), false), (terms(1), terms(1, "dora"), true),
+        (terms(1, "bob"), terms(1), true), (terms(1, "bob"), terms(2), false),
+        (terms(1, "bob"), terms(2, "dora erik"), true), (terms(1, "dora"), terms(1, "erik"), true),
+        (terms(2, "alice bob carol dora"), terms(2), false), (terms(2, "alice dora"), terms(1), true),
+        (terms(2), terms(2, passkeys: 1), true), (terms(1), terms(2, passkeys: 1), false),
+        (terms(2, passkeys: 1), terms(2, "dora erik"), true), (byPhone, terms(1, "dora"), true),
+        (byPhone + #","budgets":["daily"]"#, terms(1, "dora"), false),
+    ]
+
+    @Test("a later rule is barred and gets a warning exactly if its approvals are easier to get", arguments: pairs)
+    func approvals(earlier: String, later: String, isWeaker: Bool) throws {
+        let place = #""chain":"ethereum","chain_ids":[1],"#
+        let rules = try SigningRules.with(
+            rules: [place + earlier, place + #""also":["blobs"],"# + later], Self.vocabulary)
+        #expect(rules.rules[1].demandsAsMuch(as: rules.rules[0]) == !isWeaker)
+        #expect(rules.review(quote: ForeignText.quoted).remarks.contains { $0.contains("requires less") } == isWeaker)
+    }
+}
