@@ -90,20 +90,19 @@ struct Effects: Sendable {
     ///   - handsOver: whether something in it is known to change who can sign. No rule can name who that will be.
     mutating func unread(_ what: String, _ bytes: [UInt8], handsOver: Bool = false) {
         if handsOver { handOver(to: nil, "can change who signs, in a part that is UNREAD") }
-        unread(Detail("Unknown data", data: bytes), why: "\(what) can do all that the key can", isSideEffect: handsOver)
+        unread(Detail("Unknown data", data: bytes), why: "\(what) can do all that the key can")
     }
 
     /// - Parameter why: a sentence for members, without a full stop.
-    mutating func unread(_ detail: Detail, why: String, isSideEffect: Bool) {
-        actions.append(.unread(Unread(detail, reach: .everything, why: why, isSideEffect: isSideEffect)))
+    mutating func unread(_ detail: Detail, why: String) {
+        actions.append(.unread(Unread(detail, reach: .everything, why: why)))
     }
 
     /// For settings that are unread on their own, and stay so beside a hand-over.
     mutating func unreadSettings(in place: String) {
         unread(
             Detail("Not read", "the other settings in \(place)"),
-            why: "\(place) also changes other settings of the account, some of which cannot be undone",
-            isSideEffect: true)
+            why: "\(place) also changes other settings of the account, some of which cannot be undone")
     }
 
     var handsOver: Bool { actions.contains { if case .delegate = $0 { true } else { false } } }

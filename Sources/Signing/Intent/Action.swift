@@ -111,7 +111,7 @@ package struct Delegation: Sendable {
     package let instruction: Instruction?
     /// Completes "It …".
     package let words: Wording
-    /// Whether it is found in an instruction that stays unread. See ``Intent/withoutSideEffects``.
+    /// Whether it is found in an instruction that stays unread.
     package let isSideEffect: Bool
 
     package init(to target: Address?, instruction: Instruction?, _ words: Wording, isSideEffect: Bool = false) {
@@ -177,13 +177,10 @@ package struct Unread: Sendable {
     package let reach: Reach
     /// A sentence for members, without a full stop.
     package let why: String
-    /// Whether it only comes with something that is read. See ``Intent/withoutSideEffects``.
-    package let isSideEffect: Bool
 
-    package init(_ detail: Detail, reach: Reach, why: String, isSideEffect: Bool = false) {
+    package init(_ detail: Detail, reach: Reach, why: String) {
         self.detail = detail
         self.reach = reach
         self.why = why
-        self.isSideEffect = isSideEffect
     }
 }

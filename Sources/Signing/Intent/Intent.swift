@@ -87,22 +87,15 @@ package final class Intent: Sendable {
     /// The same intent, as a rule reads it that knows more of a contract than the chain's reader.
     package func read(as actions: [Action]) -> Intent { with(payer: payer, actions: actions) }
 
-    /// The same intent without what the author of a rule easily overlooks. It tells which rule was meant for a
-    /// transaction, and must never be the ground for permitting one.
+    /// The same intent without its features, and without the fee that an unread part burns. It tells which rule was
+    /// meant for a transaction, and must never be the ground for permitting one.
     package var withoutSideEffects: Intent {
         guard case .transaction(let fee, let lifetime, let claim) = subject else { return self }
         let plainFee = Fee(fee.withoutSideEffects, isExact: fee.isExact, remark: fee.remark)
-        let plainActions = actions.filter { action in
-            switch action {
-            case .delegate(let delegation): !delegation.isSideEffect
-            case .unread(let unread): !unread.isSideEffect
-            case .pay, .allow, .change, .stake, .unstake, .trust, .call, .deploy, .memo: true
-            }
-        }
         return Intent(
             network: network, chainID: chainID, path: path, payer: payer,
-            subject: .transaction(plainFee, lifetime, claim), actions: plainActions,
-            features: features.subtracting([.largeAccessLists]), order: order, details: details)
+            subject: .transaction(plainFee, lifetime, claim), actions: actions, features: [], order: order,
+            details: details)
     }
 
     private func with(payer: Address?, actions: [Action], withStakingUnread unread: Intent? = nil) -> Intent {

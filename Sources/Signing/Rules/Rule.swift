@@ -35,9 +35,9 @@ package final class Rule: Sendable {
 
     let names: RuleNames
     /// Whom and what the rule is for. These are judged before any call data is decoded.
-    private let places: [any Condition]
+    let places: [any Condition]
     /// What may be done there. Conditions are judged in their order, and a refusal names the first that fails.
-    private let effects: [any Condition]
+    let effects: [any Condition]
 
     private init(_ object: JSONBody, _ known: Set<String>, _ approvers: [Approver], _ vocabulary: Vocabulary) throws {
         name = try object.required("name").visibleName()
@@ -155,7 +155,7 @@ package final class Rule: Sendable {
     package var leavesStakingUnread: Bool { programs.passesStaking && !features.permitted.contains(.staking) }
 
     /// The operation as the conditions see it.
-    private func judged(_ use: WalletUse) -> WalletUse {
+    func judged(_ use: WalletUse) -> WalletUse {
         guard let unread = use.intent?.withStakingUnread, leavesStakingUnread else { return use }
         return use.with(unread)
     }
@@ -203,31 +203,6 @@ package final class Rule: Sendable {
     package var statements: [Statement] {
         conditions.flatMap { $0.statements(in: names) }
             + [("approvals", approvals == 0 ? "none" : "\(approvals) for each operation")] + approvalTerms.statements
-    }
-}
-
-// MARK: Barriers
-
-// A caller can add a side effect or fail a safeguard at will. That must not take a request past the rule for it, to one
-// that requires less. `docs/reference/rules-unread.md` lists both.
-extension Rule {
-    /// Whether a request fails this rule only by safeguards and side effects, if at all.
-    func isMeant(for use: WalletUse, by caller: String) -> Bool {
-        guard let intent = judged(use).intent else { return false }
-        let plain = view(of: use.with(intent.withoutSideEffects))
-        guard firstFailure(of: places, after: 0, BatchReading(plain), caller) == nil else { return false }
-        let read = readingOfCalls(in: plain)
-        return effects.allSatisfy {
-            objection(of: $0, to: read, by: caller) == nil || !passesOn(read.whole, failing: $0)
-        }
-    }
-
-    /// Whether a request that fails a condition may go on to a rule that requires less.
-    private func passesOn(_ use: WalletUse, failing condition: any Condition) -> Bool {
-        guard let intent = use.intent else { return true }
-        if let safeguard = condition as? any Safeguard { return safeguard.passesOn(intent, from: self) }
-        if let budgets = condition as? Budgets { return budgets.leavesPaymentUncounted(in: intent) }
-        return true
     }
 }
 

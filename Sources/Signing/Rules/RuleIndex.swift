@@ -8,8 +8,8 @@ import Networks
 ///
 /// It permits nothing: each candidate is then judged by all its conditions. It must never leave out a rule that
 /// matches, because a later one would decide instead. So it leaves a rule out only if the rule states the values that
-/// it permits for a fact, and the operation's value is known and not among them. No safeguard or side effect is
-/// such a fact, so a rule that fails only by those is a candidate too.
+/// it permits for a fact, and the operation's value is known and not among them. Nor may it leave out a rule that
+/// is meant for the operation, because that one can bar a later rule.
 struct RuleIndex: Sendable {
     /// One bit for each rule.
     private typealias Places = SIMD8<UInt64>
@@ -114,13 +114,14 @@ struct RuleIndex: Sendable {
         if let intent = use.intent {
             found &= networks.rules(for: intent.network)
             found &= chainIDs.rules(for: intent.kind == .message || intent.kind == .digest ? nil : intent.chainID)
+            let isPlain = intent.onlyPaysOneAsset
             // A rule can permit a cancellation, whatever contract and receivers it names. For a batch, it can name the
             // code in place of the receivers.
             if !intent.paysNothingToItself, intent.batch == nil {
                 found &= contracts.rules(for: intent.firstCalled)
-                found &= receivers.rules(for: intent.firstPaid)
+                if isPlain { found &= receivers.rules(for: intent.firstPaid) }
             }
-            if intent.kind == .transaction { found &= ceilings.rules(for: intent.coins) }
+            if isPlain, intent.kind == .transaction { found &= ceilings.rules(for: intent.coins) }
         }
         var places: [Int] = []
         for word in found.indices {
@@ -143,6 +144,22 @@ extension Rule {
 }
 
 extension Intent {
+    /// A rule can be meant for only a part of any other intent. Its list and limit then say nothing about the rest.
+    fileprivate var onlyPaysOneAsset: Bool {
+        guard features.isEmpty else { return false }
+        let asset = transfers.first { !$0.isFee }?.money.asset
+        if case .token(contract: nil, _) = asset { return false }
+        return actions.allSatisfy { action in
+            switch action {
+            case .pay(let transfer), .allow(let transfer):
+                transfer.isFee || transfer.money.asset == asset && transfer.channel == nil
+            case .call(let call): call.value == .zero
+            case .change, .memo: true
+            case .stake, .unstake, .trust, .deploy, .delegate, .unread: false
+            }
+        }
+    }
+
     /// What ``TargetContract`` compares first in a transaction. Without call data, the receiver is called.
     fileprivate var firstCalled: Address? {
         guard kind == .transaction else { return nil }

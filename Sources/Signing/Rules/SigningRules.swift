@@ -141,8 +141,7 @@ package final class SigningRules: Sendable {
 
     private enum Finding {
         case match(Match)
-        /// The first rule that matches requires less than an earlier one, which fails only by a safeguard or a
-        /// side effect.
+        /// The first rule that matches requires less than an earlier one that is meant for the request.
         case barred(Rule, by: Rule)
         case nothing
 

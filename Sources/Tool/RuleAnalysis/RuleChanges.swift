@@ -181,9 +181,11 @@ extension SigningRules {
         let gone = old.rules.filter { rule in !rules.contains { $0.name == rule.name } }
         var changes = gone.map { RuleChange("The rule \(quote($0.name)) is removed", permitsMore: false) }
         let (before, after) = (old.rules.map(RuleShape.init), rules.map(RuleShape.init))
-        let barriers = Barrier.all(among: before)
+        let barriers = Barriers(among: before, comparedWith: after)
         for (index, rule) in rules.enumerated() {
-            let permitsMore = !wasPermitted(after[index], behind: after[..<index], by: before, with: barriers)
+            let permitsMore = !wasPermitted(after[index], behind: after[..<index], by: before) {
+                barriers.areLifted(before: $0, for: index)
+            }
             let name = "The rule \(quote(rule.name))"
             guard let same = old.rules.first(where: { $0.name == rule.name }) else {
                 changes.append(
@@ -207,13 +209,13 @@ extension SigningRules {
     /// An old rule must cover it. And if a rule before that one was stricter, or ended the search after short
     /// budgets, it must still come first. What a barrier refused must still be refused.
     private func wasPermitted(
-        _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape], with barriers: [Barrier]
+        _ rule: RuleShape, behind earlier: ArraySlice<RuleShape>, by old: [RuleShape],
+        liftsBarrier: (_ beforeOldPlace: Int) -> Bool
     ) -> Bool {
         let outsiders = outsiders
-        let firstLifted = barriers.first { !$0.stillHolds(against: rule, behind: earlier) }?.placeOfWeaker
-        return old[..<(firstLifted ?? old.count)].indices.contains { place in
+        return old.indices.contains { place in
             guard rule.demandsAsMuch(as: old[place], outsiders: outsiders), old[place].covers(rule),
-                old[place].budgets.isSubset(of: rule.budgets)
+                old[place].budgets.isSubset(of: rule.budgets), !liftsBarrier(place)
             else { return false }
             return old[..<place].enumerated().allSatisfy { index, guarding in
                 let couldFollow = guarding.passage(to: old[place]) == .whenShort

@@ -5,61 +5,75 @@ import Intent
 import Networks
 import Rules
 
-/// Two rules of a document. The enclave refuses a request that matches the weaker one, if it fails the earlier,
-/// stricter one only by a safeguard or a side effect. No rule after the weaker one is then tried.
-struct Barrier {
-    let stricter: RuleShape
-    let weaker: RuleShape
-    let placeOfWeaker: Int
+/// What one version of the rules barred, for comparison with the next.
+///
+/// The enclave refuses a request that matches a weaker rule, if an earlier, stricter one is meant for it. No rule after
+/// the weaker one is then tried.
+struct Barriers {
+    private let old: [RuleShape]
+    private let new: [RuleShape]
+    /// For each old rule, the place of the first one that it may bar.
+    private let firstBarred: [Int?]
 
-    /// Each pair for which there may be such a request.
-    static func all(among rules: [RuleShape]) -> [Barrier] {
-        rules.enumerated().flatMap { place, weaker in
-            rules[..<place].filter { $0.mayBar(weaker) }
-                .map { Barrier(stricter: $0, weaker: weaker, placeOfWeaker: place) }
-        }
+    init(among old: [RuleShape], comparedWith new: [RuleShape]) {
+        self.old = old
+        self.new = new
+        firstBarred = old.indices.map { old[($0 + 1)...].firstIndex(where: old[$0].mayBar) }
     }
 
-    /// Whether a rule of the next version decides none of the requests that this barrier refused.
-    ///
-    /// - Parameter earlier: the rules before it in that version.
-    func stillHolds(against rule: RuleShape, behind earlier: ArraySlice<RuleShape>) -> Bool {
-        guard weaker.meets(rule), stricter.mayFailUnshown(onRequestFor: rule) else { return true }
-        if earlier.contains(where: { $0.covers(stricter) && !rule.rule.demandsAsMuch(as: $0.rule) }) { return true }
-        // Such a rule matches first. If it is no longer barred, its own change is marked.
-        return earlier.contains { $0.covers(weaker) && $0.followsShortBudgets(like: weaker) }
+    /// Whether a new rule may decide a request that a barrier kept from an old rule.
+    func areLifted(before oldPlace: Int, for newPlace: Int) -> Bool {
+        let (rule, earlier) = (new[newPlace], new[..<newPlace])
+        let unkept = old[..<oldPlace].indices.filter { place in
+            let stricter = old[place]
+            guard let barred = firstBarred[place], barred <= oldPlace, stricter.mayBeMeant(forRequestsOf: rule) else {
+                return false
+            }
+            return !earlier.contains { !rule.rule.demandsAsMuch(as: $0.rule) && $0.isMeantForAll(of: stricter) }
+        }
+        guard !unkept.isEmpty else { return false }
+        return old[...oldPlace].indices.contains { place in
+            let weaker = old[place]
+            guard unkept.contains(where: { $0 < place && old[$0].mayBar(weaker) }), weaker.meets(rule) else {
+                return false
+            }
+            // Such a rule matches first. If it is no longer barred, its own change is marked.
+            return !earlier.contains { $0.followsShortBudgets(like: weaker) && $0.covers(weaker) }
+        }
     }
 }
 
 extension RuleShape {
     /// Whether it can keep a later rule from deciding a request that it does not match itself. If in doubt, it can.
-    func mayBar(_ later: RuleShape) -> Bool {
-        !later.rule.demandsAsMuch(as: rule) && mayFailUnshown(onRequestFor: later)
+    fileprivate func mayBar(_ later: RuleShape) -> Bool {
+        !later.rule.demandsAsMuch(as: rule) && mayBeMeant(forRequestsOf: later)
     }
 
-    /// Whether a request that another rule matches can fail this one by a safeguard or a side effect.
-    fileprivate func mayFailUnshown(onRequestFor other: RuleShape) -> Bool {
-        if other.permitsMoreThanIsRead { return meetsWhateverIsCalled(other) }
-        guard meets(other) else { return false }
-        let failsByAccessList = other.features.contains(.largeAccessLists) && !features.contains(.largeAccessLists)
-        let hasBlockhashes = kind.network?.family.corePrograms != nil
-        let failsByExpiry = hasBlockhashes && rule.canWait.refusesExpiring && !other.rule.canWait.refusesExpiring
-        let failsByZeroOfToken = !kind.budgets.isEmpty && other.mayMoveTokens && !budgets.isSubset(of: other.budgets)
-        let failsByFee = !kind.budgets.isEmpty && subjects.contains(.deploy) && other.subjects.contains(.deploy)
-        return failsByAccessList || failsByExpiry || failsByZeroOfToken || failsByFee
+    /// A rule for coins is also meant for a call that sends some.
+    fileprivate func mayBeMeant(forRequestsOf other: RuleShape) -> Bool {
+        meets(other) || !kind.transactions.isCall && other.coinLimit != .nothing && meetsWhateverIsCalled(other)
+    }
+
+    /// A wider rule must also be for the same kinds of actions. Otherwise its limits judge what the other one ignored.
+    fileprivate func isMeantForAll(of other: RuleShape) -> Bool {
+        let (own, theirs) = (rule, other.rule)
+        return kind.transactions == other.kind.transactions && kind.typedData == other.kind.typedData
+            && kind.allowed == other.kind.allowed && programs == other.programs
+            && own.channels.permitted == theirs.channels.permitted
+            && own.features.permitted == theirs.features.permitted && permitsMemos == other.permitsMemos
+            && chainsWithoutCoins == other.chainsWithoutCoins
+            && (tokenLimit == .nothing) == (other.tokenLimit == .nothing)
+            && (own.fee.inToken == nil) == (theirs.fee.inToken == nil) && covers(other)
+    }
+
+    /// nil for all.
+    private var chainsWithoutCoins: Set<ChainID?>? {
+        coinLimit == .nothing ? nil : Set(coinLimit.entries.filter { $0.amount == .zero }.map(\.asset.chainID))
     }
 
     /// Whether the search for a fallback reaches it wherever it reaches the other rule.
     fileprivate func followsShortBudgets(like other: RuleShape) -> Bool {
-        budgets == other.budgets && kind.approvals == other.kind.approvals
-            && rule.needsApprovalByKey == other.rule.needsApprovalByKey
-    }
-
-    private var mayMoveTokens: Bool { kind.transactions.canMoveTokens || kind.allowsTypedData }
-
-    /// Whether it permits a change of control, a Safe's batch, or anything unread.
-    private var permitsMoreThanIsRead: Bool {
-        if kind.handOver != nil || kind.permitsUnread || rule.features.permitsBatches { return true }
-        return programs?.isEmpty != true || kind.allowsTypedData && !kind.typedData.hasLimits
+        kind.approvals == other.kind.approvals && rule.needsApprovalByKey == other.rule.needsApprovalByKey
+            && budgets == other.budgets
     }
 }

@@ -76,7 +76,7 @@ extension RuleShape {
         !sharedSubjects(other, whateverIsCalled: cancelling != .never || other.cancelling != .never).isEmpty
     }
 
-    /// The same for requests that no method judges, such as a change of control.
+    /// The same, whichever methods the two rules name.
     func meetsWhateverIsCalled(_ other: RuleShape) -> Bool { !sharedSubjects(other, whateverIsCalled: true).isEmpty }
 
     private func sharedSubjects(_ other: RuleShape, whateverIsCalled: Bool = false) -> Set<OperationKind> {

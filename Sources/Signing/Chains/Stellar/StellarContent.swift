@@ -84,8 +84,7 @@ struct StellarContent {
         guard !isNext else { return }
         effects.unread(
             Detail("minSeqNum", "\(lowest)"),
-            why: "with minSeqNum, the account's sequence jumps to \(sequence); a high one locks the account for good",
-            isSideEffect: true)
+            why: "with minSeqNum, the account's sequence jumps to \(sequence); a high one locks the account for good")
     }
 
     /// The key may be a signer of the other account too. Only a sponsor of the owner is read: that moves nothing.

@@ -124,6 +124,12 @@ package struct Arguments: ContentCondition {
         return bounds.lazy.compactMap { $0.objection(to: values, in: intent) }.first
     }
 
+    /// The screen shows the entries, but not that a message may have no other fields.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool {
+        guard let intent = use.intent, let (values, _) = arguments(in: intent) else { return false }
+        return bounds.contains { $0.objection(to: values, in: intent) != nil }
+    }
+
     /// Whether the caller chooses arguments that the rule does not mention, and that no other condition judges.
     private var leavesOthersOpen: Bool {
         guard case .method(let signature) = kind.transactions else { return subject == .message }

@@ -42,4 +42,17 @@ struct BatchReading {
         }
         return nil
     }
+
+    /// Whether something holds for any of the pieces that a condition judges.
+    func contains(for condition: ConditionName, where holds: (WalletUse) -> Bool) -> Bool {
+        calls.isEmpty || Self.ofWhole.contains(condition) ? holds(whole) : calls.contains(where: holds)
+    }
+
+    /// The same reading, with the actions that a function leaves.
+    func keeping(_ kept: (Action) -> Action?) -> BatchReading {
+        func reduced(_ use: WalletUse) -> WalletUse {
+            use.intent.map { use.with($0.read(as: $0.actions.compactMap(kept))) } ?? use
+        }
+        return BatchReading(whole: reduced(whole), calls: calls.map(reduced))
+    }
 }

@@ -71,10 +71,11 @@ struct Budgets: ContentCondition {
         return uncounted(in: intent, withFee: mustCountFee(of: intent)).first.map { "None of its budgets counts \($0)" }
     }
 
-    /// Whether it fails by more than a side effect, which is zero of a token, or the fee of a deployment on another
-    /// chain.
-    func leavesPaymentUncounted(in intent: Intent) -> Bool {
-        uncounted(in: intent, withFee: hasNoFeeLimit).contains { $0.amount != .zero }
+    /// The screen shows the assets of the budgets. It does not show that the rule also refuses zero of another token,
+    /// and a deployment on another chain.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool {
+        guard !budgets.isEmpty, let intent = use.intent else { return false }
+        return uncounted(in: intent, withFee: hasNoFeeLimit).contains { $0.amount != .zero }
     }
 
     /// The costs that none of the budgets counts.

@@ -43,6 +43,11 @@ package struct ChainIDs: ContentCondition {
         return identifiers.contains(chainID) ? nil : "It is not for the chain \(chainID)"
     }
 
+    /// Without a list, the screen says that it is for any chain.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool {
+        identifiers != nil && objection(to: use, by: caller) != nil
+    }
+
     func statements(in names: RuleNames) -> [Statement] {
         if let identifiers { return [("chain ids", identifiers.map(\.description).listed)] }
         return isChainNamed ? [("chain ids", "ANY")] : []

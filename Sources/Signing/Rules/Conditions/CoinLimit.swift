@@ -45,6 +45,14 @@ package struct CoinLimit: ContentCondition {
         return isJudged ? limit.objection(toCoins: intent.coins, of: intent, "This pays") : nil
     }
 
+    /// Whether the rule is not for coins on a chain. Its screen says so with or without `max_value`.
+    func isZero(on chainID: ChainID?) -> Bool { limit.quantity?.amount(on: chainID) == .zero }
+
+    /// Dust must not take a payment of tokens, or a call, past the rule for it.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool {
+        !isZero(on: use.intent?.chainID) && objection(to: use, by: caller) != nil
+    }
+
     func statements(in names: RuleNames) -> [Statement] {
         kind.allowsTransactions || kind.typedData.judgesCallOfSafe ? [("value", kind.text(ofCoins: limit))] : []
     }

@@ -49,8 +49,24 @@ protocol Condition: Sendable {
     /// Why it does not hold, as a sentence without a full stop; nil if it holds.
     func objection(to use: WalletUse, by caller: String) -> Wording?
 
+    /// Whether a request is outside a list or a limit that the rule's screen shows. Only then may it go on to a later
+    /// rule that requires less. See ``Rule/isMeant(for:by:)``.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool
+
     /// What members see of it.
     func statements(in names: RuleNames) -> [Statement]
+}
+
+extension Condition {
+    /// Unless its type says otherwise, failing a condition is no way past a rule.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool { false }
+}
+
+/// A condition that fails only by what the rule's screen shows, such as a list of callers.
+protocol ShownCondition: Condition {}
+
+extension ShownCondition {
+    func excludes(_ use: WalletUse, by caller: String) -> Bool { objection(to: use, by: caller) != nil }
 }
 
 /// A condition whose field fits only some rules.

@@ -7,7 +7,7 @@ import Networks
 
 /// The multisig wallet whose coins are spent. Only its descriptor tells change from a payment to a wallet that shares
 /// some of its keys.
-package struct Descriptor: ContentCondition {
+package struct Descriptor: ContentCondition, ShownCondition {
     static let name = ConditionName.descriptor
 
     /// nil for the coins of single keys.

@@ -6,7 +6,7 @@ package import Intent
 import Networks
 
 /// The whole domain of typed data, for contracts whose domain lacks a chain id or their own address.
-package struct Domain: ContentCondition {
+package struct Domain: ContentCondition, ShownCondition {
     static let name = ConditionName.domain
 
     /// The five fields of EIP-712, in their order.

@@ -6,7 +6,7 @@ import Intent
 import Networks
 
 /// The most that one transaction may cost.
-package struct FeeLimit: ContentCondition {
+package struct FeeLimit: ContentCondition, ShownCondition {
     static let name = ConditionName.feeLimit
 
     /// In the chain's coin.

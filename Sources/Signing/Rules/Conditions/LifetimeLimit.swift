@@ -10,7 +10,7 @@ import TextFormats
 ///
 /// A budget counts a signature when it is made. Without this limit, a receiver can collect signatures for years, and
 /// use them all at once.
-package struct LifetimeLimit: ContentCondition {
+package struct LifetimeLimit: ContentCondition, ShownCondition {
     static let name = ConditionName.lifetimeLimit
 
     /// nil for any lifetime.

@@ -39,6 +39,13 @@ struct Method: ContentCondition {
         }
     }
 
+    /// A contract may carry out a call whose encoding is not exact, so only the selector counts.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool {
+        guard let signature = kind.transactions.signature, let intent = use.intent, judges(intent) else { return false }
+        guard !intent.calls.isEmpty else { return !intent.transfers.isEmpty }
+        return intent.calls.contains { !$0.data.starts(with: signature.selector) }
+    }
+
     private func judges(_ intent: Intent) -> Bool {
         guard !intent.deploys, intent.delegations.isEmpty else { return false }
         return intent.kind == .transaction

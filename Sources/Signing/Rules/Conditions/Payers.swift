@@ -6,7 +6,7 @@ package import Intent
 import Networks
 
 /// The accounts that transactions spend from, on a chain where a key can sign for other accounts than its own.
-package struct Payers: ContentCondition {
+package struct Payers: ContentCondition, ShownCondition {
     static let name = ConditionName.payers
 
     /// nil for the key's own account, and no other.

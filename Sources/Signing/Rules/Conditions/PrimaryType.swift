@@ -6,7 +6,7 @@ import Intent
 import Networks
 
 /// The name of the type of typed data.
-struct PrimaryType: ContentCondition {
+struct PrimaryType: ContentCondition, ShownCondition {
     static let name = ConditionName.primaryType
 
     private let type: String?

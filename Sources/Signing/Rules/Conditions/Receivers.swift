@@ -74,8 +74,17 @@ package struct Receivers: ContentCondition {
 
     func objection(to use: WalletUse, by caller: String) -> Wording? {
         guard payees != nil, let intent = use.intent else { return nil }
+        return objection(to: intent, withMemos: intent.customerMarks)
+    }
+
+    /// A second memo does not make a payment one to another recipient.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool {
+        guard objection(to: use, by: caller) != nil, let intent = use.intent else { return false }
+        return intent.customerMarks.allSatisfy { objection(to: intent, withMemos: [$0]) != nil }
+    }
+
+    private func objection(to intent: Intent, withMemos memos: [[UInt8]]) -> Wording? {
         guard !intent.deploys || intent.coins == .zero else { return "A new contract can pass its coins on to anyone" }
-        let memos = intent.customerMarks
         for delegation in intent.delegations where delegation.target.map({ names($0, memos) }) != true {
             return "This \(delegation.words), which the rule does not name"
         }

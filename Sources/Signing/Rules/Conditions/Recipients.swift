@@ -8,7 +8,7 @@ import Quorum
 import TextFormats
 
 /// The keys to which a phrase may be exported.
-package struct Recipients: ContentCondition {
+package struct Recipients: ContentCondition, ShownCondition {
     static let name = ConditionName.recipients
     /// Empty unless the rule allows exports.
     package let keys: Set<[UInt8]>

@@ -6,15 +6,9 @@ import Intent
 package import Networks
 
 /// A built-in condition, which the screen of a rule does not show.
-protocol Safeguard: Condition {
-    /// Whether a request that fails it may go on to a later rule that requires less. By default it may not, because
-    /// members never chose this as a way past their rule.
-    func passesOn(_ intent: Intent, from rule: Rule) -> Bool
-}
+protocol Safeguard: Condition {}
 
 extension Safeguard {
-    func passesOn(_ intent: Intent, from rule: Rule) -> Bool { false }
-
     func statements(in names: RuleNames) -> [Statement] { [] }
 }
 
@@ -32,11 +26,6 @@ struct Delegations: Safeguard {
         let way = isWholeBatch ? #". It is a batch, whose calls a rule with "also":["batches"] judges one by one"# : ""
         let subject = delegation.instruction?.place ?? "This"
         return "\(subject) \(delegation.words), which needs delegate in \"allows\"\(way)"
-    }
-
-    /// The screen shows that the rule doesn't allow `delegate`. But it seems to allow all that its programs do.
-    func passesOn(_ intent: Intent, from rule: Rule) -> Bool {
-        !intent.delegations.allSatisfy(rule.programs.lists(programOf:))
     }
 }
 
@@ -63,9 +52,6 @@ package struct Understood: Safeguard {
         }
         return nil
     }
-
-    /// The screen shows that the rule doesn't allow `unread`.
-    func passesOn(_ intent: Intent, from rule: Rule) -> Bool { true }
 }
 
 /// Members are not asked for a transaction that expires before they can answer.

@@ -9,7 +9,7 @@ import TextFormats
 // The four conditions that say whom and what a rule is for.
 
 /// The programs that may use the rule.
-package struct Callers: Condition {
+package struct Callers: ShownCondition {
     static let name = ConditionName.callers
     package let names: Set<String>
 
@@ -30,7 +30,7 @@ package struct Callers: Condition {
 
 /// The wallets: by their names, derived ones also by their type, all others also by their ids. A rule that names none
 /// matches nothing.
-package struct NamedWallets: Condition {
+package struct NamedWallets: ShownCondition {
     static let name = ConditionName.wallets
     /// In UTF-8: texts that Swift finds equal can give different wallets.
     package let seedTypes: Set<[UInt8]>
@@ -115,6 +115,13 @@ struct Allowed: Condition {
         return "It does not allow \(subject.word)"
     }
 
+    /// A rule for `delegate` seems to be for every hand-over, also one in an instruction that stays unread.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool {
+        let subject = OperationKind(subjectOf: use)
+        let handsOver = use.intent?.delegations.isEmpty == false
+        return !kind.allowed.contains(subject) && !(subject == kind.handOver && handsOver)
+    }
+
     func statements(in names: RuleNames) -> [Statement] {
         let words = kind.allowed.map { allowed in
             switch allowed {
@@ -131,7 +138,7 @@ struct Allowed: Condition {
 }
 
 /// The network of a signature. An export has none.
-struct OnNetwork: Condition {
+struct OnNetwork: ShownCondition {
     static let name = ConditionName.chain
 
     let network: Network?

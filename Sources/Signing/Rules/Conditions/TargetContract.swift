@@ -59,6 +59,15 @@ package struct TargetContract: ContentCondition {
         }
     }
 
+    /// A transfer that does not name its token may be of the rule's token.
+    func excludes(_ use: WalletUse, by caller: String) -> Bool {
+        guard let address, let intent = use.intent else { return false }
+        guard intent.kind == .transaction, !kind.transactions.isCall else {
+            return objection(to: use, by: caller) != nil
+        }
+        return intent.transfers.filter { !$0.isFee }.compactMap(\.money.asset.contract).contains { $0 != address }
+    }
+
     private func objection(to contracts: [Address]) -> Wording? {
         guard let address, let other = contracts.first(where: { $0 != address }) else { return nil }
         return "It is for \(address), not for \(other)"

@@ -6,7 +6,7 @@ import Intent
 import Networks
 
 /// The most tokens that one signature moves or releases. A symbol also says which token that may be.
-package struct TokenLimit: ContentCondition {
+package struct TokenLimit: ContentCondition, ShownCondition {
     static let name = ConditionName.tokenLimit
 
     package let limit: Limit

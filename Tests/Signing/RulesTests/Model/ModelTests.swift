@@ -13,11 +13,46 @@ import VectorKit
 
 /// The second model of rules: it follows `docs/reference/rules.md` on what the generators know, and decodes nothing.
 extension Sketch {
-    /// Whether at most an expiring blockhash keeps it from permitting a request.
+    /// Whether it permits a request without all that a caller can add.
     fileprivate func isMeant(for deed: Deed) -> Bool {
-        var durable = deed
-        durable.isDurable = true
-        return permits(durable)
+        var plain = deed
+        plain.isDurable = true
+        plain.feature = nil
+        plain.callsProgram = false
+        if deed.memo != Cast.tag { plain.memo = nil }
+        var tolerant = self
+        tolerant.memo = true
+        let paysCoins = maxValue.map { $0 > 0 } ?? !isForTokens
+        if !paysCoins { plain.coins = 0 }
+        switch (form, deed.form) {
+        case (.payment, .transfer), (.payment, .supply), (.payment, .unknownCall):
+            plain.form = .payment
+            return plain.coins > 0 && to == nil && tolerant.permits(plain)
+        case (.payment, .payment), (.bitcoin, .bitcoin), (.safe, .safePayment), (.anyCall, .payment):
+            return (plain.coins > 0 || deed.coins == 0 && (deed.feature == nil || also)) && tolerant.permits(plain)
+        case (.solana, .solana): return tolerant.isMeant(for: plain, onSolanaInPlaceOf: deed)
+        case (.safe, .safeTransfer) where maxAmount == nil && maxValue != nil:
+            plain.form = .safePayment
+            return plain.coins > 0 && to == nil && tolerant.permits(plain)
+        default: return tolerant.permits(plain)
+        }
+    }
+
+    private var isForTokens: Bool {
+        maxAmount != nil && form != .supply || token != nil && [.transfer, .solana].contains(form)
+    }
+
+    private func isMeant(for plain: Deed, onSolanaInPlaceOf deed: Deed) -> Bool {
+        var (own, rule) = (plain, self)
+        if token == nil, maxValue != nil { own.tokens = 0 }
+        // The coins are split among all recipients, and the tokens go to the first.
+        if own.coins == 0, deed.coins > 0 {
+            if own.tokens == 0 { rule.to = nil }
+            own.receivers = Array(own.receivers.prefix(1))
+        }
+        let doesNothing = deed.coins == 0 && deed.tokens == 0 && deed.feature == nil
+        let isOwn = own.coins > 0 || own.tokens > 0 || deed.callsProgram || deed.feature != nil && also
+        return (isOwn || doesNothing) && rule.permits(own)
     }
 
     fileprivate func permits(_ deed: Deed) -> Bool {
@@ -131,7 +166,7 @@ struct ModelTests {
         for (sketches, rules) in try Self.documents(count, seed: 2) {
             let exposures = rules.exposures(of: "app")
             for (deed, _) in deeds {
-                guard let rule = sketches.first(where: { $0.permits(deed) }), !rule.approvals else { continue }
+                guard let rule = sketches.deciding(deed).map({ sketches[$0] }), !rule.approvals else { continue }
                 let own = exposures.filter {
                     $0.network?.name == deed.chain && ($0.chainID?.number?.low).map { $0 == deed.chainID } ?? true
                 }
@@ -184,7 +219,7 @@ struct ModelTests {
             default: repeat { changed[place] = random.sketch() } while changed[place].form != sketches[place].form
             }
             func needed(_ rules: [Sketch], _ deed: Deed) -> Int {
-                rules.first { $0.permits(deed) }.map { $0.approvals ? 2 : 0 } ?? 3
+                rules.deciding(deed).map { rules[$0].approvals ? 2 : 0 } ?? 3
             }
             let isWider = deeds.contains { needed(changed, $0.deed) < needed(sketches, $0.deed) }
             let isMarked = try SigningRules(Cast.document(changed)).changes(from: old, quote: ForeignText.quoted)
