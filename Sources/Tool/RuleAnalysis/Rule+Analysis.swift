@@ -170,13 +170,14 @@ extension SigningRules {
     private func remarkOnOverlap(
         of later: RuleShape, with earlier: ArraySlice<RuleShape>, quote: Quoting
     ) -> String? {
-        let (overlapped, name) = (earlier.lazy.filter(later.overlaps), quote(later.rule.name))
-        if let stricter = overlapped.first(where: { !later.rule.demandsAsMuch(as: $0.rule) })?.rule {
-            let other = quote(stricter.name)
-            return "Warning: The rule \(name) overlaps \(other), but requires less. A request that goes beyond "
-                + "\(other) can be easier to get signed than one within it. Make \(name) as strict, or move it first."
+        let name = quote(later.rule.name)
+        if let stricter = earlier.first(where: later.undercuts) {
+            let other = quote(stricter.rule.name)
+            return "Warning: The rule \(name) overlaps \(other), but requires less. A request beyond the limits of "
+                + "\(other) can be easier to get signed than one within them, and one that only adds something, such "
+                + "as a memo or a program, is refused. Make \(name) as strict, or move it first."
         }
-        guard let first = overlapped.first else { return nil }
+        guard let first = earlier.first(where: later.overlaps) else { return nil }
         let isFallback = first.passage(to: later) == .whenShort
         return "Note: The rule \(name) overlaps \(quote(first.rule.name)), which decides where both match"
             + (isFallback ? ", if its budgets have room for the request." : ".")

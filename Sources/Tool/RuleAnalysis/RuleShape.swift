@@ -79,7 +79,7 @@ extension RuleShape {
     /// The same, whichever methods the two rules name.
     func meetsWhateverIsCalled(_ other: RuleShape) -> Bool { !sharedSubjects(other, whateverIsCalled: true).isEmpty }
 
-    private func sharedSubjects(_ other: RuleShape, whateverIsCalled: Bool = false) -> Set<OperationKind> {
+    func sharedSubjects(_ other: RuleShape, whateverIsCalled: Bool = false) -> Set<OperationKind> {
         guard wallets.meets(other.wallets), !callers.isDisjoint(with: other.callers) else { return [] }
         return subjects.intersection(other.subjects).filter { subject in
             guard subject != .export else { return !recipients.isDisjoint(with: other.recipients) }
@@ -119,7 +119,7 @@ extension Optional where Wrapped: SetAlgebra {
         return other.isSubset(of: self)
     }
 
-    fileprivate func meets(_ other: Self) -> Bool {
+    func meets(_ other: Self) -> Bool {
         guard let self, let other else { return true }
         return !self.isDisjoint(with: other)
     }

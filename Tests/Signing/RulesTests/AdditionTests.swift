@@ -153,6 +153,7 @@ struct AdditionTests {
         let (request, weaker) = (try pair.request(), try pair.rules(secondNeeding: 1))
         #expect(weaker.rule(for: request, by: "app") == nil)
         #expect(weaker.barrier(to: request, by: "app")?.rule.name == "0")
+        #expect(weaker.weakerPairs.map(\.later) == ["1"])
         #expect(try pair.rules(secondNeeding: 2).rule(for: request, by: "app")?.name == "1")
     }
 

@@ -39,4 +39,20 @@ struct StrictnessTests {
         #expect(rules.rules[1].demandsAsMuch(as: rules.rules[0]) == !isWeaker)
         #expect(rules.review(quote: ForeignText.quoted).remarks.contains { $0.contains("requires less") } == isWeaker)
     }
+
+    private static let onSolana = #""chain":"solana","max_fee":"9","contract":"#
+    private static let mints = [0, 1].map { #""\#(Cast.text(Cast.token($0), on: "solana"))""# }
+    private static let overlaps: [(String, String, Bool)] = [
+        (#""chain":"xrp","allows":["delegate"]"#, #""chain":"xrp","allows":["delegate","unread"]"#, true),
+        (#""chain":"xrp","allows":["delegate"]"#, #""chain":"xrp","allows":["unread"]"#, false),
+        (onSolana + mints[0], onSolana + mints[1], false),
+        (onSolana + mints[0], onSolana + mints[0] + #","max_value":"1""#, true),
+        (#""chain":"solana""#, #""chain":"solana","max_value":"0","programs":["\#(Cast.program)"]"#, true),
+    ]
+
+    @Test("a weaker rule gets a warning if the earlier one is meant for some of its requests", arguments: overlaps)
+    func overlap(earlier: String, later: String, isWarned: Bool) throws {
+        let rules = try SigningRules.with(rules: [earlier + #","approvals":2"#, later + #","approvals":1"#])
+        #expect(rules.review(quote: ForeignText.quoted).remarks.contains { $0.contains("requires less") } == isWarned)
+    }
 }
