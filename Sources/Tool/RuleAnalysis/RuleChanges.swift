@@ -123,14 +123,13 @@ extension SigningRules {
 
     private func budgetChanges(from old: SigningRules, quote: Quoting) -> [RuleChange] {
         let gone = old.budgets.filter { budget in !budgets.contains { $0.name == budget.name } }
+        // A budget beside all the old ones only limits. If a rule gains by it, that rule's change says so.
+        let dropsCounts = !Set(budgets.map(\.identity)).isSuperset(of: old.budgets.map(\.identity))
         return gone.map { RuleChange("The budget \(quote($0.name)) is removed", permitsMore: false) }
             + budgets.flatMap { budget in
                 let name = "The budget \(quote(budget.name))"
                 guard let same = old.budgets.first(where: { $0.identity == budget.identity }) else {
-                    // A first budget for a rule only limits it, and the rule's own change says so.
-                    return [
-                        RuleChange("\(name) STARTS FROM ZERO, with \(budget.words)", permitsMore: !old.budgets.isEmpty)
-                    ]
+                    return [RuleChange("\(name) STARTS FROM ZERO, with \(budget.words)", permitsMore: dropsCounts)]
                 }
                 return changes(of: name, from: same, to: budget)
             }

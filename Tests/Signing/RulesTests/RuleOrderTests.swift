@@ -122,4 +122,17 @@ struct RuleOrderTests {
         let changes = try rules(on: [1, 10], countedOn: [1, 10]).changes(from: old, quote: ForeignText.quoted)
         #expect(changes.contains { $0.permitsMore && $0.text.hasSuffix("counts OTHER ASSETS") })
     }
+
+    @Test("a further budget permits no more, but one that replaces another does")
+    func furtherBudget() throws {
+        func rules(_ windows: [String]) throws -> SigningRules {
+            let budgets = windows.map { #"{"name":"\#($0)","limit":"1 SOL","window":"\#($0)"}"# }
+            return try .with(
+                rules: [#""chain":"solana","budgets":\#(windows)"#], #""budgets":[\#(budgets.joined(separator: ","))],"#
+            )
+        }
+        #expect(try !rules(["24h", "1h"]).permitsMore(than: rules(["24h"])))
+        let changes = try rules(["1h"]).changes(from: rules(["24h"]), quote: ForeignText.quoted)
+        #expect(changes.contains { $0.permitsMore && $0.text.contains("STARTS FROM ZERO") })
+    }
 }
