@@ -364,6 +364,12 @@ let tests: [Target] = [
             "Members", "OperatorCommands", "Primitives", "Protocol", "Quorum", "RootCommand", "Rules", "SecretMemory",
             "Session", "TAPNetwork", "TextFormats", "VectorKit", .argumentParser, .nioCore, .nioPosix,
         ]),
+    .tests(
+        "Tool/RuleEditingTests",
+        [
+            "Intent", "Members", "Networks", "ProcessKit", "Quorum", "RuleAnalysis", "RuleEditing", "Rules",
+            "SecretMemory", "Session", "TextFormats", "VectorKit",
+        ]),
     .tests("Tool/SignerTests", ["Session", "Signer"]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),

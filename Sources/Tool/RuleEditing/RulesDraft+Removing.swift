@@ -93,6 +93,26 @@ extension RulesDraft {
             )
         }
         try requireRemoved("approver", name)
+        listMembersBehindLists()
+    }
+
+    /// The enclave's rules don't know the members, so a rule without a list is weaker than an earlier one that lists
+    /// them all. Listing them there too changes nothing else.
+    private mutating func listMembersBehindLists() {
+        guard let members = manifest?.manifestSet.people.map(\.0) else { return }
+        for _ in before.rules {
+            guard let now = try? SigningRules(text.bytes) else { return }
+            let listing = Set(now.rules.filter { $0.approvalTerms.names?.isSuperset(of: members) == true }.map(\.name))
+            let behind = Set(now.weakerPairs(since: before).filter { listing.contains($0.earlier) }.map(\.later))
+            let found = now.rules.firstIndex {
+                $0.approvals > 0 && $0.approvalTerms.names == nil && behind.contains($0.name)
+            }
+            guard let place = found else { return }
+            for member in members { add(member, to: "approvers", of: [place]) }
+            remarks.append(
+                "Note: Today's members are now listed by name in \(now.rules[place].name.quoted) too."
+            )
+        }
     }
 
     /// Removes a wallet by its name or its id, however a rule spells it.

@@ -4,6 +4,7 @@
 import Glibc
 import Members
 package import Quorum
+import RuleAnalysis
 package import Rules
 package import Session
 import TextFormats
@@ -60,6 +61,7 @@ package struct RulesDraft {
                 // Rules that have ended can be put right before they are renewed.
                 let ending = new.validUntil == old.validUntil ? [] : new.objectionsToEnd(in: session)
                 return ending + new.objections(toDraftUnder: manifest)
+                    + new.weakerPairs(since: old).prefix(1).map(\.objection)
             }
         } catch {
             let outcome = CommandFailure.Detail(label: "note", text: "This would be the result. Nothing was written.")
@@ -79,6 +81,25 @@ package struct RulesDraft {
         guard unsafe stat(path, &status) == 0 else { throw .system("\(path) cannot be read", errno) }
         let bytes = rules.bytes
         try StagedFile(bytes.span, for: path, mode: status.st_mode & 0o777).publish(replacing: true)
+    }
+}
+
+// MARK: The order of rules
+
+extension SigningRules {
+    /// A pair that an author wrote with an editor must not block other changes, such as removing a stolen key.
+    func weakerPairs(since old: SigningRules) -> [WeakerPair] {
+        let known = Set(old.weakerPairs)
+        return weakerPairs.filter { !known.contains($0) }
+    }
+}
+
+extension WeakerPair {
+    fileprivate var objection: CommandFailure {
+        .failed(
+            "The rule \(later.quoted) would overlap the earlier rule \(earlier.quoted), but require less.",
+            hint: "Apply the change to both rules. Or use an editor, and put \(later.quoted) first if it should decide."
+        )
     }
 }
 
