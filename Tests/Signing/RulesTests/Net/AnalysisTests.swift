@@ -30,12 +30,12 @@ extension SigningRules.Match {
 }
 
 extension Network {
-    fileprivate var familyName: String { "\(family)".prefix { $0 != "(" }.description }
+    var familyName: String { "\(family)".prefix { $0 != "(" }.description }
 }
 
 extension SigningRules {
     /// The ways that a caller can take, if need be by spending earlier budgets. A spent budget closes later ways too.
-    fileprivate func openWays(for use: WalletUse) -> [Match] {
+    func openWays(for use: WalletUse) -> [Match] {
         let all = ways(for: use)
         let budgets = all.map { Set($0.rule.budgets.map(\.name)) }
         return all.indices.filter { place in
@@ -104,8 +104,10 @@ struct AnalysisTests {
         if let silent = uncounted.first(where: { word in !own.contains { $0.uncounted?.word == word } }) {
             return silent
         }
-        let counting = Set(way.rule.budgets.map(\.name))
         for (token, amount) in way.costs {
+            let asset: Asset = token == nil ? .coin : .token(contract: token, decimals: nil)
+            let counting = Set(
+                way.rule.budgets.filter { [$0].cover(asset, on: intent.network, chainID: intent.chainID) }.map(\.name))
             let isTold = own.contains { exposure in
                 let stakes: [Exposure.Stake] = token == nil ? [.coin] : [.token(token), .token(nil)]
                 return stakes.contains(exposure.stake) && amount <= exposure.most ?? amount
@@ -169,36 +171,6 @@ struct AnalysisTests {
                         && $0.cost(of: after) >= budget.cost(of: before)
                 }
         }
-    }
-
-    // MARK: Barriers
-
-    @Test("a change is marked if it lifts a barrier")
-    func barriers() {
-        let onEthereum = Specimen.all.filter { specimen in
-            specimen.network.family.hasManyCoins && specimen.coins == Amount(100) && specimen.fee == Amount(200_000)
-        }
-        let byFamily = Dictionary(grouping: Specimen.all, by: \.network.familyName).sorted { $0.key < $1.key }.map(
-            \.value)
-        var families: Set<String> = []
-        var wider = 0
-        for seed in 7_000_000..<7_000_000 + UInt64(Self.length(1200)) {
-            let isForAccessLists = seed % 3 == 0
-            let family = byFamily[Int(seed) / 3 % byFamily.count]
-            var scene = Scene(seed: seed, ruleCount: 3, flaws: 0, among: isForAccessLists ? onEthereum : family)
-            if isForAccessLists { scene.putAccessListsBehindBudget() } else { scene.makeFirstRuleStrictest() }
-            guard let rules = try? SigningRules(scene.document),
-                scene.requests.contains(where: { rules.barrier(to: $0.use, by: "app") != nil })
-            else { continue }
-            families.insert(scene.network.familyName)
-            #expect(rules.changes(from: rules, quote: ForeignText.quoted).isEmpty, "\(scene)")
-            _ = Self.checkSignatures(in: scene, under: rules)
-            for other in scene.rules.indices.flatMap(scene.variants(ofRule:)) {
-                guard let second = try? SigningRules(other.document) else { continue }
-                wider += Self.checkChanges(between: (scene, rules), and: (other, second))
-            }
-        }
-        #expect(families.isSuperset(of: ["evm", "solana"]) && wider > 50, "\(families), \(wider) wider")
     }
 
     // MARK: Budgets beside approvals
@@ -285,7 +257,7 @@ struct AnalysisTests {
 
     /// Expects that no unreachable rule decides, and that the exposure tells each signature without approvals.
     /// Returns those signatures.
-    private static func checkSignatures(in scene: Scene, under rules: SigningRules) -> [SigningRules.Match] {
+    static func checkSignatures(in scene: Scene, under rules: SigningRules) -> [SigningRules.Match] {
         let (exposures, all) = (rules.exposures(of: "app"), rules.rules)
         let hidden = rules.hiders.enumerated().filter { $0.element != nil }.map(\.offset)
         var signed: [SigningRules.Match] = []
@@ -302,7 +274,7 @@ struct AnalysisTests {
     }
 
     /// Expects that each direction is marked if it makes a request easier. Returns how many of the two do.
-    private static func checkChanges(
+    static func checkChanges(
         between one: (scene: Scene, rules: SigningRules), and other: (scene: Scene, rules: SigningRules)
     ) -> Int {
         var wider = 0

@@ -199,35 +199,6 @@ struct Scene: CustomStringConvertible {
         }
     }
 
-    /// Gives the first rule two approvals, and the others at most one.
-    mutating func makeFirstRuleStrictest() {
-        for place in rules.indices where rules[place]["approvals"] != nil { rules[place]["approvals"] = 1 }
-        rules[0]["approvals"] = 2
-    }
-
-    /// Gives the first rule a budget, and lets the second permit large access lists without one.
-    mutating func putAccessListsBehindBudget() {
-        for place in 0...1 {
-            for field in ["approvals", "approvers", "passkeys", "budgets", "also"] { rules[place][field] = nil }
-            for field in ["max_value", "max_fee"] { rules[place][field] = value(of: field, models[0]) }
-        }
-        rules[0].merge(["chain_ids": [1], "budgets": [.string("daily \(coin)")]]) { $1 }
-        rules[1]["also"] = ["large_access_lists"]
-    }
-
-    /// The scene without a rule, with that rule first, and with other numbers of approvals for it.
-    func variants(ofRule place: Int) -> [Scene] {
-        var (without, moved) = (self, self)
-        without.rules.remove(at: place)
-        moved.rules.insert(moved.rules.remove(at: place), at: 0)
-        return [without, moved]
-            + [1, 2].map { approvals in
-                var changed = self
-                changed.rules[place]["approvals"] = .number(approvals)
-                return changed
-            }
-    }
-
     /// Renames a coin, removes a token, or changes its decimals.
     mutating func reviseAssets() {
         guard !assets.isEmpty else { return }
