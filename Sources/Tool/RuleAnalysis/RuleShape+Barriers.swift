@@ -29,7 +29,7 @@ struct Barriers {
             guard let barred = firstBarred[place], barred <= oldPlace, stricter.mayBeMeant(forRequestsOf: rule) else {
                 return false
             }
-            return !earlier.contains { !rule.rule.demandsAsMuch(as: $0.rule) && $0.isMeantForAll(of: stricter) }
+            return !earlier.indices.contains { bars(like: stricter, at: $0, ruleAt: newPlace) }
         }
         guard !unkept.isEmpty else { return false }
         return old[...oldPlace].indices.contains { place in
@@ -40,6 +40,14 @@ struct Barriers {
             // Such a rule matches first. If it is no longer barred, its own change is marked.
             return !earlier.contains { $0.followsShortBudgets(like: weaker) && $0.covers(weaker) }
         }
+    }
+
+    /// Whether a new rule keeps from a later one all that an old rule was meant for.
+    private func bars(like stricter: RuleShape, at place: Int, ruleAt laterPlace: Int) -> Bool {
+        let (heir, later) = (new[place], new[laterPlace])
+        guard !later.rule.demandsAsMuch(as: heir.rule), heir.isMeantForAll(of: stricter) else { return false }
+        // A wider rule may match such a request, and then pass it on to its fallbacks.
+        return stricter.covers(heir) || heir.passage(to: later, behind: new[..<place]).isClosed
     }
 }
 

@@ -135,4 +135,17 @@ struct RuleOrderTests {
         let changes = try rules(["1h"]).changes(from: rules(["24h"]), quote: ForeignText.quoted)
         #expect(changes.contains { $0.permitsMore && $0.text.contains("STARTS FROM ZERO") })
     }
+
+    @Test("removing a rule that barred a fallback permits more, also behind a wider rule with the same budgets")
+    func removedBarrierOfFallback() throws {
+        let wide = #""chain":"bitcoin","approvals":2,"budgets":["daily"]"#
+        let narrow = wide + #","to":["\#(Cast.text(Cast.person(0), on: "bitcoin"))"]"#
+        let last = #""chain":"bitcoin","approvals":1"#
+        let budget = #""budgets":[{"name":"daily","limit":"1 BTC","window":"24h"}],"#
+        let old = try SigningRules.with(rules: [wide, narrow, last], budget)
+        let new = try SigningRules.with(rules: [wide, last], budget)
+        let request = try use(Deed(form: .bitcoin, coins: 5000, fee: 900, memo: "x"))
+        #expect(old.ways(for: request).count == 1 && new.ways(for: request).count == 2)
+        #expect(new.permitsMore(than: old) && !old.permitsMore(than: old))
+    }
 }
