@@ -39,6 +39,8 @@ extension Rule {
         // Such a rule takes over anyway, as soon as a request exceeds the budgets.
         if !earlier.budgets.isEmpty, !earlier.needsApprovalByKey, needsApprovalByKey { return true }
         guard !approvalTerms.namesOutsider else { return false }
+        // Such a person may be there as a check on the members, unless a budget already limits their part.
+        guard !earlier.approvalTerms.requiresOutsider || !earlier.budgets.isEmpty else { return false }
         return earlier.approvalTerms.namesOutsider || approvals > earlier.approvals
     }
 

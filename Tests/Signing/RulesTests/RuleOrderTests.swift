@@ -108,6 +108,18 @@ struct RuleOrderTests {
         #expect(found.count == 1 && found[0].hasPrefix("Note: "))
     }
 
+    @Test("members don't replace an approver without a share whom a rule without budgets requires", arguments: [1, 2])
+    func requiredOutsider(_ members: Int) throws {
+        let dora = #""approvers":[{"name":"dora","public_key":"\#(World.recipients[0])"}],"#
+        let later = onEthereum + #","approvals":\#(members),"also":["large_access_lists"]"#
+        let request = try use(named: "a large access list")
+        for (list, isBarred) in [(#"["dora"]"#, true), (#"["alice","dora"]"#, false)] {
+            let first = onEthereum + #","approvals":1,"approvers":\#(list)"#
+            let rules = try SigningRules.with(rules: [first, later], ether + dora)
+            #expect((rules.rule(for: request, by: "app") == nil) == isBarred)
+        }
+    }
+
     @Test("an asset with a budget's symbol changes that budget only on the chains of its rules")
     func sameSymbolElsewhere() throws {
         func rules(on chains: [Int], countedOn counted: [Int]) throws -> SigningRules {

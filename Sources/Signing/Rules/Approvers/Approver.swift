@@ -79,6 +79,8 @@ package struct ApprovalTerms: Equatable, Sendable {
     package let mostPasskeys: Int
     /// Whether a person without a share counts.
     let namesOutsider: Bool
+    /// Whether the members among them are too few to approve alone.
+    let requiresOutsider: Bool
 
     init(_ object: JSONBody, _ kind: RuleKind, approvers: [Approver]) throws {
         if Self.fields.contains(where: { object[$0] != nil }) {
@@ -90,7 +92,9 @@ package struct ApprovalTerms: Equatable, Sendable {
         if let names, names.count < kind.approvals {
             throw try object.required("approvers").refusal(.badRules, "names fewer people than must approve")
         }
-        namesOutsider = approvers.contains { $0.member == nil && names?.contains($0.name) == true }
+        let outsiders = approvers.count { $0.member == nil && names?.contains($0.name) == true }
+        namesOutsider = outsiders > 0
+        requiresOutsider = names.map { $0.count - outsiders < kind.approvals } ?? false
         guard !kind.allowed.isDisjoint(with: [.export, .delegate]), namesOutsider || mostPasskeys > 0 else { return }
         throw try object.required(namesOutsider ? "approvers" : "passkeys").refusal(
             .badRules, "does not hold for export and delegate, which only members approve, with their own keys",
