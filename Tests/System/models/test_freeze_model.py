@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Freezes hold, and proposals undo nothing unseen. docs/internals/models.md explains the bounds and faults."""
+
+import pytest
+from spin_models import IS_LONG, check, only_long
+
+pytestmark = pytest.mark.random
+
+STEPS = 7 if IS_LONG else 5
+# Each planted fault, by its number, with the fewest steps in which it is caught.
+FAULTS = {1: 4, 2: 2, 3: 7, 4: 3, 5: 2, 6: 2, 7: 3, 8: 6, 9: 4, 10: 6, 11: 2, 12: 4, 13: 3, 14: 5, 15: 5, 16: 2}
+
+
+def test_no_sequence_of_steps_breaks_a_guarantee():
+    result = check("freeze", optimization=2 if IS_LONG else 1, depth=1000, STEPS=STEPS)
+    print(f"{STEPS} steps: {result.states} states")
+    assert result.violation is None
+
+
+@pytest.mark.parametrize("fault", only_long(list(FAULTS)) or [1])
+def test_a_planted_fault_is_caught(fault):
+    steps = FAULTS[fault]
+    result = check("freeze", optimization=2 if steps > 5 else 0, depth=1000, STEPS=steps, FAULT=fault)
+    assert result.violation.startswith("assertion violated")
+
+
+@pytest.mark.parametrize(("events", "broken"), [(0, None), (1, "isFrozen"), (2, "isFrozen"), (3, "shown")],
+                         ids=["nothing else", "a lost state", "a draft", "two proposals"])
+def test_the_design_that_voided_a_version_fails_with(events, broken):
+    violation = check("freeze-by-version", optimization=0, WITH=events).violation
+    assert violation is None if broken is None else broken in violation
