@@ -171,4 +171,27 @@ struct GrantFindingsTests {
         scene.deliver(to: 2)
         #expect(scene.fleet.holders == 1)
     }
+
+    @Test("an old line of another member cannot bring a replaced grant back")
+    func staleLine() throws {
+        var scene = try Scene()
+        try scene.command(of: 0, until: 2, scene.showing(1))
+        var line = try scene.showing(0)
+        line.failure = .failed("The gateway cannot be reached.")
+        for member in 1...2 { try scene.command(of: member, until: 1, scene.showing(0)) }
+        scene.deliver(to: 0)
+        scene.fleet.tick()
+        try scene.command(of: 1, until: 2, scene.showing(1))
+        scene.deliver(to: 1)
+        scene.fleet.tick()
+        try scene.command(of: 0, until: 3, line)
+        var none = try scene.showing()
+        none.failure = .failed("The gateway cannot be reached.")
+        try scene.command(of: 0, until: 3, none)
+        try scene.command(of: 2, until: 3, scene.showing(0))
+        for member in 1...2 { try scene.command(of: member, until: 3, scene.showing(1)) }
+        scene.deliver(to: 0)
+        scene.deliver(to: 1)
+        #expect(scene.fleet.holders == 1)
+    }
 }

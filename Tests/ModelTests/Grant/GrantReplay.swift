@@ -186,7 +186,9 @@ extension GrantDecision.Step {
         case .finish(.decline(.waitingUnproven)): "declinesWaiting"
         case .finish(.decline(.changed)): "declinesChanged"
         case .finish(.decline(.unsteady)): "declinesUnsteady"
-        case .askWhatIsSpent, .finish(.decline(.unconfirmed)), .finish(.decline(.noFigures)): "not in the model"
+        case .askWhatIsSpent, .finish(.decline(.unconfirmed)), .finish(.decline(.noFigures)),
+            .finish(.decline(.staleEvidence)):
+            "not in the model"
         }
     }
 }

@@ -41,7 +41,9 @@ extension GrantDecision {
 
     func beginNewGrant(for ticket: [UInt8], in situation: GrantSituation, at now: Int64, round: Int) -> Step {
         let draft = Draft(ticket: ticket, situation: situation, past: past(before: ticket, at: now), round: round)
-        guard let doubt = draft.past.doubt else { return askWhatIsSpent(draft) }
+        guard let doubt = draft.past.doubt else {
+            return isStale(ticket, in: situation) ? .decline(.staleEvidence) : askWhatIsSpent(draft)
+        }
         // The question leaves out the enclave that the member is unlocking, although it may have the key by now.
         if let waiting = situation.waiting, !situation.covers(waiting, inPlaceOf: ticket) {
             return .decline(.waitingUnproven)
@@ -86,6 +88,14 @@ extension GrantDecision {
             check.loss, notBefore: check.draft.past.end, before: now + Limits.longestApprovalMilliseconds)
         let terms = GrantTerms(grant: ticket, kind, rulesVersion: rulesVersion, validUntil: end)
         return .finish(.sign(terms, record(ofNew: terms, in: situation, at: now)))
+    }
+
+    /// An old ticket may have become a grant that the member's last one has replaced. The member could then renew it.
+    private func isStale(_ ticket: [UInt8], in situation: GrantSituation) -> Bool {
+        guard situation.failure != nil, let record, record.grant != ticket else { return false }
+        let statusTime = situation.runs.first { $0.status.ticket == ticket }?.status.time
+        guard let time = statusTime ?? situation.waitingAttestedAt else { return false }
+        return time < record.validUntil
     }
 
     private func isAnswerAboutUnprovenMachines(_ draft: Draft) -> Bool {

@@ -21,6 +21,8 @@ enum GrantRefusal: Sendable {
     case waitingUnproven
     /// The member has not confirmed that the other enclaves are gone.
     case unconfirmed(GrantDoubt)
+    /// The line or file from another member is older than the end of the member's last grant.
+    case staleEvidence
     case noFigures
     /// An earlier proof no longer holds, for this reason.
     case changed(String)
@@ -45,6 +47,8 @@ enum GrantRefusal: Sendable {
             "it would go to another run, and the enclave that you are unlocking cannot prove yet that it holds none. "
                 + "Once it has the key, run: renclave budget grant"
         case .unconfirmed(let doubt): doubt.words
+        case .staleEvidence:
+            "what another member sent you is older than the end of your last grant. Ask them to send it again"
         case .noFigures: "you have accepted no figures for what is spent"
         case .changed(let change): "\(change). Run the command again"
         case .unsteady: "the enclaves have changed meanwhile. Run the command again"

@@ -13,6 +13,8 @@ package struct GrantSituation: Sendable {
     let offers: [GrantOffer]
     /// The ticket of an enclave that still waits for its key; it gets the grant then.
     let waiting: [UInt8]?
+    /// When that enclave was attested, in milliseconds since 1970; nil if the member has just asked it.
+    package var waitingAttestedAt: Int64?
     /// Verified. The instance that was asked is first.
     package var runs: [ProvenRun] = []
     /// Why the gateway showed no runs. They are then those of the offers, and not fresh.

@@ -43,6 +43,8 @@ package struct QuorumUnlocking: Sendable {
         /// Verified: shares may be encrypted to it.
         package let key: QuorumPublicKey
         package let received: Int
+        /// The time of a document that another member has saved, in milliseconds since 1970.
+        package var attestedAt: Int64?
     }
 
     /// Boots the enclave if it is empty, adds approvals that it lacks, and verifies it.
@@ -106,7 +108,8 @@ package struct QuorumUnlocking: Sendable {
             let manifest = parsed.userData.flatMap({ quorum.manifest(withHash: $0) })
         else { throw CommandFailure.noQuorumFile }
         let key = try await trust(manifest, in: quorum).setupKey(in: document, under: manifest.checked, nonce: nil).key
-        return Place(quorum: quorum, manifest: manifest, key: key, received: 0)
+        return Place(
+            quorum: quorum, manifest: manifest, key: key, received: 0, attestedAt: Int64(clamping: parsed.timestamp))
     }
 
     /// A program that this member approved or used before is trusted as it is. Any other must be a trusted release: the

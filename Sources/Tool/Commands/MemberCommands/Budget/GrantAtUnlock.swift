@@ -21,8 +21,10 @@ struct GrantAtUnlock {
 
     /// This member's approval; nil if the rules have no budgets, the grant exists, or the member does not confirm.
     ///
-    /// - Parameter setupKey: of an enclave that still waits for shares.
-    func approval(by known: OwnKey?, setupKey: QuorumPublicKey?) async -> SignedText? {
+    /// - Parameters:
+    ///   - setupKey: of an enclave that still waits for shares.
+    ///   - attestedAt: the time of its document, if another member has sent that.
+    func approval(by known: OwnKey?, setupKey: QuorumPublicKey?, attestedAt: Int64? = nil) async -> SignedText? {
         guard let rules = await rulesWithBudgets() else {
             if lost.logs.areGiven {
                 session.output.remark(
@@ -31,7 +33,8 @@ struct GrantAtUnlock {
             }
             return nil
         }
-        let situation = await exchange.situation(with: [], waiting: setupKey?.fingerprint)
+        var situation = await exchange.situation(with: [], waiting: setupKey?.fingerprint)
+        situation.waitingAttestedAt = attestedAt
         guard situation.runs.holder?.status.custody != .held else {
             lost.logs.remarkIfUnused(to: session.output)
             return nil
