@@ -31,7 +31,7 @@ export PATH := $(CURDIR)/.build/system-python:$(PATH)
 .PHONY: test test-flow test-thresholds test-forwarding test-fleet test-network test-chart
 .PHONY: test-long test-swift test-system test-documents test-openapi
 .PHONY: test-platforms test-debian-12 test-debian-13 test-dockerfile test-deb test-docker test-server test-machine
-.PHONY: test-nitro fuzz fmt lint clippy bench clean
+.PHONY: test-nitro test-upgrade fuzz fmt lint clippy bench clean
 
 help: ## List the targets (default)
 	@sed -n 's/^\([a-z0-9-]*\):[^#]*## \(.*\)/\1|\2/p' $(firstword $(MAKEFILE_LIST)) | \
@@ -94,6 +94,12 @@ test: setup-debian ## Build everything, then run all tests and checks
 
 test-long: setup-debian ## Run the random tests with more cases, for about 20 minutes
 	@scripts/test.sh --long
+
+test-upgrade: setup-to-test dev-build ## Test a rolling upgrade from commit 21572bdb, whose executables it builds
+	@test -d .build/released || { mkdir .build/released && git archive 21572bdb | tar -x -C .build/released; }
+	@$(MAKE) --no-print-directory -C .build/released dev-build
+	@RENCLAVE_BIN_DIR="$(DEBUG_DIR)" RENCLAVE_RELEASED_BIN_DIR="$(CURDIR)/.build/released/.build/debug" \
+		$(PYTEST) Tests/System/upgrade
 
 test-swift: setup-to-test ## Run the Swift tests (ARGS='--filter NAME': options of "swift test")
 	@scripts/build.sh --test $(ARGS)

@@ -297,8 +297,8 @@ let tests: [Target] = [
         "EnclaveCoreTests",
         [
             "Attestation", "AuditLog", "Chains", "Contract", "DevelopmentAttestation", "EmulatedAttestation",
-            "EnclaveCore", "Intent", "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory", "SeedWords",
-            "StoredState", "TextFormats", "VectorKit", .logging,
+            "EnclaveCore", "Intent", "Members", "ModelKit", "Primitives", "Protocol", "Quorum", "Rules", "SecretMemory",
+            "SeedWords", "StoredState", "TextFormats", "VectorKit", .logging,
         ]),
     .tests(
         "EndToEndTests",

@@ -12,6 +12,7 @@ Members, a caller and gateways work with real processes on loopback, behind prox
 import contextlib
 import hashlib
 import json
+import os
 import pathlib
 import sys
 import tempfile
@@ -148,13 +149,29 @@ def read_the_state(company: Watched) -> None:
     company.call("/audit/lines", {name: part[name] for name in ("file", "from", "to")})
 
 
+def use_freeze(company: Watched, dora: KeyHolder, fay: PasskeyHolder) -> None:
+    now, digest = int(time.time() * 1000), hashlib.sha256(os.urandom(32)).hexdigest()
+    signed = fay.sign(f"renclave/sign-in/v1\0{digest}\0{now + 3_600_000}".encode())
+    del signed["name"]
+    company.call("/passkeys/sign-in", {"passkey_id": fay.entry["passkey"]["id"], "token_hash": digest,
+                                       "valid_until_ms": now + 3_600_000} | signed)
+    freeze = os.urandom(16).hex()
+    signed = dora.sign(f"renclave/approver-freeze/v2\0{company.members.quorum_key}\0{freeze}\0{now}".encode())
+    company.call("/freeze/approver", {"freeze": freeze, "since_ms": now} | signed)
+    EXCHANGES.pop("POST /freeze", None)
+    company.bob.run(company.first, "freeze", "--yes")
+    for person in company.alice, company.bob:
+        person.run(company.first, "unfreeze", "--yes")
+
+
 def record_fleet(folder: pathlib.Path, stack: contextlib.ExitStack) -> None:
     company, dora = Watched(folder, stack, size=2), KeyHolder("dora")
     alice, bob, carol = company.people
     dora.entry["may_freeze"] = True
     wallet = company.call("/wallets", {"label": "reserve"})
     company.form_fleet()
-    board = load_rules(company, wallet, [dora])
+    fay = PasskeyHolder("fay")
+    board = load_rules(company, wallet, [dora, fay])
     use_wallets(company)
     read_the_state(company)
     use_inbox(company, dora)
@@ -165,11 +182,7 @@ def record_fleet(folder: pathlib.Path, stack: contextlib.ExitStack) -> None:
     company.call("/proposals")
     company.call("/proposals/drop", {"proposal": proposal, "name": "bob", "reason": "wrong address"})
     company.first.restart("gateway")  # it hands the grant over
-    digest = hashlib.sha256(EXCHANGES["GET /rules"]["response"]["document"].encode()).hexdigest()
-    signed = dora.sign(f"renclave/approver-freeze/v1\0{digest}".encode())
-    company.call("/freeze/approver", {"rules_hash": digest} | signed)
-    EXCHANGES.pop("POST /freeze", None)
-    bob.run(company.first, "freeze", "--yes")
+    use_freeze(company, dora, fay)
     company.replace(carol, "dave", alice, bob)
     company.instances[1].stop()
     restart(company.first)

@@ -129,7 +129,7 @@ package struct Call: Sendable {
     package var takesCaller: Bool { ownReasons.contains(.badCaller) }
 
     /// Whether the console makes this call, so that the pages of passkeys may make it.
-    package var isForConsole: Bool { roles?.contains(.approver) == true }
+    package var isForConsole: Bool { roles?.contains(.approver) == true || path == SignIn.path }
 
     /// An example command, with `URL` for the gateway's address.
     package var example: String {

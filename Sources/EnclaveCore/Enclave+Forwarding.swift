@@ -96,9 +96,7 @@ extension Enclave {
             let received = try receivedRules(request.rules, from: pair.publicKey, to: setupKey.publicKey)
             var holdings = state.holdings
             holdings.forwarded = request
-            holdings.floor = received.floor
-            holdings.rules = received.rules
-            holdings.rulesProblem = received.problem
+            holdings.learn(received)
             return try providing(pair, to: holdings, result)
         }
     }

@@ -97,7 +97,7 @@ extension Enclave {
         let key = try read { state throws(EnclaveError) in
             try state.machine.admit(.deriveSeed)
             // A plain phrase would be an export that no rule has permitted.
-            guard !state.holdings.hasHadRules else { throw EnclaveError(.sealedSeedRequired) }
+            guard !state.holdings.hasHadRules, !state.holdings.isFrozen else { throw EnclaveError(.sealedSeedRequired) }
             return state.holdings.key
         }
         guard !identity.policy.rules.sealsSeeds else { throw EnclaveError(.sealedSeedRequired) }

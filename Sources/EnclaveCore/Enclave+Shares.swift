@@ -38,7 +38,7 @@ extension Enclave {
             }
             let held = judge.held
             guard held.count >= manifest.checked.shareSet.threshold, held.count > state.holdings.shares.count else {
-                return Self.keeping(held, judge.floor, manifest, judgements)
+                return Self.keeping(held, judge.claims, manifest, judgements)
             }
             guard let pair = try rebuild(from: held), pair.publicKey == manifest.checked.quorumKey else {
                 return Self.dropping(state.holdings, manifest, judgements)
@@ -49,10 +49,10 @@ extension Enclave {
                 let names = manifest.checked.shareSet.aliases(at: held.keys)
                 note(
                     "rebuilt the key from the shares of \(names.joined(separator: ", ")); lowest version of the "
-                        + "rules: \(judge.floor.version)"
+                        + "rules: \(judge.claims.floor.version)"
                 )
                 return Self.providing(
-                    key, from: digest, sharesUsed: held.count, judge.floor, manifest, keys: state.holdings.bootKeys,
+                    key, from: digest, sharesUsed: held.count, judge.claims, manifest, keys: state.holdings.bootKeys,
                     judgements)
             } catch {
                 throw EnclaveError(lower: error)
@@ -117,7 +117,7 @@ extension Enclave {
     /// Too few shares so far, or nothing new.
     private static func keeping(
         _ held: [Int: HeldShare],
-        _ floor: RulesFloor,
+        _ claims: ShareClaims,
         _ manifest: AdoptedManifest,
         _ judgements: [InjectSharesResult.Judgement]
     ) -> Outcome {
@@ -130,7 +130,9 @@ extension Enclave {
             isOtherKey: false
         )
         return Change(value: .success(result)) { state, _ in
-            (state.holdings.shares, state.holdings.floor) = (held, floor)
+            state.holdings.shares = held
+            state.holdings.floor = claims.floor
+            state.holdings.freezes = claims.freezes
         }
     }
 
@@ -163,7 +165,7 @@ extension Enclave {
         _ key: ProvisionedKey,
         from digest: [UInt8],
         sharesUsed: Int,
-        _ floor: RulesFloor,
+        _ claims: ShareClaims,
         _ manifest: AdoptedManifest,
         keys: BootKeys?,
         _ judgements: [InjectSharesResult.Judgement]
@@ -181,7 +183,7 @@ extension Enclave {
             try state.machine.enter(.applicationReady, at: now)
             state.holdings = Holdings(
                 manifest: manifest, bootKeys: keys?.provisioned, sharesUsed: sharesUsed, key: key,
-                completion: Completion(digest: digest, result: result), floor: floor)
+                completion: Completion(digest: digest, result: result), floor: claims.floor, freezes: claims.freezes)
         }
     }
 }

@@ -147,9 +147,12 @@ package final class Enclave: Sendable {
                     try store?.restore(into: &next.holdings, clocks)
                 }
                 state = next
-                return next.summary
+                return next
             }
-            if after != before.summary { note("\(operation.name): \(after)") }
+            if after.summary != before.summary { note("\(operation.name): \(after.summary)") }
+            if before.holdings.key == nil, after.holdings.key != nil {
+                noteChanges(from: FreezeLog(), to: after.holdings.freezes, cause: "before it got the key")
+            }
             return change.value
         }
     }
@@ -171,28 +174,6 @@ package final class Enclave: Sendable {
     /// Stores what ``change(for:again:_:)`` has changed in an enclave with the key.
     func storeHoldings() throws(EnclaveError) {
         try change.withLock { _ throws(EnclaveError) in try store?.store(holdings) }
-    }
-
-    /// Replaces the rules, one change at a time.
-    ///
-    /// - Parameter work: returns the new rules, or nil to keep the old ones.
-    func changeRules(_ work: (Holdings) throws -> HeldRules?) throws {
-        try changeHoldings { holdings in
-            guard let held = try work(holdings) else { return }
-            holdings.rules = held
-            holdings.rulesProblem = nil
-            holdings.floor = RulesFloor(version: held.rules.version, hash: held.rules.hash)
-        }
-    }
-
-    /// Raises the floor of versions.
-    ///
-    /// - Parameter onRise: runs if the floor of an enclave with the key was lower.
-    func raiseFloor(to floor: RulesFloor, onRise: () -> Void = {}) throws {
-        try changeHoldings { holdings in
-            store?.raiseFloor(to: floor)
-            if holdings.key != nil, holdings.raiseFloor(to: floor) { onRise() }
-        }
     }
 
     /// Reads both clocks.

@@ -22,11 +22,13 @@ package protocol StateStore: AnyObject, Sendable {
     func admit(_ manifest: CheckedManifest?) throws(EnclaveError)
     /// Adds what is stored to holdings that have just got the key.
     func restore(into holdings: inout Holdings, _ clocks: () -> Clocks) throws(EnclaveError)
-    /// Raises the floor that the next ``store(_:)`` writes, also if the holdings lack the key or claim a higher one.
-    func raiseFloor(to floor: RulesFloor)
-    /// The highest floor that rules or a freeze have proven on this machine.
-    var provenFloor: RulesFloor { get }
-    /// Stores manifests, rules and floor, if they have changed.
+    /// What the state has about freezes.
+    var freezes: FreezeLog { get }
+    /// Adds to what the next ``store(_:)`` writes, while the enclave is locked.
+    func learn(_ freezes: FreezeLog)
+    /// Whether the members have removed this machine.
+    var isRemoved: Bool { get }
+    /// Stores manifests, rules, floor and freezes, if they have changed.
     func store(_ holdings: Holdings) throws(EnclaveError)
 
     /// Refuses while no signature may leave.

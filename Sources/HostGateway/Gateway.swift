@@ -28,7 +28,7 @@ package enum Gateway {
         services += [parts.networkThreads, parts.reports, parts.lock, parts.client, parts.audit]
 
         // Budgets and the freeze. After the ports have closed, a grant that was on its way here is handed on.
-        services += [parts.freeze, parts.watch(parts.resumption), parts.holder]
+        services += [parts.watch(parts.freeze), parts.watch(parts.restartGate), parts.holder]
         services += [parts.handover.map(GrantHandover.AfterServing.init)]
 
         // What people approve, and what they are told.
@@ -40,7 +40,8 @@ package enum Gateway {
         // The ports.
         services += parts.listeners()
 
-        // Getting the key, the rules and the members from peers.
+        // Getting the key, the rules, the members and freezes from peers.
+        services += [parts.freezeFollower.map { parts.watch($0) }]
         services += [parts.joiningService, parts.follower.map { parts.watch($0, after: FleetFollower.interval) }]
 
         // At the signal to stop, the grant is handed over first. Then the gateway reports that it is not ready, and

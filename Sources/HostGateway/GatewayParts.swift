@@ -32,7 +32,7 @@ struct GatewayParts {
     let handover: GrantHandover?
 
     let freeze: FreezeKeeper
-    let resumption: Resumption
+    let restartGate: RestartGate
 
     /// The origin of `CONSOLE_URL`.
     let console: String?
@@ -68,10 +68,10 @@ struct GatewayParts {
         holder = peers.map { GrantHolder(peers: $0, enclave: enclave, timeout: .milliseconds(settings.enclaveTimeout)) }
         handover = peers.map { GrantHandover(peers: $0, enclave: enclave, audit: audit) }
 
-        let freeze = FreezeKeeper(enclave: enclave, file: file?.freeze)
+        let freeze = FreezeKeeper(enclave: enclave, file: file?.freeze, logger: logger)
         self.freeze = freeze
         let machines = peers.map { MachineFollower(peers: $0, enclave: enclave, freeze: freeze) }
-        resumption = Resumption(enclave: enclave, freeze: freeze, follower: machines)
+        restartGate = RestartGate(enclave: enclave, freeze: freeze, follower: machines)
 
         if let file, file.inbox == nil || file.proposals == nil {
             logger.warning("the inbox will not outlive this gateway, because no file can be made beside AUDIT_FILE")
@@ -84,7 +84,8 @@ struct GatewayParts {
         proposals = SharedProposals(
             file: file?.proposals, enclave: enclave, freeze: freeze, peers: peers, webhook: webhook, logger: logger)
         watcher = EnclaveWatcher(
-            enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, hadKey: file?.last != nil)
+            enclave: enclave, webhook: webhook, inbox: inbox, proposals: proposals, sessions: lock.sessions,
+            hadKey: file?.last != nil)
     }
 
     private static func registerMetrics(of settings: GatewaySettings, in registry: PrometheusRegistry) {
@@ -109,6 +110,8 @@ extension GatewayParts {
     }
 
     var follower: FleetFollower? { peers.map { FleetFollower(peers: $0, enclave: enclave, freeze: freeze) } }
+
+    var freezeFollower: FreezeFollower? { peers.map { FreezeFollower(peers: $0, keeper: freeze) } }
 
     var joiningService: JoiningService? {
         guard let peers, let joinStatus else { return nil }

@@ -20,8 +20,12 @@ package struct RunRequest: Codable, Equatable, Sendable {
         case verify
         /// The rules and their approvers, for people.
         case describe
-        /// Void the rules in force, by the signature of an approver whom they entitle.
+        /// Freeze, by the signature of an approver whom the rules entitle.
         case freezeByApprover
+        /// End freezes, by the resumptions of members.
+        case unfreeze
+        /// Tell whose passkey has signed in. It changes nothing.
+        case identify
     }
 
     package let task: Task

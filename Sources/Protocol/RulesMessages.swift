@@ -86,7 +86,7 @@ package struct RulesStatus: Codable, Equatable, Sendable {
     package let validUntil: Int64?
     /// Why this build cannot use the rules that came with the key.
     package let problem: String?
-    /// The text of the run's status; nil without budgets, a grant or a freeze.
+    /// The text of the run's status; nil without budgets or a grant, unless it knows of a freeze.
     package var run: [UInt8]?
     /// nil without rules.
     package var approving: Approving?
@@ -117,23 +117,31 @@ package struct RulesStatus: Codable, Equatable, Sendable {
     }
 }
 
-/// The approval of a sealed share. In messages it is the signature, followed by the version unless that is 0.
+/// The approval of a sealed share. In messages it is the signature, the version, and the freezes. An end that would be
+/// zero or empty is left out.
 package struct ApprovalOfShare: Sendable {
     package let signature: [UInt8]
     /// The highest version of the rules that the member's tool has seen.
     package let rulesVersion: UInt64
+    /// The JSON of a log with the open freezes that the member knows; empty if there are none.
+    package let freezes: [UInt8]
 
-    package init(signature: [UInt8], rulesVersion: UInt64) {
+    package init(signature: [UInt8], rulesVersion: UInt64, freezes: [UInt8] = []) {
         self.signature = signature
         self.rulesVersion = rulesVersion
+        self.freezes = freezes
     }
 
     package init(packed bytes: [UInt8]) {
-        signature = bytes.count == 72 ? bytes.dropLast(8) : bytes
-        rulesVersion = bytes.dropFirst(signature.count).reversed().reduce(0) { $0 << 8 | UInt64($1) }
+        signature = bytes.count >= 72 ? Array(bytes.prefix(64)) : bytes
+        rulesVersion = bytes.dropFirst(signature.count).prefix(8).reversed().reduce(0) { $0 << 8 | UInt64($1) }
+        freezes = Array(bytes.dropFirst(72))
     }
 
-    package var bytes: [UInt8] { signature + (rulesVersion == 0 ? [] : rulesVersion.littleEndianBytes) }
+    package var bytes: [UInt8] {
+        guard rulesVersion > 0 || !freezes.isEmpty else { return signature }
+        return signature + rulesVersion.littleEndianBytes + freezes
+    }
 }
 
 extension FixedWidthInteger {

@@ -108,7 +108,7 @@ groups:
         for: 0m
         labels: {severity: critical}
         annotations:
-          summary: "A freeze has stopped all signing. Find the cause, then approve a higher version of the rules."
+          summary: "A freeze has stopped all signing. Find the cause, then members run renclave unfreeze."
           steps: docs/operating/alerts.md#renclavefrozen
       - alert: RenclaveRulesBehind
         expr: renclave_rules_version < on (job, namespace) group_left max by (job, namespace) (max_over_time(renclave_rules_version[1d]))

@@ -27,10 +27,19 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         precondition(Screen.rows(of: operation.use).allSatisfy { ($0.label + $0.text).utf8.allSatisfy { $0 >= 0x20 } })
     }
     if let terms = try? GrantTerms(text: bytes) { precondition((try? GrantTerms(text: terms.text)) == terms) }
-    if let order = try? FreezeOrder(text: bytes) {
-        precondition((try? FreezeOrder(text: order.text))?.version == order.version)
+    if let order = try? ReleasedFreezeOrder(text: bytes) {
+        precondition((try? ReleasedFreezeOrder(text: order.text))?.version == order.version)
     }
-    if let status = try? RunStatus(text: bytes) { precondition((try? RunStatus(text: status.text)) == status) }
+    if let status = try? RunStatus(text: bytes), !status.isOfEarlierRelease {
+        precondition((try? RunStatus(text: status.text)) == status)
+    }
+    if let log = try? FreezeLog(text: bytes) { precondition((try? FreezeLog(text: log.text)) == log) }
+    let byMember = SignedText(bytes, signature: [], member: "alice")
+    if let freeze = Freeze(order: byMember) { precondition(FreezeLog().adding(unverified: byMember).open == [freeze]) }
+    if let resumption = try? Resumption(byMember) {
+        precondition((try? Resumption(SignedText(resumption.text, signature: [], member: "alice"))) == resumption)
+    }
+    if let signIn = try? SignIn(json: bytes) { precondition(signIn.tokenHash.count == 32) }
     if let signed = try? SignedText(json: bytes) { precondition((try? SignedText(json: signed.json)) == signed) }
     if let entry = AuditEntry(line: bytes) { precondition(!entry.words.isEmpty) }
     if let head = EntryHead(bytes[...]) { precondition(head.time >= 0) }

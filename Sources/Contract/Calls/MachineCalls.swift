@@ -20,7 +20,8 @@ package enum MachineCalls {
     package static let show = Call(
         .get, "/machines", "Tells what each server has stored.",
         option: ("nonce", "16 to 64 random bytes in hexadecimal digits, which each document repeats."),
-        answer: statuses, reasons: [.outOfRange, .wrongState, .otherLevel], roles: [.monitor, .member, .peer],
+        answer: statuses, reasons: [.outOfRange, .wrongState, .otherLevel],
+        roles: [.monitor, .approver, .member, .peer],
         needsEntry: false)
 
     /// `POST /machines/manifest`.
@@ -37,7 +38,7 @@ package enum MachineCalls {
     package static let storedManifest = Call(
         .get, "/machines/manifest", "Gives the newest approved manifest that this server has stored.",
         answer: .object(Fields([envelope, commitments])), reasons: [.wrongState, .otherLevel, .noManifest],
-        roles: [.monitor, .member, .peer], needsEntry: false)
+        roles: [.monitor, .approver, .member, .peer], needsEntry: false)
 
     /// `POST /machines/resume`.
     package static let resume = Call(
@@ -48,8 +49,8 @@ package enum MachineCalls {
     /// `POST /machines/freeze`.
     package static let freeze = Call(
         .post, "/machines/freeze", "Lets each server store a freeze. The body is that of `POST /freeze`.",
-        body: .required(BudgetCalls.freeze.request), sample: "@freeze.json", answer: statuses,
-        reasons: [.wrongState, .otherLevel, .unknownMember, .badApproval, .badSignature, .stateUnwritable],
+        body: .required(FreezeCalls.freeze.request), sample: "@freeze.json", answer: statuses,
+        reasons: [.wrongState, .otherLevel, .unknownMember, .badApproval, .badSignature, .frozen, .stateUnwritable],
         roles: [.member, .peer], needsEntry: false)
 }
 

@@ -21,9 +21,16 @@ package struct MachineStatus: Equatable, Sendable {
         package var manifestNonce: UInt32
         /// Of the newest rules that it has had, or the version that is void; 0 if it has had none.
         package var rulesVersion: Int64 = 0
-        package var isFrozen = false
+        /// Of the rules whose text it stores; nil without any, and from an earlier release.
+        package var rulesHash: [UInt8]?
+        package var freezes = FreezeLog()
+        /// Such a machine stores freezes only in the released form.
+        package fileprivate(set) var isOfEarlierRelease = false
         /// Milliseconds since 1970; nil if the state gives neither key nor grant.
         package var freshUntil: Int64?
+
+        /// Whether a freeze has stopped all signing.
+        package var isFrozen: Bool { freezes.isFrozen }
 
         package init(quorumKey: [UInt8], manifestHash: [UInt8], manifestNonce: UInt32) {
             self.quorumKey = quorumKey
@@ -46,6 +53,8 @@ package struct MachineStatus: Equatable, Sendable {
     /// Whether it signs nothing until its gateway lets it resume.
     package var awaitsFloor = false
     package var isWritable = true
+    /// Whether it has stored its own removal, and so signs no payment.
+    package var isRemoved = false
     /// What is wrong with the state, and the way out.
     package var problem: String?
 
@@ -70,6 +79,7 @@ extension MachineStatus {
         let hasUnlockedItself = Field("unlocked_itself", Truth(), "Whether this run got the key from the disk.")
         let awaitsFloor = Field("awaits_floor", Truth(), "Whether it refuses to sign with `floor_unknown`.")
         let isWritable = Field("writable", Truth(), "Whether the last write succeeded.")
+        let isRemoved = Field("removed", Truth().optional, "Present if the members have removed this machine.")
         let problem = Field("problem", Text().optional, "What is wrong with the state, and the way out.")
     }
 
@@ -80,7 +90,9 @@ extension MachineStatus {
         let manifestHash = Field("manifest_hash", Digits(32), "Of the newest approved manifest.")
         let manifestNonce = Field("manifest_nonce", Whole<UInt32>(), "Of that manifest.")
         let rulesVersion = Field("rules_version", Whole<Int64>(), "Of the newest rules, or the version that is void.")
-        let isFrozen = Field("frozen", Truth(), "Whether that version is void.")
+        let rulesHash = Field("rules_hash", Digits(32).optional, "Of the rules whose text it stores.")
+        let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
+        let freezes = Field("freeze_log", Object(FreezeLog.Keys.keys).optional, "All that it knows about freezes.")
         let freshUntil = Field(
             "fresh_until_ms", Whole<Int64>().optional, "After this time, the state gives neither key nor grant.")
     }
@@ -101,7 +113,13 @@ extension MachineStatus {
                 quorumKey: body[keys.quorumKey], manifestHash: body[keys.manifestHash],
                 manifestNonce: body[keys.manifestNonce])
             stored.rulesVersion = try body[keys.rulesVersion]
-            stored.isFrozen = try body[keys.isFrozen]
+            stored.rulesHash = try body[keys.rulesHash]
+            if let log = try body[keys.freezes] {
+                stored.freezes = try FreezeLog(log)
+            } else {
+                stored.isOfEarlierRelease = true
+                if try body[keys.isFrozen] { stored.freezes = FreezeLog(voidedVersion: UInt64(stored.rulesVersion)) }
+            }
             stored.freshUntil = try body[keys.freshUntil]
             return stored
         }
@@ -110,6 +128,7 @@ extension MachineStatus {
         hasUnlockedItself = try body[keys.hasUnlockedItself]
         awaitsFloor = try body[keys.awaitsFloor]
         isWritable = try body[keys.isWritable]
+        isRemoved = try body[keys.isRemoved] ?? false
         problem = try body[keys.problem]
     }
 
@@ -132,7 +151,9 @@ extension MachineStatus {
                 object.write(keys.manifestHash, stored.manifestHash)
                 object.write(keys.manifestNonce, stored.manifestNonce)
                 object.write(keys.rulesVersion, stored.rulesVersion)
+                if let hash = stored.rulesHash { object.write(keys.rulesHash, hash) }
                 object.write(keys.isFrozen, stored.isFrozen)
+                if !stored.isOfEarlierRelease { object.write(keys.freezes) { stored.freezes.write(to: &$0) } }
                 object.write(keys.freshUntil, stored.freshUntil)
             }
         }
@@ -141,6 +162,7 @@ extension MachineStatus {
         object.write(keys.hasUnlockedItself, hasUnlockedItself)
         object.write(keys.awaitsFloor, awaitsFloor)
         object.write(keys.isWritable, isWritable)
+        object.write(keys.isRemoved, isRemoved ? true : nil)
         object.write(keys.problem, problem)
     }
 }

@@ -10,11 +10,27 @@ package enum RulesCalls {
         "document", Text(1...Limits.rulesBytes), "The file of the rules, as one string.")
     /// A line of `FILE.approvals`.
     package static let approvalFields = Fields(
-        Fields(SealedSeed.Approval.keys).all + [RulesApproval.liftsFreeze, grantBesideApproval])
+        Fields(SealedSeed.Approval.keys).all + RulesApproval.proposalFields + [
+            grantBesideApproval, resumptionBesideApproval,
+        ])
 
     /// `rules approve` puts a member's approval of the grant beside that of the rules.
     package static let grantBesideApproval = Field(
         "grant", Sealed().optional, "Ignored here. `renclave rules load` sends it to `POST /budgets/grant`.")
+
+    /// During a freeze, `rules approve` puts the member's resumption there too.
+    package static let resumptionBesideApproval = Field(
+        "resumption", Object(SignedText.Keys.keys).optional, "Counts as in `POST /unfreeze`, once the rules are loaded."
+    )
+
+    /// The resumptions in a body of `POST /rules`.
+    package static func resumptions(in body: JSONBody) throws(RequestError) -> [SignedText] {
+        var texts: [SignedText] = []
+        for approval in try body[approvals.optional] ?? [] {
+            if let resumption = try approval[resumptionBesideApproval] { texts.append(try SignedText(resumption)) }
+        }
+        return texts
+    }
 
     /// The approvals of the rules.
     package static let approvals = Field(
@@ -43,7 +59,7 @@ package enum RulesCalls {
         approvals.name, List(Object(heldApprovalFields), 1...Limits.members), "The approvals that loaded them.")
     private static let heldApprovalFields = Fields([
         SealedSeed.Approval.keys.memberAlias, Field("signature", Digits(64), "By that member's key."),
-        RulesApproval.liftsFreeze,
+        RulesApproval.liftsFreeze, RulesApproval.base,
     ])
 
     /// `GET /rules`.
@@ -109,6 +125,7 @@ package enum RulesCalls {
         package let problem = Field(
             "problem", Text().optional, "Why this build cannot use the rules that came with the key.")
         package let isFrozen = Field("frozen", Truth().optional, "Present if a freeze has stopped all signing.")
+        package let freezes = FreezeCalls.open
         package let grant = Field(
             "grant", Word(of: RunStatus.Custody.self).optional,
             "With budgets: whether this enclave holds their grant, or expects it from a peer.")
@@ -122,6 +139,6 @@ extension [Reason] {
     /// The further reasons of calls that a rule must permit.
     static let anyOperation: [Reason] = [
         .rulesRequired, .frozen, .notPermitted, .approvalRequired, .unknownMember, .badApproval, .floorUnknown,
-        .stateUnwritable,
+        .stateUnwritable, .unlistedMachine,
     ]
 }

@@ -16,6 +16,16 @@ package struct RunStatus: Equatable, Sendable {
         case ended
     }
 
+    /// The rules of a run. Times are milliseconds since 1970.
+    package enum Rules: Equatable, Sendable {
+        /// It has none, and accepts none below this version.
+        case missing(lowestVersion: UInt64)
+        /// They are ``RunStatus/lastActive``. They may have expired, and signing may be frozen.
+        case held(version: UInt64, validUntil: Int64)
+        /// A freeze in the released form has voided this version. The run may keep older rules, to identify callers.
+        case voided(version: UInt64, validUntil: Int64?)
+    }
+
     /// The grant that a run holds.
     package struct Grant: Equatable, Sendable {
         /// The same after every renewal and handover.
@@ -56,10 +66,12 @@ package struct RunStatus: Equatable, Sendable {
     package var nonce: [UInt8]?
     /// Milliseconds since 1970.
     package let time: Int64
-    /// Of the rules that it holds, or that are frozen; without any, the lowest that it would load.
-    package var rulesVersion: Int64 = 0
-    package var rulesValidUntil: Int64?
-    package var isFrozen = false
+    package var rules = Rules.missing(lowestVersion: 0)
+    /// The newest rules that it knows to have been active, here or elsewhere.
+    package var lastActive = RulesMark.noRules
+    package var freezes = FreezeLog()
+    /// Such a run knows freezes only in the released form, and no base of a proposal.
+    package private(set) var isOfEarlierRelease = false
     /// Names the next grant or handover that this run can take.
     package let ticket: [UInt8]
     package let custody: Custody
@@ -74,9 +86,31 @@ package struct RunStatus: Equatable, Sendable {
         self.grant = grant
     }
 
-    /// Whether the run has loaded rules above a version, and they are not frozen.
-    package func hasRules(above version: Int64) -> Bool {
-        !isFrozen && rulesValidUntil != nil && rulesVersion > version
+    /// Whether a freeze has stopped all signing.
+    package var isFrozen: Bool { freezes.isFrozen }
+
+    /// The field `rules_version`. Decisions about rules use ``rules`` instead.
+    package var rulesVersion: Int64 {
+        switch rules {
+        case .missing(let version), .held(let version, _), .voided(let version, _): Int64(clamping: version)
+        }
+    }
+
+    /// When its rules expire; nil without any.
+    package var rulesValidUntil: Int64? {
+        switch rules {
+        case .missing: nil
+        case .held(_, let end): end
+        case .voided(_, let end): end
+        }
+    }
+
+    /// The lowest version that it accepts for new rules.
+    package var nextVersion: UInt64 {
+        switch rules {
+        case .missing(let lowest): max(lowest, 1)
+        case .held(let version, _), .voided(let version, _): version + 1
+        }
     }
 
     /// The start of the run's name, for people.
@@ -94,9 +128,12 @@ extension RunStatus {
         let run = Field("run", Digits(16), "The run that holds it.")
         let nonce = BudgetCalls.nonce
         let time = Field("time_ms", Whole<Int64>(), "The enclave's time.")
-        let rulesVersion = Field("rules_version", Whole<Int64>(), "Of its rules.")
+        let rulesVersion = Field("rules_version", Whole<Int64>(0...(1 << 54)), "Of its rules.")
         let rulesValidUntil = Field("rules_valid_until_ms", Whole<Int64>().optional, "When they end.")
         let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
+        let lastActive = Field(
+            "last_active", Object(RulesMark.Keys.keys).optional, "The newest rules that were active.")
+        let freezes = Field("freeze_log", Object(FreezeLog.Keys.keys).optional, "All that it knows about freezes.")
         let ticket = Field("ticket", Digits(32), "Names the next grant or handover.")
         let custody = Field("custody", Choice<Custody>(), "Its part in the grant.")
         let grant = Field("grant", Object(GrantKeys.keys).optional, "Absent if no run holds the grant.")
@@ -138,9 +175,7 @@ extension RunStatus {
             run: body[keys.run], time: body[keys.time], ticket: body[keys.ticket], custody: body[keys.custody],
             grant: grant)
         nonce = try body[keys.nonce]
-        rulesVersion = try body[keys.rulesVersion]
-        rulesValidUntil = try body[keys.rulesValidUntil]
-        isFrozen = try body[keys.isFrozen]
+        try readRules(body)
         budgets = try body[keys.budgets].map { body throws(RequestError) in
             let keys = BudgetKeys.keys
             var budget = try Budget(name: body[keys.name], limit: body[keys.limit], window: body[keys.window])
@@ -149,6 +184,29 @@ extension RunStatus {
             budget.returnsIn = try body[keys.returnsIn]
             budget.fullIn = try body[keys.fullIn]
             return budget
+        }
+    }
+
+    private mutating func readRules(_ body: JSONBody) throws(RequestError) {
+        let keys = Keys.keys
+        let (version, end) = (UInt64(try body[keys.rulesVersion]), try body[keys.rulesValidUntil])
+        if let log = try body[keys.freezes] {
+            freezes = try FreezeLog(log)
+            lastActive = try RulesMark(body[keys.lastActive.required()])
+        } else {
+            isOfEarlierRelease = true
+            if try body[keys.isFrozen] {
+                freezes = FreezeLog(voidedVersion: version)
+            } else if end != nil {
+                lastActive = RulesMark(version: version, hash: nil)
+            }
+        }
+        if freezes.openVoidedVersion != nil {
+            rules = .voided(version: version, validUntil: end)
+        } else if let end {
+            rules = .held(version: version, validUntil: end)
+        } else {
+            rules = .missing(lowestVersion: version)
         }
     }
 
@@ -161,6 +219,8 @@ extension RunStatus {
         object.write(keys.time, time)
         object.write(keys.rulesVersion, rulesVersion)
         object.write(keys.rulesValidUntil, rulesValidUntil)
+        object.write(keys.lastActive) { lastActive.write(to: &$0) }
+        object.write(keys.freezes) { freezes.write(to: &$0) }
         object.write(keys.ticket, ticket)
         object.write(keys.custody, custody)
         writeSummary(to: &object)

@@ -24,7 +24,10 @@ package enum SignBatch {
         body: .required(Fields([requests] + WalletCalls.sourceFields.all)),
         sample: #"'{"wallet":"rw1_…","requests":[{"chain":"ethereum","message":"hello"}]}'"#,
         answer: .object(Fields([results, RulesCalls.receipt])),
-        reasons: [.wrongState, .badWallet, .notSupported, .frozen, .noGrant, .floorUnknown, .stateUnwritable]
+        reasons: [
+            .wrongState, .badWallet, .notSupported, .frozen, .noGrant, .floorUnknown, .stateUnwritable,
+            .unlistedMachine,
+        ]
             + .anyCaller, roles: [.seed],
         needsEntry: true)
 }

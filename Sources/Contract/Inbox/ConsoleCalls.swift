@@ -15,6 +15,7 @@ package enum ConsoleCalls {
         package let quorumKey = Field("quorum_key_fingerprint", Digits(32).optional, "Of the key in its manifest.")
         package let rulesVersion = Field("rules_version", Whole<Int64>().optional, "Absent without rules.")
         package let isFrozen = Field("frozen", Truth(), "Whether a freeze has stopped all signing.")
+        package let freezes = FreezeCalls.open
         package let holdsGrant = Field("holds_grant", Truth(), "Whether it counts the budgets.")
     }
 

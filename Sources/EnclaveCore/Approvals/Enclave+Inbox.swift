@@ -72,6 +72,21 @@ extension Enclave {
         audit.note(event)
     }
 
+    /// Names the person whose passkey has signed in. That lets them read at the gateway, and permits nothing here.
+    func identify(_ signIn: SignIn) throws -> [UInt8] {
+        let people = try roster().roster.people
+        guard let person = people.first(where: { $0.passkey?.identifier == signIn.passkey }),
+            let passkey = person.passkey
+        else { throw SignIn.unknownPasskey }
+        if let objection = try passkey.objection(to: signIn.assertion, signature: signIn.signature, of: signIn.message)
+        {
+            throw RequestError(.badApproval, "signature", objection)
+        }
+        var object = JSONObject()
+        object.write(SignIn.name, person.name)
+        return object.finished()
+    }
+
     /// The rules in words, and all who can approve.
     func description() throws -> [UInt8] {
         let (roster, rules) = try roster()

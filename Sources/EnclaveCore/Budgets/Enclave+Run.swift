@@ -2,7 +2,7 @@
 // Copyright (c) the renclave authors
 
 import AuditLog
-import Contract
+package import Contract
 import Intent
 import Protocol
 import Quorum
@@ -58,6 +58,7 @@ extension Enclave {
         case .status: nonce = try JSONBody(request.json, Fields([BudgetCalls.nonce]))[BudgetCalls.nonce]
         case .grant: try takeGrant(JSONBody(request.json, BudgetCalls.grant.request), run)
         case .challenge:
+            guard store?.isRemoved != true else { throw EnclaveError(.removedMachine) }
             // A run that cannot write would lose the grant at its next start.
             try storeHoldings()
             try run.custody.with(clocks) { try $0.openChallenge($1) }
@@ -67,14 +68,19 @@ extension Enclave {
                 usesKey: false, nil)
         case .take: try takeHandover(SignedText(json: request.json), run)
         case .freeze:
-            let body = try JSONBody(request.json, BudgetCalls.freeze.request)
+            let body = try JSONBody(request.json, FreezeCalls.freeze.request)
             nonce = try body[BudgetCalls.nonce]
-            try freeze(body, by: run.members, knowing: holdings.versionToFreeze)
+            try freeze(body, by: run.members, knowing: status(of: holdings)?.rulesVersion ?? 0)
         case .freezeByApprover:
-            let body = try JSONBody(request.json, BudgetCalls.freezeByApprover.request)
+            let body = try JSONBody(request.json, FreezeCalls.freezeByApprover.request)
             nonce = try body[BudgetCalls.nonce]
             try freeze(byApprover: body)
+        case .unfreeze:
+            let body = try JSONBody(request.json, FreezeCalls.unfreeze.request)
+            nonce = try body[BudgetCalls.nonce]
+            try unfreeze(body)
         case .verify: return WalletResult(answer: try verifyForInbox(request.json), usesKey: false, nil)
+        case .identify: return WalletResult(answer: try identify(SignIn(json: request.json)), usesKey: false, nil)
         case .describe: return WalletResult(answer: try description(), usesKey: false, nil)
         }
         guard var status = status(of: try read { $0.holdings }) else { throw EnclaveError(.internalFailure) }
@@ -91,7 +97,7 @@ extension Enclave {
     }
 
     /// nil before a boot instruction.
-    func status(of holdings: Holdings) -> RunStatus? {
+    package func status(of holdings: Holdings) -> RunStatus? {
         guard let keys = holdings.bootKeys else { return nil }
         let rules = holdings.rules?.rules
         var status = keys.custody.with(clocks) { custody, now in
@@ -106,9 +112,9 @@ extension Enclave {
             }
             return status
         }
-        status.isFrozen = holdings.isFrozen
-        status.rulesVersion = Int64(clamping: holdings.versionToFreeze)
-        status.rulesValidUntil = rules?.validUntil
+        status.rules = holdings.rulesState
+        status.lastActive = holdings.lastActive
+        status.freezes = holdings.freezes
         return status
     }
 
@@ -147,13 +153,13 @@ extension Enclave {
         guard receiver.custody == .expected else {
             throw RequestError(.otherRun, message: "That run expects no handover.")
         }
-        let floor = try read { $0.holdings.floor } ?? RulesFloor()
+        let holdings = try read { $0.holdings }
+        guard !receiver.isOfEarlierRelease || holdings.freezes.open.isEmpty else {
+            throw RequestError(.frozen, message: "That run is of an earlier release, so it could not keep the freeze.")
+        }
         let handover = try run.custody.with(clocks) { custody, now in
             guard let grant = custody.grant else { throw NoGrant(endedAt: nil) }
-            // If the key came without a floor, only the store knows of a freeze.
-            let stored = store?.provenFloor
-            let floor = max(floor, RulesFloor(version: grant.lowestVersion), stored ?? floor)
-            var message = Handover(grant, floor: floor, stored: stored, to: receiver.ticket, at: now.uptime)
+            var message = Handover(grant, from: holdings, to: receiver, at: now.uptime)
             var signed = try TextPurpose.handover.sign(message.text, with: run.key)
             while signed.json.count > mostBytes {
                 guard message.shorten() else {
@@ -169,13 +175,16 @@ extension Enclave {
         return handover
     }
 
-    /// The floor rises first, so that no older rules ever meet the grant.
+    /// The floor and the freezes come first, so that the grant never meets older rules, or outruns a freeze.
     private func takeHandover(_ signed: SignedText, _ run: Run) throws {
         let handover = try Handover(text: TextPurpose.handover.text(of: signed, by: run.key.publicKey))
         try run.custody.with(clocks) { custody, _ in try custody.requireOpen(challenge: handover.challenge) }
         // The giver has dropped the grant, so it is taken also if the floor is not written yet.
-        if let proven = handover.provenFloor { store?.raiseFloor(to: proven) }
-        try? raiseFloor(to: handover.floor)
+        try? changeHoldings { holdings in
+            let before = holdings.freezes
+            holdings.learn(handover)
+            noteChanges(from: before, to: holdings.freezes, cause: "as the run that had the grant was")
+        }
         try run.custody.with(clocks) { try $0.take(handover, $1) }
         note("took the grant over from another run", kind: .grant)
         try storeGrant(of: run)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
 package import Protocol
 package import Quorum
 import SecretMemory
@@ -178,6 +179,9 @@ package struct Holdings: Sendable {
     /// nil if the key came without one, in production. No rules are accepted then.
     package var floor: RulesFloor? = RulesFloor()
     package var rules: HeldRules?
+    /// The newest rules that are known to have been active, here or elsewhere. A share's claim never changes it.
+    package var lastActive = RulesMark.noRules
+    package var freezes = FreezeLog()
     /// Why this build cannot use the rules that came with the key.
     package var rulesProblem: String?
 
@@ -185,21 +189,10 @@ package struct Holdings: Sendable {
     package var members: AdoptedManifest? { successor ?? manifest }
 
     /// Whether members may have approved rules for this key. An unknown floor could hide some.
-    var hasHadRules: Bool { floor?.version != 0 || isFrozen }
+    var hasHadRules: Bool { floor != RulesFloor() }
 
-    /// Whether a member has voided the rules. They stay only to tell the callers.
-    var isFrozen: Bool { floor?.isFrozen == true }
-
-    /// Raises the floor, and drops rules below it. An unknown floor stays unknown.
-    ///
-    /// - Returns: whether it rose.
-    @discardableResult
-    package mutating func raiseFloor(to higher: RulesFloor) -> Bool {
-        guard let floor, floor < higher else { return false }
-        self.floor = higher
-        if !higher.isFrozen, let held = rules, !higher.admits(held.rules) { rules = nil }
-        return true
-    }
+    /// Whether shares have completed the key.
+    package var wasUnlockedByMembers: Bool { completion != nil }
 
     /// The quorum's part of the enclave's information.
     var status: EnclaveInfo.QuorumStatus? {

@@ -1,10 +1,28 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+import Contract
 import Primitives
 import Protocol
 import Quorum
 import SecretMemory
+
+/// What members tell a restarted enclave with their shares. One member can stop signing, but end no freeze.
+struct ShareClaims: Sendable {
+    var floor: RulesFloor
+    var freezes: FreezeLog
+
+    /// - Returns: false if the freezes can't be read, or are too many.
+    fileprivate mutating func add(_ approval: ApprovalOfShare) -> Bool {
+        floor.version = max(floor.version, approval.rulesVersion)
+        guard !approval.freezes.isEmpty else { return true }
+        guard let open = try? FreezeLog(text: approval.freezes).open, open.count <= FreezeLog.mostInShare else {
+            return false
+        }
+        freezes.merge(FreezeLog(open: open))
+        return true
+    }
+}
 
 /// Checks the shares of one call one by one. A wrong share affects neither the shares already held nor the others in
 /// the call.
@@ -19,8 +37,8 @@ struct ShareJudge {
 
     /// The shares held before and those accepted since, by the member's position.
     private(set) var held: [Int: HeldShare]
-    /// The highest version of the rules that the approval of an accepted share has named.
-    private(set) var floor: RulesFloor
+    /// What the approvals of the accepted shares have named.
+    private(set) var claims: ShareClaims
 
     /// - Parameter holdings: must have a manifest and a setup key.
     /// - Throws: ``EnclaveError/Code/internalFailure``.
@@ -34,7 +52,7 @@ struct ShareJudge {
         self.rules = rules
         self.arena = arena
         held = holdings.shares
-        floor = holdings.floor ?? RulesFloor()
+        claims = ShareClaims(floor: holdings.floor ?? RulesFloor(), freezes: holdings.freezes)
     }
 
     /// Accepts a share or returns what is wrong with it.
@@ -50,14 +68,18 @@ struct ShareJudge {
                 return try accept(bytes, from: place)
             }
         case .sealed(let ciphertext, let approval):
-            var version: UInt64 = 0
-            if let flaw = try judge(approval, of: ciphertext, from: place, naming: &version) { return flaw }
+            let isFirst = held[place] == nil
+            var claimed = claims
+            if let flaw = try judge(approval, of: ciphertext, from: place, addingTo: &claimed) { return flaw }
             guard let opened = try open(ciphertext) else {
                 return isOfTheGenesis(ciphertext) ? .shareStillEncrypted : .badShare
             }
             let flaw = try opened.withBytes { bytes throws(EnclaveError) in try accept(bytes, from: place) }
-            if flaw == nil { floor.version = max(floor.version, version) }
-            return flaw
+            guard flaw == nil else { return flaw }
+            claims.floor = claimed.floor
+            // A member may repeat their share, but can't fill the log that way.
+            if isFirst || claimed.freezes.open.count <= FreezeLog.mostInShare { claims.freezes = claimed.freezes }
+            return nil
         }
     }
 
@@ -67,18 +89,18 @@ struct ShareJudge {
         _ approval: [UInt8]?,
         of ciphertext: [UInt8],
         from place: Int,
-        naming version: inout UInt64
+        addingTo claims: inout ShareClaims
     ) throws(EnclaveError) -> Flaw? {
         guard let approval else { return rules.requiresSealedShares ? .approvalRequired : nil }
         let key = manifest.checked.shareSet.keys[place]
         let (given, hash, setup) = (ApprovalOfShare(packed: approval), manifest.checked.hash, setupKey.publicKey)
         func message(_ version: UInt64?) -> [UInt8] {
             ShareApproval.message(
-                manifestHash: hash, ephemeralKey: setup, sealedShare: ciphertext, rulesVersion: version)
+                manifestHash: hash, ephemeralKey: setup, sealedShare: ciphertext, rulesVersion: version,
+                freezes: given.freezes)
         }
         if try isValid(given.signature, of: message(given.rulesVersion), by: key) {
-            version = given.rulesVersion
-            return nil
+            return claims.add(given) ? nil : .badApproval
         }
         guard !rules.requiresSealedShares else { return .badApproval }
         if try isValid(approval, of: message(nil), by: key) { return nil }

@@ -51,22 +51,21 @@ package final class HeldRules: Sendable {
 
 extension Enclave {
     /// Takes rules that the manifest set has approved. The same rules again change nothing.
+    ///
+    /// The resumptions beside the approvals count in the same step. An enclave of an earlier release would void these
+    /// rules if it saw them in a frozen run.
     func loadRules(_ request: RulesText) throws -> WalletResult {
-        let held = try HeldRules(JSONBody(request.json, RulesCalls.load.request))
+        let body = try JSONBody(request.json, RulesCalls.load.request)
+        let (held, signed) = (try HeldRules(body), try RulesCalls.resumptions(in: body))
         let rules = held.rules
         var decision = Decision()
-        try changeRules { holdings in
-            guard holdings.rules?.rules.hash != rules.hash || holdings.isFrozen else { return nil }
-            let approvers = try judge(held, holdings)
-            let text = "loaded version \(rules.version) of the rules, approved by \(approvers.joined(separator: ", "))"
-            decision.operation = rules.hash
-            if let last = request.context?.lastEntry {
-                let event = AuditEvent(.rules, at: wallMilliseconds, text, decision)
-                decision.receipt = try enter([event.fields], signing: .each, after: last)
-            } else {
-                audit.note(AuditEvent(.rules, at: wallMilliseconds, text, decision))
+        try changeHoldings { holdings in
+            let resumptions = try holdings.verified(signed)
+            if holdings.rules?.rules.hash != rules.hash || !holdings.admits(held) {
+                decision = try enterLoad(of: rules, approvedBy: judge(held, holdings), request.context)
+                holdings.activate(held)
             }
-            return held
+            resume(&holdings, by: resumptions)
         }
         let callers = Set(rules.callers.map(\.name))
         callRates.withLock { $0 = $0.filter { callers.contains($0.key) } }
@@ -74,6 +73,21 @@ extension Enclave {
             "version": .number(rules.version), "hash": .hex(rules.hash), "receipt": decision.receipt?.json,
         ])
         return WalletResult(answer: answer.compact(), usesKey: false, decision)
+    }
+
+    private func enterLoad(
+        of rules: SigningRules, approvedBy approvers: [String], _ context: CallContext?
+    ) throws -> Decision {
+        let text = "loaded version \(rules.version) of the rules, approved by \(approvers.joined(separator: ", "))"
+        var decision = Decision()
+        decision.operation = rules.hash
+        let event = AuditEvent(.rules, at: wallMilliseconds, text, decision)
+        if let last = context?.lastEntry {
+            decision.receipt = try enter([event.fields], signing: .each, after: last)
+        } else {
+            audit.note(event)
+        }
+        return decision
     }
 
     /// - Returns: who has approved.
@@ -86,34 +100,21 @@ extension Enclave {
                 .olderRules, message: "The key came without \"rules\", so any rules could be outdated.",
                 hint: "restart the enclave, then forward the whole answer of export-key, or let members unlock it")
         }
-        guard floor.admits(rules) else {
+        guard holdings.admits(held) else {
             throw RequestError(
                 .olderRules, "version",
                 "is not above \(floor.version), which "
-                    + (floor.isFrozen ? "is frozen" : "the enclave or its members have seen"),
+                    + (floor.voidedVersion != nil ? "is frozen" : "the enclave or its members have seen"),
                 hint: "load the newest rules, or approve these with a higher version")
         }
         try rules.requireValid(at: wallMilliseconds)
         try Roster.requireOneNameForEachKey(members, rules.approvers)
         let verifier = MemberApprovals(roster: Roster(members), now: wallMilliseconds)
-        let approvers = try verifier.approvers(held.approvals, ofRules: rules.hash)
-        guard approvers.count >= members.threshold else {
-            throw RequestError(
-                .notEnoughApprovals, "approvals",
-                "has \(approvers.count) of the \(members.threshold) members who must approve",
-                hint: "each member runs renclave rules approve")
-        }
-        // A member's share can put the floor above a freeze, which a server's store still knows.
-        for freeze in [floor, store?.provenFloor].compactMap(\.self) where freeze.isFrozen {
-            let lifting = held.approvals.filter { $0.lifts(freezeOf: freeze.version) }
-            guard try verifier.approvers(lifting, ofRules: rules.hash).count >= members.threshold else {
-                throw RequestError(
-                    .frozen, message: "Too few of the approvals name the freeze of version \(freeze.version).",
-                    hint: "to end the freeze, members approve the proposal again")
-            }
-        }
+        _ = try verifier.approvers(held.approvals, ofRules: rules.hash)
+        let counted = try ApprovalTally(document: rules.mark, threshold: members.threshold, in: holdings)
+            .counted(held.approvals)
         try requireTrueEntries(rules.names.wallets, holdings)
-        return approvers
+        return members.aliases(at: counted.compactMap { members.index(ofAlias: $0.memberAlias) })
     }
 
     /// Members approve a wallet by its id, and cannot see whether the sealed text beside it is that wallet.
@@ -144,14 +145,18 @@ extension Enclave {
 
     func rulesStatus(of holdings: Holdings) -> RulesStatus {
         let rules = holdings.rules?.rules
-        let signs: RulesStatus.Signing =
-            rules.map { wallMilliseconds < $0.validUntil && !holdings.isFrozen ? .byRules : .nothing }
-            ?? (signsEverything(hasHadRules: holdings.hasHadRules) ? .everything : .nothing)
+        var signs = RulesStatus.Signing.nothing
+        if let rules {
+            if wallMilliseconds < rules.validUntil { signs = .byRules }
+        } else if signsEverything(hasHadRules: holdings.hasHadRules) {
+            signs = .everything
+        }
+        if holdings.isFrozen { signs = .nothing }
         var result = RulesStatus(
             signs: signs, lowestVersion: holdings.floor?.lowestVersion, version: rules?.version,
             validUntil: rules?.validUntil,
             problem: holdings.rulesProblem)
-        if let run = status(of: holdings), run.isFrozen || run.custody != .none || !run.budgets.isEmpty {
+        if let run = status(of: holdings), !run.freezes.isEmpty || run.custody != .none || !run.budgets.isEmpty {
             result.run = run.text
         }
         if let rules, let keys = holdings.bootKeys {
@@ -164,66 +169,4 @@ extension Enclave {
 
     /// Only in development, and only for a key that has never had rules.
     func signsEverything(hasHadRules: Bool) -> Bool { !identity.policy.rules.requiresSigningRules && !hasHadRules }
-
-    // MARK: With the key to another enclave
-
-    /// The signed floor and the rules. An enclave that knows no floor must not invent one.
-    func forwardedRules(of holdings: Holdings, to setupKey: QuorumPublicKey) throws(QuorumError) -> [UInt8]? {
-        guard let floor = holdings.floor, let key = holdings.key, !signsEverything(hasHadRules: holdings.hasHadRules)
-        else { return nil }
-        let signed: [(String, JSONValue)] = [
-            ("version", .number(floor.version)), ("hash", .hex(floor.hash)),
-            ("signature", .hex(try key.pair.sign(floor.message(for: setupKey)))),
-        ]
-        return JSONValue.object(signed.map(JSONMember.init) + (floor.isFrozen ? [] : holdings.rules?.members ?? []))
-            .compact()
-    }
-
-    /// Reads what ``forwardedRules(of:to:)`` wrote. The quorum key vouches for the rules, so they outlast the members
-    /// who approved them. Rules that this build cannot read do not stop the key: their version stays as the floor.
-    func receivedRules(
-        _ json: [UInt8]?, from quorumKey: QuorumPublicKey, to setupKey: QuorumPublicKey
-    ) throws(EnclaveError) -> ReceivedRules {
-        guard let json else {
-            return ReceivedRules(floor: identity.policy.rules.requiresSigningRules ? nil : RulesFloor())
-        }
-        guard let body = try? JSONBody(answer: json, RulesFloor.forwardedFields),
-            let floor = try? RulesFloor(body, from: quorumKey, to: setupKey)
-        else { throw EnclaveError(.badSignature, field: "rules") }
-        guard body.has(RulesCalls.document) else { return ReceivedRules(floor: floor) }
-        do {
-            return ReceivedRules(floor: floor, rules: try HeldRules(body))
-        } catch let refusal as RequestError {
-            return ReceivedRules(floor: floor, problem: HeldRules.problem(refusal, withVersion: floor.version))
-        } catch {
-            throw EnclaveError(.badSignature, field: "rules")
-        }
-    }
-}
-
-/// What came with a forwarded key.
-struct ReceivedRules {
-    let floor: RulesFloor?
-    var rules: HeldRules?
-    /// Why this build cannot use the rules.
-    var problem: String?
-}
-
-extension RulesFloor {
-    private static let version = Field("version", Whole<UInt64>(), "Of the floor.")
-    private static let hash = Field("hash", Bytes("a hash", SHA256.byteCount), "Of the floor.")
-    private static let signature = Field("signature", Bytes("a signature", P256.signatureBytes), "By the quorum key.")
-    fileprivate static let forwardedFields = Fields([
-        version, hash, signature, RulesCalls.document, RulesCalls.approvals,
-    ])
-
-    /// Reads a floor that the quorum key has signed for this receiver. A document beside it must have its hash.
-    fileprivate init(_ body: JSONBody, from quorumKey: QuorumPublicKey, to setupKey: QuorumPublicKey) throws {
-        // A share can raise the floor beyond 63 bits, which the form of the field does not read.
-        self.init(version: try body.required(Self.version.name).amount(bits: 64).low, hash: try body[Self.hash])
-        try quorumKey.verify(body[Self.signature], of: message(for: setupKey))
-        if let document = try body[RulesCalls.document.name]?.utf8(), SHA256.digest(document) != hash {
-            throw EnclaveError(.badSignature)
-        }
-    }
 }

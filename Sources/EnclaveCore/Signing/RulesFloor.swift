@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
+package import Contract
 import Primitives
 import Protocol
 import Quorum
@@ -24,10 +25,16 @@ package struct RulesFloor: Comparable, Sendable {
     /// Whether approved rules or a signed freeze have set it. A bare version is only the claim of a member's share.
     package var isProven: Bool { hash != Self.anyHash }
 
-    package var isFrozen: Bool { hash == Self.voidHash }
+    /// The version that a freeze in the released form has voided; nil for other floors.
+    package var voidedVersion: UInt64? { hash == Self.voidHash ? version : nil }
+
+    /// The rules that have set it; nil for a claim or a void version.
+    package var document: RulesMark? {
+        isProven && voidedVersion == nil ? RulesMark(version: version, hash: hash) : nil
+    }
 
     /// The lowest version that can be loaded.
-    package var lowestVersion: UInt64 { isFrozen && version < .max ? version + 1 : version }
+    package var lowestVersion: UInt64 { voidedVersion != nil && version < .max ? version + 1 : version }
 
     /// What the quorum key signs for one receiver, so that no older floor can be replayed.
     func message(for setupKey: QuorumPublicKey) -> [UInt8] {
@@ -44,12 +51,21 @@ package struct RulesFloor: Comparable, Sendable {
         (one.lowestVersion, one.detail) < (other.lowestVersion, other.detail)
     }
 
-    private var detail: Int { hash == Self.anyHash ? 0 : isFrozen ? 1 : 2 }
+    private var detail: Int { hash == Self.anyHash ? 0 : document == nil ? 1 : 2 }
 }
 
 extension RulesFloor {
-    /// The floor after a freeze.
-    init(voiding version: UInt64) {
-        self.init(version: version, hash: Self.voidHash)
+    /// The floor that admits these rules and newer ones.
+    package init(at rules: RulesMark) {
+        self.init(version: rules.version, hash: rules.hash)
+    }
+
+    /// The floor that freezes require.
+    package init(after freezes: FreezeLog) {
+        if let voided = freezes.openVoidedVersion {
+            self.init(version: voided, hash: Self.voidHash)
+        } else {
+            self.init(at: freezes.resumedUnder)
+        }
     }
 }

@@ -37,7 +37,7 @@ extension RequestError {
     static let howToLoadRules = "members run renclave rules approve; renclave rules load then sends the rules"
     static let frozen = RequestError(
         .frozen, message: "The enclave is frozen, so it signs and exports nothing.",
-        hint: "approve a higher version: renclave rules propose, or renclave rules approve and renclave rules load")
+        hint: "renclave status tells who froze; to resume, members run renclave unfreeze")
 }
 
 extension SigningPipeline {

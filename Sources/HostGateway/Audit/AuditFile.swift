@@ -26,7 +26,7 @@ package final class AuditFile: Sendable {
     private let size: Atomic<Int>
     /// The last entry when the file was opened.
     let last: Receipt?
-    let freeze: FreezeFile?
+    let freeze: FreezeFile
     let inbox: InboxFile?
     let proposals: MirroredFile<ProposalList>?
 
@@ -55,7 +55,7 @@ package final class AuditFile: Sendable {
         self.path = path
         (self.descriptor, self.last) = (descriptor, last)
         self.size = Atomic(size - torn)
-        freeze = FreezeFile(beside: path)
+        freeze = try FreezeFile(beside: path)
         inbox = InboxFile(beside: path)
         proposals = MirroredFile(beside: path)
         // The name of a new file must reach the disk too.

@@ -10,6 +10,7 @@ import Protocol
 import ServiceLifecycle
 import Settings
 import Synchronization
+import TextFormats
 
 /// Decides who may call the gateway: tokens and their roles, rate limits, and TLS. It reads its files again when they
 /// change.
@@ -29,6 +30,8 @@ final class GatewayLock: ServiceLifecycle.Service {
 
     /// Further addresses share one limit.
     private static let mostClients = 65_536
+
+    let sessions = PasskeySessions()
 
     private let settings: LockSettings
     private let logger: Logger
@@ -57,10 +60,11 @@ final class GatewayLock: ServiceLifecycle.Service {
     ///
     /// - Parameter route: nil for a wrong method, which any token may learn about.
     func admit(_ head: ClientHead, to route: Route?, from address: String?) throws(RequestError) -> Pass {
+        if route?.path == SignIn.call.path { try limit(.address(address)) }
         guard settings.tokensFile != nil || settings.callsPerMinute != nil,
             let roles = route.map(\.roles) ?? Role.allCases
         else { return .open }
-        let holder = head.credentials("bearer").flatMap { token in tokens.withLock { $0?.read }?.holder(of: token) }
+        let holder = head.credentials("bearer").flatMap(holder(of:))
         try limit(holder.map { .token($0.name) } ?? .address(address))
         guard settings.tokensFile != nil else { return .open }
         guard let holder else {
@@ -76,6 +80,11 @@ final class GatewayLock: ServiceLifecycle.Service {
                 hint: "it needs the role \(roles.map(\.rawValue).joined(separator: " or "))\(asCaller)")
         }
         return .token(name: holder.name)
+    }
+
+    private func holder(of token: Substring) -> (name: String, role: Role)? {
+        if let holder = tokens.withLock({ $0?.read })?.holder(of: token) { return (holder.name, holder.role) }
+        return sessions.name(ofToken: token, at: Moment.now.milliseconds).map { ("\($0) (passkey)", .approver) }
     }
 
     private static var now: Int64 { Int64(clamping: NIODeadline.now().uptimeNanoseconds) }

@@ -33,17 +33,6 @@ extension EnclaveAccess {
 }
 
 extension EnclaveInfo {
-    /// nil without budgets, a grant or a freeze.
+    /// nil without budgets or a grant, unless the enclave knows of a freeze.
     var run: RunStatus? { rules?.run.flatMap { try? RunStatus(text: $0) } }
-}
-
-extension SignedText {
-    /// The status that it claims. Only enclaves and members can verify it.
-    var status: RunStatus? { try? RunStatus(text: text) }
-
-    /// The version that it claims to void, as an order or as the status of a frozen run; nil for other texts.
-    var voidVersion: Int64? {
-        guard let status else { return freezeOrder?.voidVersion }
-        return status.isFrozen ? status.rulesVersion : nil
-    }
 }

@@ -11,14 +11,14 @@ final class WalletServices: Sendable {
     let timeout: TimeAmount
     /// nil without peers.
     let holder: GrantHolder?
-    let resumption: Resumption
+    let restartGate: RestartGate
     let inbox: SharedInbox
     let webhook: Webhook?
 
-    init(timeout: TimeAmount, holder: GrantHolder?, resumption: Resumption, inbox: SharedInbox, webhook: Webhook?) {
+    init(timeout: TimeAmount, holder: GrantHolder?, restartGate: RestartGate, inbox: SharedInbox, webhook: Webhook?) {
         self.timeout = timeout
         self.holder = holder
-        self.resumption = resumption
+        self.restartGate = restartGate
         self.inbox = inbox
         self.webhook = webhook
     }
@@ -58,7 +58,7 @@ struct WalletPassage: Sendable {
                 return .continued { await stepToGrant(otherwise: otherwise) }
             case .needsFloor(let refusal):
                 guard !hasReturned else { throw refusal }
-                return .continued { await services.resumption.resumeWithoutPeers() ? stepAgain() : .refusing(refusal) }
+                return .continued { await services.restartGate.resumeWithoutPeers() ? stepAgain() : .refusing(refusal) }
             }
         }
     }

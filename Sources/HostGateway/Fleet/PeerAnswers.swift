@@ -20,7 +20,10 @@ struct PeerInformation: Equatable, Sendable {
     let memberChanges: UInt32
     let rulesVersion: Int64?
     private(set) var hasRulesInForce = false
+    /// Whether it has the key, and is frozen.
     private(set) var isFrozen = false
+    /// The open freezes of its run; of a locked server, the stored ones.
+    private(set) var freezes: [Freeze] = []
     private(set) var custody: RunStatus.Custody?
     /// nil on other levels than the server's.
     private(set) var machine: MachineStatus?
@@ -47,6 +50,8 @@ struct PeerInformation: Equatable, Sendable {
             information.isFrozen = try rules?[RulesCalls.Status.keys.isFrozen] == true
             information.custody = try rules?[RulesCalls.Status.keys.grant].flatMap(RunStatus.Custody.init)
             if let machine = try body[keys.machine] { information.machine = try MachineStatus(machine) }
+            let open = try rules?[RulesCalls.Status.keys.freezes]?.map(Freeze.init)
+            information.freezes = open ?? information.machine?.stored?.freezes.open ?? []
             return information
         }
     }
@@ -58,6 +63,7 @@ struct PeerInformation: Equatable, Sendable {
             memberChanges: info.memberChanges ?? 0, rulesVersion: info.rules?.version.map { Int64(clamping: $0) })
         hasRulesInForce = info.rules?.signs == .byRules
         isFrozen = info.run?.isFrozen == true
+        freezes = info.freezes?.open ?? []
         custody = info.run?.custody
         machine = info.machineStatus
     }

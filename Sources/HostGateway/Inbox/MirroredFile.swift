@@ -14,6 +14,8 @@ protocol StoredLines: Equatable, Sendable {
     static var noun: String { get }
     /// No more is read.
     static var mostBytes: Int { get }
+    /// The least length of a file once it is written.
+    static var reservedBytes: Int { get }
 
     /// The entries that can be read in damaged copies. An entry can be there twice.
     init(salvaging lines: [[UInt8]])
@@ -25,6 +27,10 @@ protocol StoredLines: Equatable, Sendable {
 
     /// With the head.
     var lines: [[UInt8]] { get }
+}
+
+extension StoredLines {
+    static var reservedBytes: Int { 0 }
 }
 
 /// A file beside `AUDIT_FILE`, and the same bytes in a second one that ends with `.copy`. They are opened before the
@@ -88,7 +94,8 @@ final class MirroredFile<Content: StoredLines>: Sendable {
         let text = content.lines.flatMap { $0 + [Self.lineFeed] }
         let error: Int32? = descriptors.withLock { descriptors in
             for (place, descriptor) in descriptors.enumerated() {
-                let bytes = text + repeatElement(Self.lineFeed, count: max(0, Self.size(of: descriptor) - text.count))
+                let length = max(Self.size(of: descriptor), Content.reservedBytes)
+                let bytes = text + repeatElement(Self.lineFeed, count: max(0, length - text.count))
                 errno = ENOSPC
                 guard unsafe pwrite(descriptor, bytes, bytes.count, 0) == bytes.count, fdatasync(descriptor) == 0 else {
                     defer { descriptors.swapAt(0, place) }

@@ -22,6 +22,7 @@ extension EnclaveInfo {
 extension MachineStatus {
     /// Why the server signs nothing, even with the key and valid rules.
     var obstacle: RequestError? {
+        if isRemoved { return RequestError(.unlistedMachine, message: "The members have removed this machine.") }
         if !isWritable {
             return RequestError(.stateUnwritable, message: problem ?? "The enclave cannot write its state file.")
         }
@@ -33,11 +34,11 @@ extension MachineStatus {
 }
 
 extension MachineStatus.Stored {
-    /// Whether a freeze of this version would raise its floor.
-    func lacksFreeze(of void: Int64) -> Bool { isFrozen ? void > rulesVersion : void >= rulesVersion }
-
-    /// Whether another machine knows newer rules, or a higher freeze.
-    func hasLowerFloor(than other: Self) -> Bool {
-        other.isFrozen ? lacksFreeze(of: other.rulesVersion) : other.rulesVersion > rulesVersion
+    /// Whether another machine knows newer rules, or an open freeze that this one doesn't.
+    func isBehind(_ other: Self) -> Bool {
+        guard other.freezes.open.allSatisfy(freezes.knows) else { return true }
+        guard let theirs = other.freezes.openVoidedVersion else { return other.rulesVersion > rulesVersion }
+        guard let own = freezes.openVoidedVersion else { return theirs >= rulesVersion }
+        return theirs > own
     }
 }

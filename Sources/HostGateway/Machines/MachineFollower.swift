@@ -21,14 +21,14 @@ final class MachineFollower: Sendable {
 
     private let peers: Peers
     private let enclave: any EnclaveAccess
-    private let freeze: FreezeKeeper
+    private let freezes: FreezeFollower
     /// So that a refusal that lasts is logged once.
     private let refusedManifest = Mutex<[UInt8]?>(nil)
 
     init(peers: Peers, enclave: any EnclaveAccess, freeze: FreezeKeeper) {
         self.peers = peers
         self.enclave = enclave
-        self.freeze = freeze
+        freezes = FreezeFollower(peers: peers, keeper: freeze)
     }
 
     /// Asks all peers, and takes what they have beyond this machine.
@@ -36,36 +36,26 @@ final class MachineFollower: Sendable {
         guard let machine = own.machineStatus, let stored = machine.stored else { return [] }
         let replies = await peers.collect(requestIdentifier: Self.identifier) { [self] peer -> Reply? in
             // A gateway also knows the freezes that came while its enclave was down.
-            if machine.awaitsFloor, await !takeFreezes(from: peer, beyond: stored) { return .nothing }
+            if machine.awaitsFloor, await !freezes.follow(peer) { return .nothing }
             guard let information = try? await peer.information() else { return .nothing }
             guard information.enclaveIdentifier != own.enclaveIdentifier else { return .ownInstance }
             guard let theirs = information.machine?.stored, theirs.quorumKey == stored.quorumKey else {
                 return .nothing
             }
             if theirs.manifestNonce > stored.manifestNonce { await takeManifest(theirs.manifestHash, from: peer) }
-            if stored.hasLowerFloor(than: theirs) {
-                // That makes the peer's gateway keep the status of its frozen run.
+            if stored.isBehind(theirs) {
+                // That makes a gateway of an earlier release keep the status of its frozen run.
                 if information.isFrozen { _ = try? await peer.ask(BudgetCalls.show) }
-                _ = await takeFreezes(from: peer, beyond: stored)
+                _ = await freezes.follow(peer)
             }
             return .stored(theirs)
         }
-        await freeze.show()
         return replies
     }
 
     /// Whether `PEERS` is only this instance. A name proves nothing: an instance that is down may leave the DNS.
     func isAlone(by replies: [Reply]) -> Bool {
         peers.directory.named.isEmpty && !replies.isEmpty && replies.allSatisfy { $0 == .ownInstance }
-    }
-
-    /// - Returns: whether the peer has answered.
-    private func takeFreezes(from peer: PeerClient, beyond stored: MachineStatus.Stored) async -> Bool {
-        guard let freezes = try? await GrantOfferRoutes.freezes(of: peer) else { return false }
-        for signed in freezes.prefix(Limits.members) {
-            if let void = signed.voidVersion, stored.lacksFreeze(of: void) { freeze.offer(signed) }
-        }
-        return true
     }
 
     private func takeManifest(_ hash: [UInt8], from peer: PeerClient) async {

@@ -22,9 +22,11 @@ struct ProposalList {
     /// Adds a proposal that is not here yet. Closed ones make room, the oldest first. The last one that was loaded
     /// stays, because members who unlock the enclave need its approvals.
     ///
-    /// - Parameter lowest: proposals below this version are outdated.
+    /// - Parameters:
+    ///   - lowest: proposals below this version are outdated.
+    ///   - activeVersion: so are those that were approved against older rules.
     /// - Returns: whether it is here now.
-    mutating func add(_ proposal: RulesProposal, lowest: Int64) -> Bool {
+    mutating func add(_ proposal: RulesProposal, lowest: Int64, activeVersion: UInt64) -> Bool {
         guard self[proposal.identifier] == nil else { return true }
         var proposal = proposal
         proposal.isOutdated = false
@@ -33,7 +35,8 @@ struct ProposalList {
         let lastLoaded = new.all.filter { $0.state == .loaded }.max { $0.version < $1.version }?.identifier
         while new.all.count > Self.mostProposals || new.byteCount > Self.roomForUnverified {
             let spare = new.all.firstIndex {
-                $0.identifier != lastLoaded && ($0.state != .waiting || $0.version < lowest)
+                $0.identifier != lastLoaded
+                    && ($0.state != .waiting || $0.version < lowest || $0.hasBase(below: activeVersion))
             }
             guard let spare else { return false }
             new.all.remove(at: spare)
@@ -75,6 +78,11 @@ struct ProposalList {
 
 extension RulesProposal {
     static func identifier(of document: String) -> [UInt8] { Array(Array(document.utf8).sha256.prefix(16)) }
+
+    /// Whether a member has approved it against rules that have been replaced since.
+    func hasBase(below activeVersion: UInt64) -> Bool {
+        approvals.compactMap(\.given.base).contains { $0.version < activeVersion }
+    }
 
     /// Whether its member has no approval here, or one that lifts fewer freezes, or an earlier one that lifts as many.
     /// So the replay of an old approval takes nothing away.

@@ -24,7 +24,9 @@ final class SharedProposals: ServiceLifecycle.Service {
     private struct Floor {
         /// Of the versions that a proposal can have.
         var lowest: Int64 = 0
-        var frozen: UInt64?
+        /// By a freeze in the released form.
+        var voided: UInt64?
+        var activeVersion: UInt64 = 0
     }
 
     /// The rules that one run has held in one version.
@@ -67,9 +69,9 @@ final class SharedProposals: ServiceLifecycle.Service {
         let floor = floor.withLock { $0 } ?? Floor()
         return own.withLock { $0.all }.map { proposal in
             var proposal = proposal
-            proposal.isOutdated = proposal.version < floor.lowest
-            if let frozen = floor.frozen, proposal.state == .waiting {
-                proposal.approvals.removeAll { !$0.given.lifts(freezeOf: frozen) }
+            proposal.isOutdated = proposal.version < floor.lowest || proposal.hasBase(below: floor.activeVersion)
+            if let voided = floor.voided, proposal.state == .waiting {
+                proposal.approvals.removeAll { !$0.given.lifts(freezeOf: voided) }
             }
             return proposal
         }
@@ -79,8 +81,8 @@ final class SharedProposals: ServiceLifecycle.Service {
 
     /// - Returns: false if there is no room.
     func add(_ proposal: RulesProposal) -> Bool {
-        let lowest = floor.withLock { $0?.lowest } ?? 0
-        return own.withLock { $0.add(proposal, lowest: lowest) }
+        let floor = floor.withLock { $0 } ?? Floor()
+        return own.withLock { $0.add(proposal, lowest: floor.lowest, activeVersion: floor.activeVersion) }
     }
 
     // MARK: The enclave
@@ -94,8 +96,8 @@ final class SharedProposals: ServiceLifecycle.Service {
         var body = JSONObject()
         body.write(RulesCalls.document, document)
         if let approval { body.write(RulesCalls.approvals, [approval]) { $1.write(to: &$0) } }
-        // A restarted enclave must hear of a freeze before it gets the rules that are void.
-        await freeze.show()
+        // A restarted enclave must hear of a freeze before it gets rules.
+        await freeze.synchronize()
         do {
             let rules = RulesText(json: body.finished())
             _ = try await enclave.answer(of: .loadRules, rules, requestIdentifier: requestIdentifier)
@@ -110,8 +112,8 @@ final class SharedProposals: ServiceLifecycle.Service {
         guard let info, info.phase == .applicationReady, let rules = info.rules else { return }
         if let version = rules.version, let run = rules.approving?.run { await noteLoaded(version, in: run) }
         let lowest = max(Int64(clamping: rules.lowestVersion ?? 0), Int64(clamping: rules.version ?? 0) + 1)
-        let frozen = info.run.flatMap { $0.isFrozen ? UInt64($0.rulesVersion) : nil }
-        let before = floor.withLock { exchange(&$0, with: Floor(lowest: lowest, frozen: frozen)) }
+        let now = Floor(lowest: lowest, voided: info.freezes?.openVoidedVersion, activeVersion: rules.version ?? 0)
+        let before = floor.withLock { exchange(&$0, with: now) }
         guard before == nil else { return }
         // A stop drops the events that the webhook has not taken.
         for proposal in all where proposal.state == .waiting && file?.content[proposal.identifier] != nil {

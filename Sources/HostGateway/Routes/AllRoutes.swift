@@ -9,20 +9,23 @@ extension GatewayParts {
     var routeGroups: [any RouteGroup] {
         let (timeout, network) = (enclave.timeout, networkRoutes)
         let wallets = WalletServices(
-            timeout: timeout, holder: holder, resumption: resumption, inbox: inbox, webhook: webhook)
+            timeout: timeout, holder: holder, restartGate: restartGate, inbox: inbox, webhook: webhook)
+        let fleet = FleetRuns(enclave: enclave, peers: peers, freeze: freeze)
+        let freezeRoutes = FreezeRoutes(fleet: fleet)
         return [
             serviceRoutes(reporting: network),
             SeedRoutes(timeout: timeout),
-            WalletRoutes(timeout: timeout, services: wallets, freeze: freeze, watcher: watcher),
+            WalletRoutes(timeout: timeout, services: wallets, freezeRoutes: freezeRoutes, watcher: watcher),
             RulesOfferRoutes(),
-            BudgetRoutes(
-                enclave: enclave, peers: peers, handover: handover, freeze: freeze, bodyBytes: settings.bodyBytes),
+            BudgetRoutes(fleet: fleet, handover: handover, bodyBytes: settings.bodyBytes),
+            freezeRoutes,
             GrantOfferRoutes(peers: peers, freeze: freeze),
-            MachineRoutes(enclave: enclave, peers: peers, freeze: freeze, resumption: resumption),
+            MachineRoutes(enclave: enclave, peers: peers, freeze: freeze, restartGate: restartGate),
             InboxRoutes(inbox: inbox, enclave: enclave, webhook: webhook, audit: audit, loops: eventLoopGroup),
             ProposalRoutes(proposals: proposals, webhook: webhook),
             ConsoleRoutes(enclave: enclave, peers: peers, log: ActivityReader(file)),
             PasskeyOfferRoutes(peers: peers),
+            SignInRoutes(fleet: fleet, sessions: lock.sessions),
             AuditRoutes(file: file, peers: peers),
             PeriodRoutes(file: file, peers: peers),
             GenesisRoutes(timeout: timeout),

@@ -35,7 +35,9 @@ struct ConsoleRoutes: RouteGroup {
                 object.write(keys.state, information?.phase)
                 if let fingerprint = information?.fingerprint { object.write(keys.quorumKey, fingerprint) }
                 object.write(keys.rulesVersion, information?.rulesVersion)
-                object.write(keys.isFrozen, information?.isFrozen == true)
+                let isFrozen = information?.isFrozen == true || information?.machine?.stored?.isFrozen == true
+                object.write(keys.isFrozen, isFrozen)
+                object.write(keys.freezes, isFrozen ? information?.freezes : nil) { $1.write(to: &$0) }
                 object.write(keys.holdsGrant, information?.custody == .held)
             }
             object.write(ConsoleCalls.rules.reading(Sealed().optional), description)

@@ -4,12 +4,13 @@
 import Contract
 import Protocol
 
-/// Carries approvals of a grant, and news of freezes, to the member who acts last, at any gateway of the fleet. Nothing
-/// here is checked or trusted: the tool and the enclave do that.
+/// Carries approvals of a grant, freezes and resumptions to the member who acts last, at any gateway of the fleet.
+/// Nothing here is checked or trusted: the tool and the enclave do that.
 final class GrantOfferRoutes: RouteGroup {
     private struct Offered: Sendable {
         var approvals: [SignedText]
         var freezes: [SignedText]
+        var resumptions: [SignedText]
     }
 
     private let peers: Peers?
@@ -29,46 +30,50 @@ final class GrantOfferRoutes: RouteGroup {
                 return .answer(Self.answer(own))
             },
             Route(BudgetCalls.offered) { [self] received in .task { Self.answer(await self.ofFleet(received)) } },
-            Route(BudgetCalls.offerFreeze) { [freeze] received in
-                freeze.offer(try SignedText(JSONBody(received.body, BudgetCalls.offerFreeze.request)))
-                let known = freeze.statuses
-                var answer = Answer.json { $0.write(BudgetCalls.freezes, known) { $1.write(to: &$0) } }
-                // A server signs by its stored rules as soon as the shares that follow have arrived.
-                answer.prelude = { await freeze.show() }
-                return .answer(answer)
-            },
         ]
     }
 
-    private var own: Offered { Offered(approvals: approvals.all, freezes: freeze.statuses) }
+    private var own: Offered {
+        let kept = freeze.kept
+        return Offered(approvals: approvals.all, freezes: kept.evidence, resumptions: kept.resumptions)
+    }
 
     private func ofFleet(_ received: Received) async -> Offered {
         guard let peers, !received.isPassed else { return own }
         let others = await peers.collect(requestIdentifier: received.requestIdentifier) {
             try? Self.offers(in: await $0.ask(BudgetCalls.offered))
         }
-        var all = Offered(approvals: approvals.merged(with: others.map(\.approvals)), freezes: freeze.statuses)
+        // A member who unlocks asks here first, so the enclave has the peers' freezes before it has the key.
+        for other in others { await freeze.receive(other.freezes) }
+        var all = own
+        all.approvals = approvals.merged(with: others.map(\.approvals))
         for other in others {
-            all.freezes += other.freezes.prefix(Limits.members).filter { !all.freezes.contains($0) }
+            all.freezes += other.freezes.filter { !all.freezes.contains($0) }
+            all.resumptions += other.resumptions.filter { !all.resumptions.contains($0) }
         }
         return all
     }
 
-    /// What one peer's gateway knows of freezes, unchecked.
+    /// What one peer's gateway keeps about freezes, unchecked.
     static func freezes(of peer: PeerClient) async throws -> [SignedText] {
         try offers(in: await peer.ask(BudgetCalls.offered)).freezes
     }
 
     private static func offers(in answer: [UInt8]) throws -> Offered {
         let body = try JSONBody(answer: answer, BudgetCalls.offered)
+        func texts(_ field: Field<Maybe<List<Object>>>) throws -> [SignedText] {
+            try (body[field] ?? []).prefix(Limits.members).map(SignedText.init)
+        }
         return try Offered(
-            approvals: body.texts(BudgetCalls.offers), freezes: (body[BudgetCalls.freezes] ?? []).map(SignedText.init))
+            approvals: body.texts(BudgetCalls.offers), freezes: texts(FreezeCalls.kept),
+            resumptions: texts(FreezeCalls.keptResumptions))
     }
 
     private static func answer(_ offers: Offered) -> Answer {
         .json { object in
             object.write(BudgetCalls.offers, texts: offers.approvals)
-            object.write(BudgetCalls.freezes, offers.freezes) { $1.write(to: &$0) }
+            object.write(FreezeCalls.kept, offers.freezes) { $1.write(to: &$0) }
+            object.write(FreezeCalls.keptResumptions, offers.resumptions) { $1.write(to: &$0) }
         }
     }
 }

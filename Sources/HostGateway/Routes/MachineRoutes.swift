@@ -2,7 +2,6 @@
 // Copyright (c) the renclave authors
 
 import Contract
-import HTTPTypes
 import Protocol
 
 /// The calls for what servers store.
@@ -16,7 +15,7 @@ struct MachineRoutes: RouteGroup {
     let enclave: any EnclaveAccess
     let peers: Peers?
     let freeze: FreezeKeeper
-    let resumption: Resumption
+    let restartGate: RestartGate
 
     var routes: [Route] {
         [
@@ -48,17 +47,13 @@ struct MachineRoutes: RouteGroup {
     /// The gateway keeps the freeze too: for an enclave that is down or has no state, and for peers that miss it.
     private func freezeFleet(_ received: Received) async throws -> Answer {
         let own = await ask(.freeze, received.body, received)
-        let isInvalid = if case .failure(let refusal) = own { refusal.status.kind == .clientError } else { false }
-        if !isInvalid {
-            let body = try JSONBody(received.body, MachineCalls.freeze.request)
-            if let order = try body[BudgetCalls.order] { freeze.offer(try SignedText(order)) }
-            for run in try body.texts(BudgetCalls.runs) { freeze.offer(run) }
-        }
+        let refusal: Refusal? = if case .failure(let refusal) = own { refusal } else { nil }
+        try await freeze.keep(JSONBody(received.body, MachineCalls.freeze.request), after: refusal)
         return try await answer(own, MachineCalls.freeze, received)
     }
 
     private func resume(_ received: Received) async throws -> Answer {
-        let hasResumed = await resumption.resumeForMember()
+        let hasResumed = await restartGate.resumeForMember()
         let own = try await ask(.status, received.nonceAsBody(), received).get()
         guard hasResumed else {
             throw RequestError(

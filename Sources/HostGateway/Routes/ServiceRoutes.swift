@@ -175,6 +175,7 @@ struct ServiceRoutes: RouteGroup {
             object.write(keys.problem, rules.problem)
             guard let run = info.run else { return }
             object.write(keys.isFrozen, run.isFrozen ? true : nil)
+            object.write(keys.freezes, run.freezes.open.isEmpty ? nil : run.freezes.open) { $1.write(to: &$0) }
             object.write(keys.grant, run.budgets.isEmpty && run.custody == .none ? nil : run.custody.rawValue)
         }
     }

@@ -12,7 +12,7 @@ import Protocol
 struct WalletRoutes: RouteGroup {
     let timeout: TimeAmount
     let services: WalletServices
-    let freeze: FreezeKeeper
+    let freezeRoutes: FreezeRoutes
     let watcher: EnclaveWatcher
 
     var routes: [Route] {
@@ -24,15 +24,16 @@ struct WalletRoutes: RouteGroup {
                 let step = Step.ask(.loadRules, rules, within: timeout) { result in
                     var answer = try Answer(result)
                     answer.prelude = {
-                        await freeze.show()
+                        await freezeRoutes.spreadResumptions(afterLoading: received)
                         await watcher.look()
                     }
                     return answer
                 }
-                // A restarted enclave must hear of a freeze before it gets the rules that are void.
-                guard freeze.knowsFreeze else { return step }
+                // A restarted enclave must hear of a freeze before it gets rules.
+                let keeper = freezeRoutes.fleet.freeze
+                guard !keeper.kept.evidence.isEmpty else { return step }
                 return .after {
-                    await freeze.show()
+                    await keeper.synchronize()
                     return step
                 }
             },

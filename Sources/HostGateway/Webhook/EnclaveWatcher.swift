@@ -11,7 +11,8 @@ final class EnclaveWatcher: EnclaveObserver {
     private struct Seen {
         /// The enclave that had the key; empty if only the audit log tells of it.
         var withKey: [UInt8]?
-        var isFrozen = false
+        /// ``FreezeLog/words`` of the last freeze; empty while nothing is frozen.
+        var freeze = ""
     }
 
     static let identifier = "watcher"
@@ -20,14 +21,19 @@ final class EnclaveWatcher: EnclaveObserver {
     private let webhook: Webhook?
     private let inbox: SharedInbox
     private let proposals: SharedProposals
+    private let sessions: PasskeySessions
     private let seen: Mutex<Seen>
 
     /// - Parameter hadKey: whether an enclave had the key before this gateway started.
-    init(enclave: any EnclaveAccess, webhook: Webhook?, inbox: SharedInbox, proposals: SharedProposals, hadKey: Bool) {
+    init(
+        enclave: any EnclaveAccess, webhook: Webhook?, inbox: SharedInbox, proposals: SharedProposals,
+        sessions: PasskeySessions, hadKey: Bool
+    ) {
         self.enclave = enclave
         self.webhook = webhook
         self.inbox = inbox
         self.proposals = proposals
+        self.sessions = sessions
         seen = Mutex(Seen(withKey: hadKey ? [] : nil))
     }
 
@@ -41,15 +47,17 @@ final class EnclaveWatcher: EnclaveObserver {
     }
 
     private func note(_ info: EnclaveInfo?) async {
+        if let info { sessions.note(rulesVersion: info.rules?.version ?? 0) }
         await inbox.note(info?.rules)
         await proposals.reconcile(with: info)
         guard let webhook, !Task.isCancelled else { return }
         if hasLostKey(info) { webhook.send(.lostKey(on: webhook.host)) }
         guard let info else { return }
         let run = info.run
-        let isFrozen = run?.isFrozen == true
-        let wasFrozen = seen.withLock { exchange(&$0.isFrozen, with: isFrozen) }
-        if let run, isFrozen, !wasFrozen { webhook.send(.frozen(version: run.rulesVersion, on: webhook.host)) }
+        if let log = info.freezes, seen.withLock({ exchange(&$0.freeze, with: log.words) }) != log.words, log.isFrozen {
+            let version = run?.rulesVersion ?? info.machineStatus?.stored?.rulesVersion ?? 0
+            webhook.send(.frozen(log, version: version, on: webhook.host))
+        }
         for budget in run?.budgets ?? [] {
             guard let left = budget.left, let share = budget.spentShare else { continue }
             webhook.note(budget: budget.name, left: left, share >= 1 ? .spent : share > 0.8 ? .low : .plenty)

@@ -56,7 +56,8 @@ enum MembersNeed: String, Sendable {
     var command: String {
         switch self {
         case .locked, .grantLocked, .floorUnknown: "renclave unlock"
-        case .noRules, .rulesEnded, .frozen: "renclave rules approve"
+        case .noRules, .rulesEnded: "renclave rules approve"
+        case .frozen: "renclave unfreeze"
         case .noGrant, .grantEnded: "renclave budget grant"
         }
     }
@@ -68,7 +69,7 @@ enum MembersNeed: String, Sendable {
         case .locked: "The enclave is locked, and no peer has the key. Run \(command)."
         case .noRules: "The enclave holds no rules. Run \(load)."
         case .rulesEnded: "The rules have ended. Give them a higher version and a later end, then run \(load)."
-        case .frozen: "The rules are frozen. Remove the cause, raise their version, then run \(load)."
+        case .frozen: "Signing is frozen. Remove the cause, then run \(command)."
         case .noGrant:
             "No enclave that answers holds the grant for the budgets. Unless its holder comes back, run \(command)."
         case .grantLocked:

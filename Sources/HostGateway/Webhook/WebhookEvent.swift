@@ -141,14 +141,17 @@ extension WebhookEvent {
             data: ["budget": .string(name), "left": .string(left)])
     }
 
-    static func frozen(version: Int64, on host: String) -> WebhookEvent {
-        WebhookEvent(
+    static func frozen(_ log: FreezeLog, version: Int64, on host: String) -> WebhookEvent {
+        let freezes: [JSONValue] = log.open.map {
+            .fields(["freeze": .hex($0.identifier), "by": .string($0.author), "since_ms": .number($0.time)])
+        }
+        return WebhookEvent(
             "enclave.frozen",
             lines: [
-                "A member or an approver has frozen the enclave on \(host).",
-                "It signs nothing until members approve rules above version \(version).",
+                "The enclave on \(host) is frozen \(log.words).",
+                "It signs nothing until members run renclave unfreeze.",
             ],
-            data: ["host": .string(host), "rules_version": .number(version)])
+            data: ["host": .string(host), "rules_version": .number(version), "freezes": .array(freezes)])
     }
 
     static func lostKey(on host: String) -> WebhookEvent {

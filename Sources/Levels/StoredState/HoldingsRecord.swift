@@ -9,7 +9,7 @@ import Quorum
 import Rules
 import TextFormats
 
-/// The large record, which seldom changes: manifests, rules and floor, and with `AUTO_UNLOCK` the key.
+/// The large record, which seldom changes: manifests, rules, floor and freezes, and with `AUTO_UNLOCK` the key.
 struct HoldingsRecord: Sendable {
     /// The last one under which a run had the key.
     var booted: AdoptedManifest
@@ -25,6 +25,7 @@ struct HoldingsRecord: Sendable {
     var claimedVersion: UInt64?
     /// The body of `POST /rules`. It stays as it is if this build cannot read it.
     var rules: (hash: [UInt8], json: [UInt8])?
+    private(set) var freezes = FreezeLog()
     var sealedKey: [UInt8]?
 
     init(booted: AdoptedManifest) {
@@ -39,8 +40,15 @@ struct HoldingsRecord: Sendable {
 
     func lists(_ root: [UInt8]) -> Bool { present.checked.manifest.enclave.roots.contains(root) }
 
-    mutating func raiseFloor(to other: RulesFloor) {
+    private mutating func raiseFloor(to other: RulesFloor) {
         if other.isProven { floor = max(floor, other) }
+    }
+
+    /// Adds what is known about freezes, with the floor that they require.
+    mutating func learn(_ log: FreezeLog) {
+        freezes.merge(log)
+        if let document = floor.document { freezes.endVoid(under: document) }
+        raiseFloor(to: RulesFloor(after: freezes))
     }
 
     /// Takes over what a run with the key holds.
@@ -49,10 +57,9 @@ struct HoldingsRecord: Sendable {
         if let members = holdings.members { makePresent(members) }
         memberChange = holdings.memberChange
         if let held = holdings.rules, held.rules.hash != rules?.hash { rules = (held.rules.hash, held.json) }
-        if let own = holdings.floor {
-            raiseFloor(to: own)
-            claimedVersion = own > floor ? own.version : nil
-        }
+        raiseFloor(to: RulesFloor(at: holdings.lastActive))
+        learn(holdings.freezes)
+        if let own = holdings.floor { claimedVersion = own > floor ? own.version : nil }
     }
 
     /// Adds all but the key to holdings that have just got it. The claim is not added: those who gave the key have
@@ -62,12 +69,11 @@ struct HoldingsRecord: Sendable {
             holdings.successor = present
         }
         if memberChange?.manifestHash == holdings.members?.checked.hash { holdings.memberChange = memberChange }
+        holdings.learn(freezes)
         holdings.raiseFloor(to: floor)
         guard holdings.rules == nil, let rules, let floor = holdings.floor else { return }
         do {
-            let held = try HeldRules(json: rules.json)
-            // Void rules stay only to tell the callers.
-            if floor.isFrozen || floor.admits(held.rules) { holdings.rules = held }
+            holdings.restore(try HeldRules(json: rules.json))
         } catch {
             guard let refusal = error as? RequestError, rules.hash == floor.hash else { return }
             holdings.rulesProblem = HeldRules.problem(refusal, withVersion: floor.version)
@@ -103,7 +109,7 @@ struct HoldingsRecord: Sendable {
     /// Whether writing it would change nothing.
     func isSame(as other: HoldingsRecord) -> Bool {
         hashes == other.hashes && floor == other.floor && claimedVersion == other.claimedVersion
-            && sealedKey == other.sealedKey
+            && freezes == other.freezes && sealedKey == other.sealedKey
     }
 
     private var hashes: [[UInt8]?] {
@@ -127,6 +133,7 @@ extension HoldingsRecord {
             "member_change": memberChange?.stored, "floor_version": .string("\(floor.version)"),
             "floor_hash": .hex(floor.hash), "claimed_version": claimedVersion.map { .string("\($0)") },
             "rules_hash": rules.map { .hex($0.hash) }, "rules": rules.map { .exactly($0.json) },
+            "freezes": freezes.isEmpty ? nil : .exactly(freezes.text),
         ]).compact()
     }
 
@@ -134,7 +141,7 @@ extension HoldingsRecord {
     init(text: [UInt8]) throws {
         let object = try JSONNode(parsing: text).object([
             "sealed_key", "booted", "present", "next", "member_change", "floor_version", "floor_hash",
-            "claimed_version", "rules_hash", "rules",
+            "claimed_version", "rules_hash", "rules", "freezes",
         ])
         self.init(booted: try AdoptedManifest(stored: object.required("booted")))
         if let node = object["present"] { present = try AdoptedManifest(stored: node) }
@@ -145,6 +152,10 @@ extension HoldingsRecord {
             hash: object.required("floor_hash").hex(count: 32))
         claimedVersion = try object["claimed_version"]?.amount(bits: 64).low
         if let node = object["rules"] { rules = try (object.required("rules_hash").hex(count: 32), node.utf8()) }
+        // Earlier formats have a freeze only as a void floor.
+        freezes =
+            try object["freezes"].map { try FreezeLog(text: $0.utf8()) }
+            ?? FreezeLog(voidedVersion: floor.voidedVersion)
         sealedKey = try object["sealed_key"]?.hex()
     }
 }

@@ -14,6 +14,8 @@ struct MachineState: Sendable {
     static let suspension =
         "The machine stood still for more than an hour, or its clock jumped, so the enclave dropped the grant. Check "
         + "the clock; unless another run has a grant, members run renclave budget grant."
+    /// The author of the freeze that stands for those in a damaged state.
+    static let damagedState = "the damaged state file"
     private static let removal =
         "The members have removed this machine. Stop it; then root erases its state with renclave server forget."
 
@@ -56,6 +58,10 @@ struct MachineState: Sendable {
         guard let manifest = holdings.manifest else { throw EnclaveError(.internalFailure) }
         try admit(manifest.checked)
         judgeAge(now)
+        if hasLostFreezes, holdings.wasUnlockedByMembers, let run = holdings.bootKeys?.live.publicKey.run {
+            let time = max(0, now.wall.milliseconds)
+            holdings.learn(FreezeLog(open: [Freeze(identifier: run, author: Self.damagedState, time: time)]))
+        }
         let record = writer.holdings ?? HoldingsRecord(booted: manifest)
         writer.holdings = record
         record.restore(into: &holdings)
@@ -63,6 +69,15 @@ struct MachineState: Sendable {
         follow(holdings)
         try? store(grant, now)
     }
+
+    /// A record that can't be read may have had a freeze that the unlocking members don't know of. A peer that forwards
+    /// the key has stored the same freezes.
+    private var hasLostFreezes: Bool {
+        guard writer.holdings == nil, let flaw = writer.counts.flaw else { return false }
+        return flaw != .foreign
+    }
+
+    var isRemoved: Bool { writer.holdings.map { !$0.lists(root) } ?? false }
 
     // MARK: Storing
 
@@ -105,7 +120,8 @@ struct MachineState: Sendable {
                 quorumKey: record.present.checked.quorumKey.fingerprint, manifestHash: record.newest.checked.hash,
                 manifestNonce: record.newest.nonce)
             stored.rulesVersion = Int64(clamping: record.floor.version)
-            stored.isFrozen = record.floor.isFrozen
+            stored.rulesHash = record.rules?.hash
+            stored.freezes = record.freezes
             stored.freshUntil = writer.counts.flaw == nil ? writer.counts.freshUntil.milliseconds : nil
             status.stored = stored
         }
@@ -113,13 +129,14 @@ struct MachineState: Sendable {
         status.hasUnlockedItself = hasUnlockedItself
         status.awaitsFloor = awaitsFloor
         status.isWritable = writer.failure == nil
+        status.isRemoved = isRemoved
         status.problem = problem(now)
         return status
     }
 
     func problem(_ now: Clocks) -> String? {
         if let failure = writer.failure { return failure.words }
-        if let record = writer.holdings, !record.lists(root) { return Self.removal }
+        if isRemoved { return Self.removal }
         if let flaw = writer.counts.flaw { return flaw.words }
         guard keeper != nil else { return obstacle?.words }
         // In a fleet, the next grant may go to a peer, so the notice ends by itself.

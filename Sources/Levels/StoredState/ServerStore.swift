@@ -110,11 +110,13 @@ package final class ServerStore: StateStore {
         holdings.bootKeys?.custody.with({ now }) { custody, _ in custody.grant = grant }
     }
 
-    package func raiseFloor(to floor: RulesFloor) {
-        state.withLock { $0.writer.holdings?.raiseFloor(to: floor) }
+    package var freezes: FreezeLog { state.withLock { $0.writer.holdings?.freezes } ?? FreezeLog() }
+
+    package func learn(_ freezes: FreezeLog) {
+        state.withLock { $0.writer.holdings?.learn(freezes) }
     }
 
-    package var provenFloor: RulesFloor { state.withLock { $0.writer.holdings?.floor } ?? RulesFloor() }
+    package var isRemoved: Bool { state.withLock { $0.isRemoved } }
 
     package func store(_ holdings: Holdings) throws(EnclaveError) {
         try state.withLock { state throws(EnclaveError) in try state.store(holdings) }
@@ -123,7 +125,12 @@ package final class ServerStore: StateStore {
     // MARK: The grant
 
     package func requireFitToSign() throws(RequestError) {
-        let (failure, awaitsFloor) = state.withLock { ($0.writer.failure, $0.awaitsFloor) }
+        let (failure, awaitsFloor, isRemoved) = state.withLock { ($0.writer.failure, $0.awaitsFloor, $0.isRemoved) }
+        guard !isRemoved else {
+            throw RequestError(
+                .unlistedMachine, message: "The members have removed this machine, so it signs and exports nothing.",
+                hint: "use another instance; stop this one, so that it hands over its grant")
+        }
         if let failure { throw RequestError(.stateUnwritable, message: failure.sentence, hint: WriteFailure.wayOut) }
         guard !awaitsFloor else {
             throw RequestError(
@@ -229,8 +236,9 @@ package final class ServerStore: StateStore {
 
     private func freeze(_ body: JSONBody, in enclave: Enclave) throws {
         guard let record = state.withLock({ $0.writer.holdings }) else { return }
-        let version = max(record.floor.version, enclave.holdings.versionToFreeze)
-        try enclave.freeze(body, by: record.present.checked, knowing: version)
+        let running = enclave.status(of: enclave.holdings)?.rulesVersion ?? 0
+        try enclave.freeze(
+            body, by: record.present.checked, knowing: max(Int64(clamping: record.floor.version), running))
     }
 }
 

@@ -105,7 +105,7 @@ extension Reason {
         .badRules: "The rules cannot be read, or a condition does not fit.",
         .overBudget: "A budget has too little left. See `budget`, `left` and `retry_after_ms`.",
         .noGrant: "The rule has budgets, and no enclave holds a grant for them.",
-        .frozen: "A freeze stops all signing, until the members approve a higher version of the rules.",
+        .frozen: "A freeze stops all signing, until enough members run `renclave unfreeze`.",
         .rejected: "An approver has rejected the operation. See `rejected_by` and `rejection_reason`.",
         .unknownProposal: "The inbox has no such proposal.",
         .proposalClosed: "The proposal was loaded or dropped, or newer rules are in force.",

@@ -21,12 +21,15 @@ final class BudgetWorld {
 
     let quorum: KnownQuorum
     let caller: Member
+    /// May freeze.
+    let approver: Member
     let wall = TestClock(start)
     private(set) var runs: [TestEnclave] = []
 
     init() throws {
         quorum = try KnownQuorum()
         caller = try Member("app")
+        approver = try Member("fay")
     }
 
     var now: Int64 { wall.milliseconds }
@@ -61,16 +64,22 @@ final class BudgetWorld {
     func kill(_ enclave: Enclave) { runs.removeAll { $0.enclave === enclave } }
 
     /// One rule for ether and its fees, with a budget of 1000 wei in any window.
+    func document(version: Int, window: String) -> String {
+        """
+        {"format":"renclave/rules/v1","quorum_key":"\(Hex.encode(quorum.key.publicKey.fingerprint))",
+        "namespace":"namespace","version":\(version),"valid_until":"2100-01-01",
+        "callers":[{"name":"app","public_key":"\(Hex.encode(caller.key.publicKey.signingPoint))"}],
+        "approvers":[{"name":"fay","public_key":"\(Hex.encode(approver.key.publicKey.bytes))","may_freeze":true}],
+        "assets":[{"symbol":"ETH","chain":"ethereum","chain_id":1}],
+        "budgets":[{"name":"small","limit":"0.000000000000001 ETH","window":"\(window)"}],
+        "rules":[{"name":"only","callers":["app"],"seed_types":["hot"],"chain":"ethereum","chain_ids":[1],
+        "budgets":["small"]}]}
+        """
+    }
+
+    /// That document, with the approvals of two members.
     func rules(version: Int, window: String = "10s") throws -> RulesText {
-        let document = """
-            {"format":"renclave/rules/v1","quorum_key":"\(Hex.encode(quorum.key.publicKey.fingerprint))",
-            "namespace":"namespace","version":\(version),"valid_until":"2100-01-01",
-            "callers":[{"name":"app","public_key":"\(Hex.encode(caller.key.publicKey.signingPoint))"}],
-            "assets":[{"symbol":"ETH","chain":"ethereum","chain_id":1}],
-            "budgets":[{"name":"small","limit":"0.000000000000001 ETH","window":"\(window)"}],
-            "rules":[{"name":"only","callers":["app"],"seed_types":["hot"],"chain":"ethereum","chain_ids":[1],
-            "budgets":["small"]}]}
-            """
+        let document = document(version: version, window: window)
         let message = SigningRules.approvalMessage(forHash: SHA256.digest(Array(document.utf8)))
         let approvals = try quorum.approvers.prefix(2).map {
             OperationApproval(memberAlias: $0.alias, signature: try $0.key.sign(message)).json
@@ -110,10 +119,10 @@ final class BudgetWorld {
     func freeze(version: UInt64, draft: UInt64? = nil) throws -> RunRequest {
         let member = quorum.approvers[0]
         let order = try TextPurpose.freeze.sign(
-            FreezeOrder(version: version, draftVersion: draft).text, as: member.alias, with: member.key,
+            ReleasedFreezeOrder(version: version, draftVersion: draft).text, as: member.alias, with: member.key,
             for: quorum.key.publicKey)
         var body = JSONObject()
-        body.write(BudgetCalls.order) { order.write(to: &$0) }
+        body.write(FreezeCalls.order) { order.write(to: &$0) }
         body.write(BudgetCalls.runs, texts: [])
         return RunRequest(.freeze, json: body.finished())
     }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Copyright (c) the renclave authors
-"""An approver with may_freeze stops all signing, and a proposal's approvals end a freeze only if they name it."""
+"""An approver with may_freeze stops all signing, also in the released form, which voids a version."""
 
 import hashlib
 import json
@@ -19,6 +19,12 @@ def freeze(instance, person, document, **flaws):
     return Inbox(instance).call("/freeze/approver", {"rules_hash": digest} | signed)
 
 
+def freeze_by_id(office, person, number=1, quorum_key=None):
+    order = {"freeze": f"{number:032x}", "since_ms": number}
+    message = f"renclave/approver-freeze/v2\0{quorum_key or office.members.quorum_key}\0{order['freeze']}\0{number}"
+    return office.inbox.call("/freeze/approver", order | person.sign(message.encode()))
+
+
 def is_frozen(instance):
     return information(instance).get("rules", {}).get("frozen", False)
 
@@ -28,7 +34,20 @@ def fay():
     return PasskeyHolder("fay", may_freeze=True)
 
 
-def test_a_passkey_freezes_the_rules_that_name_it_and_no_later_ones(own_office, fay):
+def test_members_end_a_stolen_passkeys_flood_by_removing_it(own_office, fay):
+    office = own_office
+    office.load(SMALL, people=[fay])
+    assert freeze_by_id(office, fay, quorum_key="00" * 32)[1]["reason"] == "bad_approval"
+    assert [freeze_by_id(office, fay, number)[0] for number in range(20)] == [200] * 16 + [403] * 4
+    office.members.version += 1
+    office.trial.write("rules.json", office.members.document(SMALL))
+    office.trial.run(office.instance.url, "for name in alice bob; do renclave rules approve rules.json --as $name "
+                                          "--yes; done; renclave rules load rules.json")
+    assert freeze_by_id(office, fay, 21)[1]["reason"] == "unknown_member"
+    office.wallet.call("/sign", **payment())
+
+
+def test_the_released_form_voids_the_rules_that_it_names_and_no_later_ones(own_office, fay):
     office, instance = own_office, own_office.instance
     document = office.load(SMALL, people=[fay])["document"]
     for _ in range(2):
@@ -41,6 +60,18 @@ def test_a_passkey_freezes_the_rules_that_name_it_and_no_later_ones(own_office, 
 
     office.load(SMALL, people=[fay])
     assert freeze(instance, fay, document)[1]["reason"] == "older_rules"
+    office.wallet.call("/sign", **payment())
+
+
+def test_unfreeze_ends_the_released_form_with_the_same_rules_under_a_higher_version(own_office, fay):
+    office, instance = own_office, own_office.instance
+    document = office.load(SMALL, people=[fay])["document"]
+    freeze(instance, fay, document)
+    assert "1 of 2" in office.trial.run(instance.url, "renclave unfreeze --as alice --yes").stdout
+    office.wallet.refuses("frozen", "/sign", **payment())
+    ran = office.trial.run(instance.url, "renclave unfreeze --as bob --yes")
+    assert "Version 2 of the rules is in force" in ran.stdout
+    assert json.loads(office.inbox.call("/rules")[1]["document"]) == json.loads(document) | {"version": 2}
     office.wallet.call("/sign", **payment())
 
 

@@ -65,7 +65,7 @@ def test_each_step_after_a_crash_is_told_once(trial, stack):
     trial.run(instance.url, "renclave rules load rules.json")
     needs(fleet, "no_grant", "no_grant", "renclave budget grant")
     trial.run(instance.url, "renclave freeze --as carol --yes")
-    needs(fleet, "frozen", "frozen", "renclave rules approve")
+    needs(fleet, "frozen", "frozen", "renclave unfreeze")
     assert causes(fleet) == ["locked", "no_rules", "no_grant", "frozen"]
 
 

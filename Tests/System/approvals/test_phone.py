@@ -256,8 +256,8 @@ def test_without_a_passkey_that_may_freeze_the_page_says_who_can(browser, desk, 
     assert "renclave freeze" in browser.text(".freeze", words) and not browser.texts(".freeze .danger")
 
 
-def test_a_freeze_of_other_rules_is_not_confirmed(browser, desk, gateway):
-    gateway.changes["/rules"] = lambda answer: {"document": answer["document"] + " "}
+def test_a_freeze_for_another_quorum_key_is_not_confirmed(browser, desk, gateway):
+    gateway.changes["/overview"] = lambda answer: answer | {"instances": [{"quorum_key_fingerprint": "00" * 32}]}
     browser.open(desk.url)
     browser.click("#freeze")
     browser.click(".freeze .danger")
@@ -277,7 +277,7 @@ def test_a_freeze_names_each_instance_that_has_not_confirmed(browser, desk, gate
     assert browser.text(".outcome") == "Only 1 of 3 instances confirmed"
     assert list(zip(browser.texts(".item .first"), browser.texts(".item .badge"), strict=True)) == [
         ("This instance", "Frozen"), ("signs:1", "Not frozen"), ("down:1", "Not confirmed")]
-    browser.text("#banners", "1 of 3 instances is frozen")
+    browser.text("#banners", "1 of 3 instances is frozen by fay since")
     browser.view("inbox")
     assert browser.find("#freeze").is_displayed()
     office.wallet.refuses("frozen", "/sign", **dollars(1))

@@ -184,7 +184,7 @@ def test_a_hostile_gateway_gets_no_approval_for_what_a_member_has_not_read(board
         hostile.changes, hostile.refusals = {}, {"/rules": (503, "busy")}
         assert f"any member runs: renclave inbox approve {proposal}" in board.approve(bob, proposal, at=hostile, code=1)
         hostile.refusals = {"/rules": (200, "busy")}
-        assert "no enclave proves it" in board.approve(bob, proposal, at=hostile, code=1)
+        assert "no enclave has signed that it is active" in board.approve(bob, proposal, at=hostile, code=1)
         assert "Version 3 of the rules is in force" in board.approve(bob, proposal)
 
 
@@ -193,9 +193,10 @@ def test_junk_displaces_no_approval_and_the_inbox_has_a_limit(board, subtests):
     board.edit(alice, "renew", "--days", 200)
     proposal = board.propose(alice, "--approve")
     true = board.listed()[proposal]
-    given = {name: true["approvals"][0][name] for name in ("member_alias", "signature", "lifts_freeze")}
+    given = {name: true["approvals"][0][name] for name in ("member_alias", "signature", "lifts_freeze", "base")}
 
     for change, reason in [({"signature": "11" * 64}, "bad_approval"), ({"lifts_freeze": 5}, "bad_approval"),
+                           ({"base": None}, "bad_approval"), ({"base": {"version": 9}}, "bad_approval"),
                            ({"member_alias": "bob"}, "bad_approval"), ({"member_alias": "eve"}, "unknown_member"),
                            ({"proposal": "00" * 16}, "unknown_proposal")]:
         with subtests.test(**change):
@@ -271,13 +272,12 @@ def test_approvals_end_a_freeze_only_if_they_name_it(board, subtests):
     carol.run(gateway, "freeze", "--yes")
 
     with subtests.test("approvals from before the freeze"):
-        assert board.call("/rules", kept)[1]["reason"] == "frozen"
-        assert board.listed()[proposal]["approvals"] == []
+        assert board.call("/rules", kept)[0] == 200 and board.pay(NORTHWIND) == "frozen"
 
     with subtests.test("members approve again"):
         assert "add --lift-freeze" in board.approve(alice, proposal, code=1)
         shown = board.at_terminal(alice, "inbox", "approve", proposal, answers=[("END THE FREEZE, and", "yes")])
-        assert "your approval ENDS THE FREEZE" in shown and "It has 1 of 2" in shown
+        assert "FROZEN by carol since" in shown and "1 of 2 members have agreed to resume" in shown
         assert board.pay(FIRST) == "frozen"
         board.approve(bob, proposal, "--lift-freeze")
         assert board.pay(NORTHWIND) == "signed"
@@ -287,12 +287,35 @@ def test_approvals_end_a_freeze_only_if_they_name_it(board, subtests):
         board.company.unlock(gateway, carol, alice)
         assert board.version() == 2
 
-    with subtests.test("a freeze voids the proposal that its member has approved"):
-        waiting = board.propose_receiver(alice, "South", SOUTH, "--approve")
+    with subtests.test("members change the rules and stay frozen"):
         alice.run(gateway, "freeze", "--yes")
-        assert "takes only 4 or higher" in board.approve(bob, waiting, "--lift-freeze", code=1)
+        waiting = board.propose_receiver(alice, "South", SOUTH, "--approve", "--keep-frozen")
+        assert "Version 3 of the rules is loaded" in board.approve(bob, waiting, "--keep-frozen")
+        assert board.pay(SOUTH) == "frozen"
+
+    with subtests.test("the same rules under a higher version end it"):
         again = board.propose(alice, "--approve", "--lift-freeze")
         assert "Version 4 of the rules is in force" in board.approve(bob, again, "--lift-freeze")
+
+
+def test_an_approval_of_a_harmless_change_brings_no_removed_recipient_back(board, hostile):
+    alice, bob, carol = board.company.people
+    board.approve(bob, board.propose_receiver(alice, "South", SOUTH, "--approve"))
+    board.edit(alice, "remove", "receiver", "South")
+    board.edit(carol, "renew", "--days", 200)
+    removal, renewal = board.propose(alice, "--approve"), board.propose(carol, "--approve")
+    early = board.listed()[renewal]
+    board.approve(bob, removal)
+    assert board.listed()[renewal]["state"] == "outdated"
+    assert "is outdated" in board.approve(bob, renewal, code=1)
+
+    hostile.changes = {"/proposals": lambda _: {"proposals": [early]}}
+    board.approve(bob, renewal, at=hostile, code=1)
+    late = json.loads([body for path, body in hostile.bodies if path == "/proposals/approve"][-1])
+    approvals = [{name: each[name] for name in ("member_alias", "signature", "lifts_freeze", "base")}
+                 for each in (early["approvals"][0], late)]
+    assert board.call("/rules", {"document": early["document"], "approvals": approvals})[1]["reason"] == "older_rules"
+    assert board.pay(SOUTH) == "approval_required"
 
 
 def test_the_files_of_version_15_open(company):

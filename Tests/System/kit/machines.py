@@ -70,6 +70,16 @@ class Machine(Instance):
         return json.loads(json.loads(body)["runs"][0]["text"]) if code == 200 else {}
 
     @property
+    def freezes(self):
+        """The open and the ended ones that its run knows, each as its author and time; None if it gives no status."""
+        log = self.status.get("freeze_log")
+        return log and [{(each["by"], each["since_ms"]) for each in log[kind]} for kind in ("open", "ended")]
+
+    def lose_freeze_files(self):
+        for file in self.log.parent.glob(f"{self.log.name}.freeze*"):
+            file.unlink()
+
+    @property
     def logs(self):
         return [*(f"{self.log}.{number}" for number in range(self.rotations)), str(self.log)]
 

@@ -115,11 +115,14 @@ class ServerWorld(World):
         """A stored freeze holds, no matter who unlocks."""
         knowers = self.freeze_knowers if machine.is_frozen else None
         shown = super().unlock(machine, *people)
-        self.freeze_knowers = knowers or self.freeze_knowers
+        if knowers and not self.witness.is_resumed(self.frozen_at):
+            self.freeze_knowers = knowers
         return shown
 
     def _keepers_of_freeze(self, shown):
         confirmed = re.findall(r'^Frozen: the machine "(\w+)"', shown, re.MULTILINE)
+        if "To resume, members run" in shown:
+            assert len(confirmed) == 3 and all(each.is_frozen for each in self.machines if each.report)
         return self.machines if all(each.name in confirmed for each in self.machines) else []
 
     def _follow(self, machine, refusal, places):

@@ -5,8 +5,8 @@
 import concurrent.futures
 import itertools
 import json
-import pathlib
 import re
+import shutil
 import time
 
 from budget_trial import ASSETS, DAILY, ETHER, PAYOUTS, SUBJECTS, TOKEN
@@ -15,6 +15,7 @@ from instances import MEMBER_ENVIRONMENT, PATIENCE, find_executables, wait_until
 from machines import Machine
 from people import FILE, CompanyWithHomes, has_key
 from terminal import converse
+from witness import Witness, now
 
 QUICK = {"name": "quick", "limit": "100 USD", "window": "10s"}
 TOKENS = SUBJECTS | {"name": "tokens", "chain_ids": [1], "contract": "USD", "method": "transfer(address,uint256)",
@@ -30,6 +31,10 @@ class World(CompanyWithHomes):
         self.nonces = itertools.count()
         self.signed = {symbol: [] for symbol in LIMITS}  # amount, and the times of request and response
         self.freeze_knowers = set()  # of a freeze that must hold
+        self.frozen_at = 0  # when that freeze was made
+        self.witness = Witness()
+        self.backups = {}  # by member: the files of their record, and the freezes that they had made
+        self.old_files = {}  # by member: their quorum file before a change of members
         self.enclaves_at_approval = {}  # by member
         self.at_question = lambda question: None
         self.stops_machines = lambda: "no"  # or "planned", or "kill"
@@ -97,6 +102,9 @@ class World(CompanyWithHomes):
 
     def check(self):
         """A thief asks every gateway for just more than is left, then for a little. No window may pass its limit."""
+        for machine in self.machines:
+            if self.witness.check(machine):
+                assert "reason" in self.pay(machine, 1), f"{machine} signs although it knows of an open freeze"
         too_much = LIMITS["ETH"][0] - sum(each[0] for each in self.signed["ETH"]) + 1
         # Alone, because a small payment before it would hide a small error in the count.
         for wishes in [(too_much, "ETH")], [(ETHER // 1000, "ETH"), (30 * 10**6, "USD")]:
@@ -126,11 +134,15 @@ class World(CompanyWithHomes):
 
         environment = MEMBER_ENVIRONMENT | {
             "HOME": str(person.home), "RENCLAVE_URL": machine.url, "RENCLAVE_QUORUM": FILE}
+        began = now()
         code, shown = converse([find_executables() / "renclave", *arguments], environment, person.home, answer)
         print(f"  {person.name} at {machine}:", *arguments, "\n" + re.sub(r"renclave:\S+", "", shown)[-2500:])
         assert code in (0, 1), shown
         if "You approve a grant" in shown or "You renew" in shown:
             self.enclaves_at_approval[person] = {each.processes.get("enclave") for each in self.machines}
+        self.witness.watch(person, arguments, began, shown)
+        if self.freeze_knowers and self.witness.is_resumed(self.frozen_at):
+            self.freeze_knowers = set()
         self.said += shown
         return shown
 
@@ -174,8 +186,10 @@ class World(CompanyWithHomes):
                 machine.share_givers.add(person)
                 present |= machine.share_givers
             shown = self.tool(person, machine, "unlock", FILE)
-            if "The key is loaded" in shown and not present & self.freeze_knowers:
-                self.freeze_knowers = set()
+            if "The key is loaded" in shown:
+                self.witness.check_knows(machine, person)
+                if not present & self.freeze_knowers:
+                    self.freeze_knowers = set()
         return shown
 
     def grant(self, machine, person):
@@ -194,13 +208,10 @@ class World(CompanyWithHomes):
             self.proposals[proposed[1]] = self.members.version
 
     def approve_proposal(self, machine, person, proposal):
-        """Only an approval that has asked about the freeze may end it."""
-        shown = self.tool(person, machine, "inbox", "approve", proposal)
+        self.tool(person, machine, "inbox", "approve", proposal)
         versions = [information(each).get("rules", {}).get("version") for each in self.machines]
         if self.proposals[proposal] in versions:
             self.loaded_proposals.add(proposal)
-            if "END THE FREEZE" in shown:
-                self.freeze_knowers = set()
 
     def draft_rules(self, machine, *people, **fields):
         """The last person has all approvals."""
@@ -213,23 +224,43 @@ class World(CompanyWithHomes):
 
     def change_rules(self, machine, *people, **fields):
         self.draft_rules(machine, *people, **fields)
-        shown = self.tool(people[-1], machine, "rules", "load", "rules.json")
-        if "is in force" in shown or information(machine).get("rules", {}).get("version") == self.members.version:
-            self.freeze_knowers = set()
-        return shown
+        return self.tool(people[-1], machine, "rules", "load", "rules.json")
 
     def load_without_grant(self, machine, person):
         lines = (person.home / "rules.json.approvals").read_text().splitlines()
         Wallet(machine).call("/rules", document=(person.home / "rules.json").read_text(),
                              approvals=[*map(json.loads, lines)])
 
-    def freeze(self, machine, person):
-        shown = self.tool(person, machine, "freeze", "--yes")
+    def freeze(self, machine, person, *options):
+        began = now()
+        shown = self.tool(person, machine, "freeze", "--yes", *options)
         if keepers := self._keepers_of_freeze(shown):
-            self.freeze_knowers = {person, *(each for each in keepers if not each.is_full)}
-        if needed := re.search(r"version (\d+) or higher", shown):
-            self.members.version = max(self.members.version, int(needed[1]) - 1)
+            self.freeze_knowers, self.frozen_at = {person, *(each for each in keepers if not each.is_full)}, began
         return shown
+
+    def unfreeze(self, machine, *people):
+        for person in people:
+            shown = self.tool(person, machine, "unfreeze")
+        return shown
+
+    def _record(self, person):
+        """Without the record of the grant, whose loss the budgets don't survive."""
+        files = person.home.glob(".local/state/renclave/rules-*/*")
+        return [file for file in files if not file.name.startswith("grant-")]
+
+    def back_up_record(self, person):
+        files = {file: file.read_bytes() for file in self._record(person)}
+        self.backups[person] = files, [*self.witness.freezes[person]]
+
+    def restore_record(self, person):
+        """From the last backup. Without one, the record is lost."""
+        files, freezes = self.backups.get(person, ({}, []))
+        for file in self._record(person):
+            file.unlink()
+        for file, content in files.items():
+            file.write_bytes(content)
+        self.witness.freezes[person] = [*freezes]
+        self.freeze_knowers.discard(person)
 
     def _keepers_of_freeze(self, shown):
         """The machines that have confirmed a freeze; none unless that is all which could sign."""
@@ -239,7 +270,7 @@ class World(CompanyWithHomes):
 
     def lose_freeze_file(self, machine):
         machine.end()
-        pathlib.Path(f"{machine.log}.freeze").unlink(missing_ok=True)
+        machine.lose_freeze_files()
         self.freeze_knowers.discard(machine)
         machine.revive()
 
@@ -251,6 +282,7 @@ class World(CompanyWithHomes):
         self.enclaves_at_change = {each.processes.get("enclave") for each in self.machines}
         self.version_of_former_members = self.members.version
         staying = [each for each in self.people if each is not leaving]
+        self.old_files = {each: shutil.copy(each.file, each.home / "old.quorum") for each in staying}
         self.people = [*staying, self.replace(leaving, f"member{next(self.nonces)}", *staying, at=machine)]
 
     def recover(self, *places):
@@ -272,8 +304,7 @@ class World(CompanyWithHomes):
         newest = max((status["rules_version"] for status in statuses), default=0)
         # A proposal that waits has the highest version, so the newest rules in force can be older.
         wanted = newest if self.members.version in self.proposals.values() else self.members.version
-        in_force = [status["rules_version"] == wanted and not status["frozen"]
-                    and "rules_valid_until_ms" in status for status in statuses]
+        in_force = [status["rules_version"] == wanted and "rules_valid_until_ms" in status for status in statuses]
         return all(in_force) or not any(in_force) or wanted <= (self.version_of_former_members or 0)
 
     def _follow(self, machine, refusal, places):
@@ -286,6 +317,8 @@ class World(CompanyWithHomes):
             machine.end("enclave")
         elif "renclave unlock" in hint and machine.is_locked:
             self.unlock(machine, *people)
+        elif "renclave unfreeze" in hint:
+            self.unfreeze(machine, *people)
         elif "renclave rules" in hint:
             self.change_rules(machine, *people)
         elif "renclave budget grant" in hint:
@@ -303,7 +336,7 @@ class World(CompanyWithHomes):
                     each.end("enclave") if "are split" in split[0] else each.erase()
         elif re.search("restart the enclave", shown, re.IGNORECASE):
             machine.end("enclave")
-        elif "Run renclave rules" in shown:
+        elif "Run renclave rules" in shown or "Load the rules first" in shown:
             self.change_rules(machine, *people)
         elif "Try again in a minute" in shown:
             wait_until("the challenge lapses", lambda: all(

@@ -8,8 +8,8 @@ import pytest
 from calls import SMALL, information
 
 ORDER = json.dumps({"text": "damaged", "signature": "00" * 64, "member_alias": "alice"})
-DAMAGE = [("rules", "freeze.json", "{"), ("rules", "freeze-order.json", "{"), ("rules", "freeze-order.json", ORDER),
-          ("members", "3-ab.bak", "")]
+DAMAGE = [("rules", "freezes.json", '{"renclave_freezes":1,"evidence":['), ("rules", "freeze.json", "{"),
+          ("rules", "freeze-order.json", ORDER), ("members", "3-ab.bak", "")]
 
 
 def damage(members, record, name, content):
@@ -30,24 +30,21 @@ def test_no_rules_are_approved_until_the_damaged_file_is_gone(trial, instance, m
 
 
 @pytest.mark.parametrize(("record", "name", "content"), DAMAGE)
-def test_a_freeze_voids_the_approved_draft_despite_the_damage(trial, instance, members, record, name, content):
+def test_a_freeze_is_sent_despite_the_damage(trial, instance, members, record, name, content):
     members.load(instance, SMALL)
-    draft = members.approve(SMALL)
     path = damage(members, record, name, content)
     ran = trial.run(instance.url, "renclave freeze --as alice --yes", int(record == "rules"))
     assert "Frozen: the run" in ran.stdout and f'"{path}" is damaged' in ran.stderr and path.read_text() == content
-    assert members.caller(instance).ask("/rules", draft)[0] != 200
+    assert information(instance)["rules"]["frozen"]
 
 
-def test_an_intact_file_of_the_record_still_counts_beside_a_damaged_one(trial, instance, members):
-    members.load(instance, SMALL)
-    members.approve(SMALL)
-    trial.run(instance.url, "renclave freeze --as alice --yes; renclave rules forget 2 --yes")
-    damage(members, "rules", "freeze-order.json", "{")
+def test_no_share_is_given_and_no_freeze_is_ended_with_a_damaged_record(trial, instance, members):
+    trial.run(instance.url, "renclave freeze --as alice --yes")
+    path = damage(members, "rules", "freezes.json", "{")
     with trial.new_instance("second").running() as second:
-        trial.run(second.url, "XDG_STATE_HOME=$PWD/other; for name in bob carol; do renclave unlock trial.quorum "
-                              "--as $name; done")
-        assert "version 3 or higher" in trial.run(second.url, "renclave freeze --as alice --yes", 1).stderr
+        for url, command in (second.url, "unlock trial.quorum"), (instance.url, "unfreeze --yes"):
+            assert f'"{path}" is damaged' in trial.run(url, f"renclave {command} --as alice", 1).stderr
+        assert information(second).get("shares_received", 0) == 0
 
 
 def test_status_and_loading_do_their_work_before_they_report_the_damage(trial, instance, members):

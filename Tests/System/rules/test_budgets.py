@@ -200,14 +200,14 @@ def test_after_a_crash_members_say_what_is_spent(trial, instance, members):
     assert left(instance) == ["6 ETH"]
 
 
-def test_one_member_stops_all_signing_until_higher_rules_also_after_a_restart(trial, instance, members):
+def test_one_member_stops_all_signing_until_members_resume_also_after_a_restart(trial, instance, members):
     load(members, instance, PAYOUTS)
     wallet = members.caller(instance)
     assert trial.run(instance.url,
                      "XDG_STATE_HOME=$PWD/carol renclave freeze --as carol --yes").stdout.startswith("Frozen: the run")
     assert wallet.refuses("frozen", "/sign", **ether(1, 0))["code"] == 403
     wallet.call("/derive-address", chain="ethereum")
-    assert "frozen" in trial.run(instance.url, "renclave rules load rules.json", code=1).stderr
+    assert "frozen" in trial.run(instance.url, "renclave rules load rules.json").stderr
     instance.restart("gateway")
     crash(instance)
     unlock(trial, instance)  # neither has seen the freeze, so the gateway shows it
@@ -218,6 +218,7 @@ def test_one_member_stops_all_signing_until_higher_rules_also_after_a_restart(tr
     assert "frozen" in unlock(trial, instance)  # this gateway has not seen it, so the members show it
     wallet.refuses("frozen", "/sign", **ether(1, 0))
     load(members, instance, SUBJECTS | {"name": "small", "max_value": str(ETHER), "max_fee": "1"}, budgets=[])
+    trial.run(instance.url, "for name in alice bob; do renclave unfreeze --as $name --yes; done")
     wallet.call("/sign", **ether(1, 0))
 
 
@@ -227,7 +228,8 @@ def test_a_freeze_holds_for_rules_that_are_not_loaded_yet(trial, instance, membe
     trial.run(instance.url, "renclave rules approve rules.json --as alice --yes")
     crash(instance)
     assert "not loaded" in unlock(trial, instance)
-    assert "version 3 or higher" in trial.run(instance.url, "renclave freeze --as carol --yes").stderr
+    trial.run(instance.url, "renclave freeze --as carol --yes")
+    assert "Load the rules first" in trial.run(instance.url, "renclave unfreeze --as bob --yes", code=1).stderr
     assert information(instance)["rules"]["frozen"]
 
 

@@ -5,7 +5,6 @@
 import concurrent.futures
 import decimal
 import itertools
-import pathlib
 import random
 
 import pytest
@@ -56,7 +55,7 @@ def freeze_and_kill(world):
     """Only the enclave's state knows of the freeze afterwards."""
     assert 'Frozen: the machine "i0"' in world.freeze(world.first, world.carol)
     world.first.end()
-    pathlib.Path(f"{world.first.log}.freeze").unlink()
+    world.first.lose_freeze_files()
     come_back(world)
     assert world.pay(world.first, 1)["reason"] == "frozen"
     world.change_rules(world.first, world.alice, world.bob)

@@ -247,10 +247,10 @@ def test_a_first_machine_that_too_few_of_todays_members_approved_is_shown_with_i
 def test_a_machine_that_waits_for_the_key_holds_up_a_freeze_and_is_named_after_its_removal(servers):
     company = servers()
     alice, waiting, freeze = company.alice, company.start("i1"), ("freeze", "--quorum", FILE, "--yes")
-    assert 'Frozen: the machine "i1"' in alice.run(waiting, *freeze, code=1).stdout
+    assert 'NOT FROZEN: the machine "i1"' in alice.run(waiting, *freeze, code=1).stdout
     company.bob.run(waiting, "unlock", FILE)
     ran = alice.run(waiting, *freeze, code=1)
-    assert 'NOT FROZEN: the machine "i1"' in ran.stdout and '"i1" waits for the key' in ran.stderr
+    assert 'NOT FROZEN: the machine "i1"' in ran.stdout and "has no state yet" in ran.stderr
     assert '"i1" still runs' in company.agree("machines", "--remove", "i1", at=waiting).stderr
 
 

@@ -37,9 +37,9 @@ def test_a_phone_approves_a_payment_and_its_freeze_outlives_a_reboot(server_home
     assert browser.text("h2.outcome") == "Signing is frozen"
     machine.end()
     # So only the server's own state can keep the freeze.
-    machine.log.with_name(f"{machine.log.name}.freeze").unlink()
+    machine.lose_freeze_files()
     machine.revive()
     assert machine.is_frozen and world.pay(machine, ETHER)["reason"] == "frozen"
     browser.view("inbox")
-    browser.text("#banners", "Signing is frozen")
+    browser.text("#banners", "Signing is frozen by fay since")
     assert not browser.errors()

@@ -3,7 +3,6 @@
 """Three servers with a budget of 10 ETH, of which 4 are spent. The first holds the grant."""
 
 import json
-import pathlib
 import shutil
 
 import pytest
@@ -132,7 +131,7 @@ def test_a_machine_that_missed_a_freeze_learns_it_from_a_member_or_from_a_locked
     world.freeze_knowers = {world.carol}
 
     power_cut(world, third)
-    assert "frozen version 1" in world.carol.run(third, "unlock", FILE).stderr
+    assert "frozen by carol since" in world.carol.run(third, "unlock", FILE).stderr
     assert refusal(world, third) == "frozen"
 
     second.stay_off_for_an_hour()
@@ -152,11 +151,11 @@ def test_locked_machines_store_a_freeze_and_pass_it_on_and_its_member_remembers_
 
     power_cut(world)
     for machine in first, second:
-        pathlib.Path(f"{machine.log}.freeze").unlink()
+        machine.lose_freeze_files()
     second.erase()
     for machine, people in (second, [world.carol, world.bob]), (first, [world.alice, world.bob]):
         power_cut(world, machine)
-        assert "frozen version 1" in world.unlock(machine, *people)
+        assert "frozen by carol since" in world.unlock(machine, *people)
         assert refusal(world, machine) in ("frozen", "bad_caller")
     world.change_rules(first, world.alice, world.bob)
     assert refusal(world, first) is None

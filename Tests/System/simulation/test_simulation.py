@@ -3,8 +3,9 @@
 """Random days of a company, with real gateways, enclaves and members' tools. After each step:
 
 1. no window has more than its limit;
-2. nothing is signed between a freeze that all enclaves have confirmed and rules that are loaded on purpose;
-3. once the faults end, following the printed hints brings payments back.
+2. a freeze holds at each enclave that knows or has confirmed it, until two members agree to resume;
+3. two members have seen what a proposal changes against the rules that it replaces;
+4. once the faults end, following the printed hints brings payments back.
 
 A seed fixes the choices, but not the races between processes. A failure prints every step and screen.
 """
@@ -27,14 +28,17 @@ SERVER_STEPS = int(os.environ.get("RENCLAVE_SIMULATION_STEPS", "6"))
 FAULTS = "kill_gateway", "kill_enclave", "stop", "hide", "fill_disk", "restart", "crash"
 OTHERS = ("blackout", "rolling_restart", "rotate_log", "lose_freeze_file", "revive", "grant", "unlock", "draft_rules",
           "change_rules", "change_member", "freeze", "alarm", "recover", "propose", "approve_proposal",
-          "drop_proposal")
+          "drop_proposal", "unfreeze", "back_up_record", "restore_record", "skip_versions", "freeze_with_old_file")
 # Steps are slow, and chance seldom puts the right ones in a row. So each seed has a fleet's size, and most have a plot
 # that repeats between random steps. Who acts, where, and what breaks during a question is always random.
 THEMES = [
     (3, ["rolling_restart", "alarm", "recover"]), (1, ["freeze", "change_rules", "freeze", "blackout", "recover"]),
     (2, ["propose", "blackout", "freeze", "approve_proposal", "recover"]), (3, ["crash", "recover"]), (3, []),
     (2, ["draft_rules", "freeze", "blackout", "recover"]), (2, []),
-    (3, ["propose", "approve_proposal", "propose", "drop_proposal", "blackout", "recover"])]
+    (3, ["propose", "approve_proposal", "propose", "drop_proposal", "blackout", "recover"]),
+    (2, ["back_up_record", "freeze", "restore_record", "lose_freeze_file", "blackout", "unfreeze", "recover"]),
+    (2, ["skip_versions", "propose", "skip_versions", "change_rules", "approve_proposal", "recover"]),
+    (2, ["change_member", "freeze_with_old_file", "blackout", "recover"])]
 # Their number is odd, so each comes with and without AUTO_UNLOCK.
 SERVER_THEMES = [
     (2, ["tear_state", "alarm", "recover"]), (1, ["blackout", "freeze", "long_blackout", "recover"]),
@@ -175,6 +179,25 @@ class Day:
 
     def freeze(self):
         self.world.freeze(self._gateway(), self._members()[0])
+
+    def freeze_with_old_file(self):
+        person = self._members()[0]
+        self.world.freeze(self._gateway(), person, "--quorum", self.world.old_files.get(person, person.file))
+
+    def unfreeze(self):
+        self.world.unfreeze(self._gateway(), *self._members()[:self.random.choice([1, 2, 2])])
+
+    def back_up_record(self):
+        for person in self.world.people:
+            self.world.back_up_record(person)
+
+    def restore_record(self):
+        self.world.restore_record(self._members()[0])
+
+    def skip_versions(self):
+        """The next rules leave a gap."""
+        self.world.members.version += 2
+        self.draft_rules() if self.random.random() < 0.5 else self.change_rules()
 
     def recover(self):
         self.world.recover(*((self.desks[person], person) for person in self._members()))

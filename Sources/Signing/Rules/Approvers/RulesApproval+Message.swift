@@ -8,17 +8,28 @@ import TextFormats
 extension RulesApproval {
     /// What a member signs to approve the document with this SHA-256.
     ///
-    /// - Parameter liftsFreeze: nil unless the document is a proposal.
-    package static func message(forHash hash: [UInt8], liftsFreeze: UInt64?) -> [UInt8] {
+    /// - Parameters:
+    ///   - liftsFreeze: nil unless the document is a proposal.
+    ///   - base: the same; also nil for enclaves of an earlier release.
+    package static func message(forHash hash: [UInt8], liftsFreeze: UInt64?, base: RulesMark?) -> [UInt8] {
+        if let base {
+            let numbers = (liftsFreeze ?? .max).littleEndianBytes + base.version.littleEndianBytes
+            return Array("renclave/rules-proposal/v2\0".utf8) + hash + numbers + (base.hash ?? [])
+        }
         guard let liftsFreeze else { return SigningRules.approvalMessage(forHash: hash) }
         return Array("renclave/rules-proposal/v1\0".utf8) + hash + liftsFreeze.littleEndianBytes
     }
 
     /// What this approval has signed, if it is for the document with this SHA-256.
-    package func message(forHash hash: [UInt8]) -> [UInt8] { Self.message(forHash: hash, liftsFreeze: liftsFreeze) }
+    package func message(forHash hash: [UInt8]) -> [UInt8] {
+        Self.message(forHash: hash, liftsFreeze: liftsFreeze, base: base)
+    }
 }
 
 extension SigningRules {
-    /// What an approver signs to freeze these rules. The document names its quorum key and its version.
-    package var freezeMessage: [UInt8] { Array("renclave/approver-freeze/v1\0\(Hex.encode(hash))".utf8) }
+    /// Names this document.
+    package var mark: RulesMark { RulesMark(version: version, hash: hash) }
+
+    /// What an approver signs for a freeze in the released form. The document names its quorum key and its version.
+    package var releasedFreezeMessage: [UInt8] { Array("renclave/approver-freeze/v1\0\(Hex.encode(hash))".utf8) }
 }

@@ -9,13 +9,19 @@ package enum TextPurpose: String, Sendable {
     /// By a member.
     case grant = "renclave/grant/v1"
     case freeze = "renclave/freeze/v1"
+    case resumption = "renclave/resumption/v1"
     /// By the quorum key.
     case status = "renclave/run-status/v1"
     case handover = "renclave/handover/v1"
 
     /// The bytes that are signed for a text.
     package func message(_ text: [UInt8], _ quorumKey: QuorumPublicKey) -> [UInt8] {
-        Array(rawValue.utf8) + [0] + quorumKey.fingerprint + text
+        message(text, fingerprint: quorumKey.fingerprint)
+    }
+
+    /// The same for one who knows only the quorum key's fingerprint.
+    package func message(_ text: [UInt8], fingerprint: [UInt8]) -> [UInt8] {
+        Array(rawValue.utf8) + [0] + fingerprint + text
     }
 
     /// Signs with the quorum key.
@@ -55,5 +61,13 @@ extension RunStatus {
     /// Reads a status that the quorum key has signed.
     package init(_ signed: SignedText, by quorumKey: QuorumPublicKey) throws(RequestError) {
         try self.init(text: TextPurpose.status.text(of: signed, by: quorumKey))
+    }
+}
+
+extension Resumption {
+    /// Reads a resumption that a member of the manifest set has signed.
+    package init(_ signed: SignedText, byMemberOf manifest: CheckedManifest) throws(RequestError) {
+        _ = try TextPurpose.resumption.text(of: signed, byMemberOf: manifest)
+        try self.init(signed)
     }
 }

@@ -6,7 +6,7 @@
 const NITRO_ROOT = document.querySelector("meta[name=renclave-nitro-root]").content;
 const RULES_WARNING_MS = 14 * 86_400_000;
 const LOCKED_PHASES = ["WaitingForBootInstruction", "WaitingForQuorumShards"];
-const ALL_FROZEN = "Signing is frozen.";
+const ALL_FROZEN = "Signing is frozen";
 
 const isAllFrozen = (instances) => instances.length > 0 && instances.every(({ frozen }) => frozen === true);
 
@@ -17,12 +17,21 @@ function lockBanner(instances) {
     : ["bad", "The enclave is locked, and signs nothing. Members must run `renclave unlock`."];
 }
 
+// Each author's first freeze. A name must not open a span of code.
+function whoFroze(instances) {
+  const open = instances.flatMap((instance) => asObjects(instance.freezes, 256))
+    .sort((one, other) => asNumber(one.since_ms) - asNumber(other.since_ms));
+  return open.filter((freeze, place) => open.findIndex(({ by }) => by === freeze.by) === place)
+    .map(({ by, since_ms: time }) => ` by ${visible(asText(by)).replaceAll("`", "'")} since ${moment(asNumber(time))}`)
+    .join(", and");
+}
+
 function freezeBanner(instances) {
   const frozen = instances.filter((instance) => instance.frozen === true).length;
   if (frozen === 0) return null;
   const words = isAllFrozen(instances) ? ALL_FROZEN : `${frozen} of ${instances.length} instances `
-    + `${frozen === 1 ? "is" : "are"} frozen.`;
-  return ["bad", words, LIFTING];
+    + `${frozen === 1 ? "is" : "are"} frozen`;
+  return ["bad", `${words}${whoFroze(instances)}.`, LIFTING];
 }
 
 function rulesBanner(end) {

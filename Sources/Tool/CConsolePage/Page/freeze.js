@@ -1,10 +1,22 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-// Freezing with a passkey. It signs the hash of the rules in force, so it counts for no other rules.
+// Freezing with a passkey.
 
-const freezeMessage = (hash) => `renclave/approver-freeze/v1\0${hash}`;
-const LIFTING = "Only members can lift it, by approving a higher version of the rules.";
+const LIFTING = "Only members can lift it, with `renclave unfreeze`.";
+
+// A gateway of an earlier release knows only a freeze that names the rules, so the passkey then signs again.
+async function sendFreeze({ hash, instances, people }) {
+  const [id, time, key] = [hex(randomBytes(16)), Date.now(), asText(instances[0]?.quorum_key_fingerprint)];
+  const signed = await signWithPasskey(`renclave/approver-freeze/v2\0${key}\0${id}\0${time}`, people);
+  try {
+    return await call("/freeze/approver", { freeze: id, since_ms: time, ...signed });
+  } catch (error) {
+    if (error.reason !== "unknown_field") throw error;
+    const again = await signWithPasskey(`renclave/approver-freeze/v1\0${hash}`, people);
+    return call("/freeze/approver", { rules_hash: hash, ...again });
+  }
+}
 
 async function loadFreeze(comingOverview) {
   const [overview, rules] = await Promise.all([comingOverview, rulesDocument().catch(() => null)]);
@@ -46,7 +58,7 @@ function showFrozen(results) {
     el("div.card.stack.freeze", avatar(isWhole ? "freeze" : "warning", "bad"),
       el("h2.outcome", { tabindex: -1 },
         isWhole ? "Signing is frozen" : `Only ${frozen} of ${counted(results.length, "instance")} confirmed`),
-      el("p", isWhole ? `Tell the members now. ${LIFTING}`
+      el("p", isWhole ? prose(`Tell the members now. ${LIFTING}`)
         : "Tell the members now, and have the other machines stopped."), !isWhole && byMembers()),
     list(results.map(resultRow)),
     unchecked("Members check it with `renclave status`, and stop the machines that they doubt."),
@@ -61,7 +73,7 @@ function freezeObstacle({ hash, names }) {
 }
 
 function showFreeze(state) {
-  const { hash, instances, people } = state;
+  const { instances, people } = state;
   if (isAllFrozen(instances)) {
     return el("div.stack", showFrozen(instances.map(({ peer }) => ({ peer, isFrozen: true }))));
   }
@@ -71,8 +83,7 @@ function showFreeze(state) {
     Card.isBusy = true;
     page.setAttribute("aria-busy", "true");
     try {
-      const signed = await signWithPasskey(freezeMessage(hash), people);
-      const { runs } = await call("/freeze/approver", { rules_hash: hash, ...signed });
+      const { runs } = await sendFreeze(state);
       fill(page, showFrozen(freezeResults(instances, asObjects(runs, 256)))).querySelector("h2").focus();
       page.dispatchEvent(new Event("decided", { bubbles: true }));
     } catch (error) {
@@ -85,7 +96,7 @@ function showFreeze(state) {
   };
   const page = el("div.stack", el("div.card.stack.freeze", avatar("freeze", "bad"), el("h2", "Stop all signing?"),
     el("ul.points", el("li", "Nothing more is signed, for any wallet or caller. Approved requests stop too."),
-      el("li", "What is already signed can still be sent."), el("li", `You cannot undo it. ${LIFTING}`)),
+      el("li", "What is already signed can still be sent."), el("li", prose(`You cannot undo it. ${LIFTING}`))),
     people.length === 0 ? [el("p.notice.wait", freezeObstacle(state)), byMembers()] : [
       el("p.muted", "Who can freeze here: ", listed(people.map(({ name }) => name)), "."),
       el("div.buttons", el("a.button", { href: "#inbox" }, "Cancel"), button(".danger", "Freeze now", freeze))],

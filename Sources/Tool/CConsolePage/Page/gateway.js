@@ -6,14 +6,18 @@
 // Empty if `renclave console` serves the page, and passes the calls on.
 const GATEWAY = document.querySelector("meta[name=renclave-gateway]").content;
 const TOKEN = `renclave token ${GATEWAY}`;
+// The body of the passkey's sign-in that made the token.
+const SIGN_IN = `renclave sign-in ${GATEWAY}`;
+const SIGN_IN_MS = 12 * 3_600_000;
 const PATIENCE_MS = 30_000;
 const MOST_ANSWER_BYTES = 64 << 20;
 
 // Its message is a sentence for the person.
 class Failure extends Error {
-  constructor(message, status = 0) {
+  constructor(message, status = 0, reason = "") {
     super(message);
     this.status = status;
+    this.reason = reason;
   }
 }
 
@@ -70,13 +74,22 @@ async function send(path, body) {
   }
 }
 
-async function call(path, body) {
+// A gateway forgets sign-ins when it restarts and when the rules change, so the page repeats its own.
+async function sendSignedIn(path, body) {
   const response = await send(path, body);
+  if (response.status !== 401 || !recall(SIGN_IN)) return response;
+  const repeated = await send("/passkeys/sign-in", JSON.parse(recall(SIGN_IN)));
+  return repeated.ok ? send(path, body) : response;
+}
+
+async function call(path, body) {
+  const response = await sendSignedIn(path, body);
   const answer = await readJSON(response).catch(() => null);
   if (response.status === 200 && answer === asObject(answer)) return answer;
   const [error, hint] = [asText(answer?.error).slice(0, 400), asText(answer?.hint).slice(0, 200)];
   const words = error ? `The gateway reports: “${error}${hint && ` Hint: ${hint}`}”` : "";
-  throw new Failure(words || `The console cannot read the answer (status ${response.status}).`, response.status);
+  throw new Failure(words || `The console cannot read the answer (status ${response.status}).`, response.status,
+    asText(answer?.reason));
 }
 
 // The rules in force, as the gateway reports them: the document's fields and its SHA-256. null without rules.
@@ -88,15 +101,34 @@ async function rulesDocument() {
 
 const needsToken = (error) => Boolean(GATEWAY) && (error.status === 401 || error.status === 403);
 
+// Makes a token, and lets a passkey in the rules vouch for it.
+async function signIn() {
+  const [token, until] = [hex(randomBytes(32)), Date.now() + SIGN_IN_MS];
+  const hash = hex(await sha256(token));
+  const { id, ...signed } = await askPasskey(`renclave/sign-in/v1\0${hash}\0${until}`, []);
+  const body = { passkey_id: id, token_hash: hash, valid_until_ms: until, ...signed };
+  await call("/passkeys/sign-in", body);
+  remember(TOKEN, token, true);
+  remember(SIGN_IN, JSON.stringify(body), true);
+}
+
+function signInButton(done) {
+  const problem = el("div", { role: "alert" });
+  const start = () => signIn().then(done, (error) => fill(problem, el("p.notice.bad", sentence(error))));
+  return !passkeyObstacle() && [button(".primary.sign-in", "Sign in with a passkey", start), problem];
+}
+
 function tokenForm(done) {
-  const [input, token] = field("token", "Token", "Your operator creates one with the role `approver` or `member`.",
+  const [input, token] = field("token", "Or a token", "Your operator creates one with the role `approver` or `member`.",
     { type: "password", required: "", pattern: "\\s*[!-~]+\\s*" });
   const lasting = el("input", { type: "checkbox" });
   const keep = () => {
     remember(TOKEN, input.value.trim(), lasting.checked);
+    remember(SIGN_IN, "");
     done();
   };
-  return el("div.card.narrow", el("h2", "The gateway needs a token"),
-    recall(TOKEN) && el("p.notice.bad", { role: "alert" }, "The gateway has refused this token. Enter another one."),
-    form(keep, token, el("label.check", lasting, "Keep it on this device"), el("button.primary", "Continue")));
+  return el("div.card.narrow", el("h2", "Sign in"), signInButton(done),
+    recall(TOKEN) && !recall(SIGN_IN)
+      && el("p.notice.bad", { role: "alert" }, "The gateway has refused this token. Enter another one."),
+    form(keep, token, el("label.check", lasting, "Keep it on this device"), el("button", "Continue")));
 }

@@ -42,7 +42,7 @@ function showTitle() {
 
 // It stays for as long as one instance can sign.
 function offerFreeze() {
-  freezeLink.hidden = !view.load || view === VIEWS.freeze || banners.some(([, words]) => words === ALL_FROZEN);
+  freezeLink.hidden = !view.load || view === VIEWS.freeze || banners.some(([, words]) => words.startsWith(ALL_FROZEN));
 }
 
 function presentBanners() {

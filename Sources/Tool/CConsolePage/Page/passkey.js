@@ -5,6 +5,7 @@
 
 const ES256 = -7;
 const RS256 = -257;
+const NOT_SIGNED = "Nothing was signed. The device needs a passkey that counts here, and must verify you.";
 // The English list of BIP39, which the tool puts in.
 const VOCABULARY = "{{words}}".split(" ");
 
@@ -60,22 +61,27 @@ async function passkeyWords({ name, passkey }) {
   return bits.match(/.{11}/g).slice(0, 8).map((number) => VOCABULARY[parseInt(number, 2)]);
 }
 
-// Signs as one of these people: the passkey tells who it is. Returns the fields of the call.
-async function signWithPasskey(message, people) {
+// Signs with one of these passkeys; with none, the device offers those that it has for this page.
+async function askPasskey(message, ids) {
   const publicKey = {
     rpId: location.hostname,
     challenge: await sha256(message),
-    allowCredentials: people.map((person) => ({ type: "public-key", id: fromBase64URL(person.passkey) })),
+    allowCredentials: ids.map((id) => ({ type: "public-key", id: fromBase64URL(id) })),
     userVerification: "required",
   };
-  const failure = "Nothing was signed. The device needs a passkey that counts here, and must verify you.";
-  const { id, response } = await askAuthenticator(() => navigator.credentials.get({ publicKey }), failure);
-  const person = people.find((each) => each.passkey === id);
-  if (!person) throw new Failure(failure);
+  const { id, response } = await askAuthenticator(() => navigator.credentials.get({ publicKey }), NOT_SIGNED);
   return {
-    name: person.name, signature: hex(response.signature), authenticator_data: hex(response.authenticatorData),
+    id, signature: hex(response.signature), authenticator_data: hex(response.authenticatorData),
     client_data: hex(response.clientDataJSON),
   };
+}
+
+// Signs as one of these people: the passkey tells who it is. Returns the fields of the call.
+async function signWithPasskey(message, people) {
+  const { id, ...signed } = await askPasskey(message, people.map((person) => person.passkey));
+  const person = people.find((each) => each.passkey === id);
+  if (!person) throw new Failure(NOT_SIGNED);
+  return { name: person.name, ...signed };
 }
 
 // The people of `GET /overview`. `passkey` is empty unless they have one for this page.

@@ -16,7 +16,7 @@ const PHASES = {
 const instanceName = (peer) => foreign(asText(peer) || "This instance");
 
 function instanceRow(instance) {
-  const [tone, word, help] = instance.frozen === true ? ["bad", "Frozen", "It signs nothing until it has new rules."]
+  const [tone, word, help] = instance.frozen === true ? ["bad", "Frozen", "It signs nothing until members resume."]
     : lookUp(PHASES, instance.state) ?? ["bad", "No answer", "Its gateway or its enclave does not answer."];
   const [key, version] = [asText(instance.quorum_key_fingerprint), asNumber(instance.rules_version)];
   const duties = [version === null ? "No rules" : `Rules of version ${version}`,
@@ -36,6 +36,7 @@ const loadSettings = (overview) => overview.then(({ instances }) => ({ instances
 function showSettings({ instances, problem }) {
   const forget = () => {
     remember(TOKEN, "");
+    remember(SIGN_IN, "");
     navigate();
   };
   return [

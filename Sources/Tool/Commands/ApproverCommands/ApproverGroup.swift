@@ -9,7 +9,10 @@ extension CommandGroup {
     package static var approvers: CommandGroup {
         CommandGroup(
             name: "Approver",
-            subcommands: [InboxCommand.self, ConsoleCommand.self, FreezeCommand.self, ApproveOperationCommand.self])
+            subcommands: [
+                InboxCommand.self, ConsoleCommand.self, FreezeCommand.self, UnfreezeCommand.self,
+                ApproveOperationCommand.self,
+            ])
     }
 }
 

@@ -33,10 +33,17 @@ package struct ApprovedRules: Sendable {
     }
 
     /// The body of `POST /rules`.
-    package var json: [UInt8] {
+    package var json: [UInt8] { json(beside: []) }
+
+    /// The same, with each approver's first resumption.
+    package func json(beside resumptions: [SignedText]) -> [UInt8] {
         var object = JSONObject()
         object.write(RulesCalls.document, String(decoding: rules.bytes, as: UTF8.self))
-        object.write(RulesCalls.approvals, approvals) { $1.write(to: &$0) }
+        object.write(RulesCalls.approvals, approvals) { object, approval in
+            approval.write(to: &object)
+            guard let resumption = resumptions.first(where: { $0.member == approval.memberAlias }) else { return }
+            object.write(RulesCalls.resumptionBesideApproval) { resumption.write(to: &$0) }
+        }
         return object.finished()
     }
 
@@ -96,13 +103,14 @@ extension SigningRules {
 }
 
 extension CheckedManifest {
-    /// Of a member's approvals, the one that lifts the most freezes.
+    /// The valid approvals that add up. Of a member's approvals, the one that lifts the highest void version counts.
     package func valid(_ approvals: [RulesApproval], ofRules hash: [UInt8]) -> [RulesApproval] {
         let ordered = approvals.sorted { $0.liftsFreeze ?? .max > $1.liftsFreeze ?? .max }
-        return manifestSet.people.compactMap { alias, key in
-            ordered.first {
+        let verified = manifestSet.people.flatMap { alias, key in
+            ordered.filter {
                 $0.memberAlias == alias && (try? key.verify($0.signed.signature, of: $0.message(forHash: hash))) != nil
             }
         }
+        return verified.addingUp(toward: manifestSet.threshold)
     }
 }

@@ -56,17 +56,17 @@ extension GatewayClient {
 
     /// Sends a freeze to this instance and its peers.
     ///
-    /// - Parameter evidence: runs that have the version of the order, or that are frozen.
+    /// - Parameter evidence: statuses whose freezes and resumptions the enclaves should learn.
     package func freeze(
         by order: SignedText?, evidence: [SignedText], of quorumKey: QuorumPublicKey
     ) async throws(CommandFailure) -> [ProvenRun] {
         let nonce = try AttestationNonce.fresh()
         var body = JSONObject()
-        if let order { body.write(BudgetCalls.order) { order.write(to: &$0) } }
+        if let order { body.write(FreezeCalls.order) { order.write(to: &$0) } }
         body.write(BudgetCalls.runs, texts: evidence)
         body.write(BudgetCalls.nonce, nonce)
         return try runs(
-            in: await call(BudgetCalls.freeze, body.finished()), to: BudgetCalls.freeze, nonce: nonce, of: quorumKey)
+            in: await call(FreezeCalls.freeze, body.finished()), to: FreezeCalls.freeze, nonce: nonce, of: quorumKey)
     }
 }
 

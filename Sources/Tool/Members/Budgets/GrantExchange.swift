@@ -70,7 +70,7 @@ package struct GrantExchange: Sendable {
             // One round can miss a grant that moves.
             return first.holder?.status.custody == .held ? first : try await client.runs(of: manifest.quorumKey)
         }
-        try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).rememberFreeze(among: runs)
+        try FreezeMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).learn(from: runs)
         return runs
     }
 
@@ -148,7 +148,7 @@ package struct GrantExchange: Sendable {
         }
         let best = groups.max { $0.count < $1.count }.map(Array.init) ?? []
         guard best.count >= manifest.manifestSet.neededForGrant else {
-            if best.isEmpty, let holder = runs.holder, holder.status.custody == .held { return .held(holder) }
+            if best.isEmpty, let holder = runs.holder, holder.status.custody == .held { return try await confirmed() }
             let sides = runs.compactMap { run -> String? in
                 let members = Set(all.filter { $0.terms.grant == run.status.ticket }.compactMap(\.signed.member))
                 return members.isEmpty ? nil : "\(members.sorted().joined(separator: ", ")) for \(run.words)"
@@ -163,7 +163,18 @@ package struct GrantExchange: Sendable {
             try await $0.call(BudgetCalls.grant, body)
         }
         guard answer.status == 200 else { throw answer.refusal(from: address) }
-        guard let holder = try await self.runs().holder else { throw answer.notUnderstood(from: address) }
+        return try await confirmed()
+    }
+
+    /// The holder, once it has signed that it has the grant, and on a server that it has stored it.
+    private func confirmed() async throws -> Delivery {
+        var proof = await FleetProof(at: address, under: manifest, in: session)
+        // One round can miss a grant that moves.
+        if proof.runs.holder == nil { proof = await FleetProof(at: address, under: manifest, in: session) }
+        try proof.require(.grant, "The grant", reporter: session.reporter)
+        guard let holder = proof.runs.holder else {
+            throw CommandFailure.failed("No run shows the grant.", hint: "See: renclave budget show")
+        }
         return .held(holder)
     }
 

@@ -131,9 +131,6 @@ extension [ProvenRun] {
         for rival in rivalHolders where rival.status.run != status.run {
             rows.append(("Grant", "ANOTHER is held by \(rival.words), so the limits DO NOT HOLD"))
         }
-        return rows
-            + filter(\.status.isFrozen).map {
-                ("Frozen", "\($0.words): version \($0.status.rulesVersion) of the rules is void")
-            }
+        return rows + filter(\.status.isFrozen).map { ("Frozen", "\($0.words): \($0.status.freezes.words)") }
     }
 }

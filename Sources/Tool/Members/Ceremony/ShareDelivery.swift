@@ -2,6 +2,7 @@
 // Copyright (c) the renclave authors
 
 package import GatewayAccess
+import Protocol
 package import Quorum
 package import Session
 import TextFormats
@@ -25,6 +26,14 @@ package struct ShareDelivery: Sendable {
             injection = .failure(answer.refusal(from: client.address))
             report = nil
             return
+        }
+        if answer.status != 200, answer.refusal(from: client.address).isAboutUnknownField,
+            shares.contains(where: { !ApprovalOfShare(packed: $0.signature).freezes.isEmpty })
+        {
+            throw .failed(
+                "A share carries an open freeze, but this instance is of an earlier release, which can't keep it.",
+                hint: "Upgrade the instance. Or move freezes.json out of your record of rules, unlock, and run "
+                    + "renclave freeze at once.")
         }
         let accepted = try ShareInjection(answer, from: client.address, expecting: manifest.quorumKey)
         injection = .success(accepted)

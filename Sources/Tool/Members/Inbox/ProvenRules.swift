@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Contract
+package import Contract
+package import GatewayAPI
 package import GatewayAccess
 package import Quorum
 package import Rules
@@ -10,82 +11,71 @@ package import Session
 /// What a member can prove about the fleet's rules, from fresh statuses of its runs. The member's record gains what is
 /// proven.
 package struct ProvenRules: Sendable {
-    /// The rules that a proposal replaces, also if they are frozen or have ended; nil if their text is not proven.
+    /// The gateway reports the versions of other proposals, so it could use up all versions.
+    private static let largestStep: UInt64 = 1000
+
+    /// The rules that a proposal replaces, also if they are frozen or have expired; nil if their text is not proven.
     package let current: SigningRules?
-    /// The version that a standing freeze voids.
-    package let frozenVersion: UInt64?
-    /// No run takes rules below this version.
-    package let lowestVersion: UInt64
-    /// When the grant that a run holds ends, in milliseconds since 1970.
-    private let grantEnd: Int64?
-    /// The highest version that later rules are known to have replaced.
-    private let replacedVersion: UInt64
+    /// What the fleet knows about freezes, after it was shown the member's record.
+    package let freezes: FreezeLog
+    private let runs: [RunStatus]
 
     package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession) async throws
     {
-        let quorumKey = manifest.quorumKey
-        let memory = RulesMemory(quorumKey: quorumKey.fingerprint, in: session)
-        let (runs, history) = try await GatewayClient.withClient(of: address, in: session) { client in
-            let runs = try await client.runs(of: quorumKey)
-            return (runs, try await FreezeHistory(of: quorumKey, runs: runs, asking: client, in: session))
-        }
-        try memory.rememberFreeze(among: runs)
-        let statuses = runs.map(\.status)
-        // A run without rules names the lowest version that it would load.
-        let used = statuses.filter { $0.isFrozen || $0.rulesValidUntil != nil }.map { UInt64($0.rulesVersion) }.max()
-        lowestVersion = max(statuses.map { UInt64($0.rulesVersion) }.max() ?? 0, (used ?? 0) + 1)
-        let frozen = statuses.filter(\.isFrozen) + [try history.standingFreeze?.status].compactMap(\.self)
-        frozenVersion = frozen.map { UInt64($0.rulesVersion) }.max()
-        grantEnd = runs.holder.flatMap { $0.status.custody == .held ? $0.status.grant?.validUntil : nil }
-        if let used, try used >= memory.highestInForce {
-            let isHeld = statuses.contains { $0.hasRules(above: 0) && $0.rulesVersion == used }
-            current = try await Self.rules(
-                ofVersion: used, isHeld: isHeld, at: address, under: manifest, memory, in: session)
-        } else {
-            current = nil
-        }
-        // The record also has what a gateway has only reported, so a fresh status goes first.
-        let inForce = statuses.filter { $0.hasRules(above: 0) }.map { UInt64($0.rulesVersion) }.max()
-        replacedVersion = try max(inForce ?? memory.highestInForce, 1) - 1
+        let exchange = FreezeExchange(at: address, under: manifest, in: session)
+        runs = try await exchange.synchronize().map(\.status)
+        freezes = runs.freezes
+        current = try await Self.active(in: runs, at: address, under: manifest, in: session)
     }
 
-    /// A status proves only the version. The text is proven by today's members, or else by this member's record.
-    ///
-    /// - Parameter isHeld: whether a run signs by that version. A frozen one may be a draft that was never loaded, so
-    ///   its text serves only a member who has approved it.
-    private static func rules(
-        ofVersion version: UInt64, isHeld: Bool, at address: GatewayAddress, under manifest: CheckedManifest,
-        _ memory: RulesMemory,
-        in session: any ToolSession
+    /// The text comes from this member's record, or from the gateway with the approvals of today's members.
+    private static func active(
+        in runs: [RunStatus], at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession
     ) async throws -> SigningRules? {
-        if try memory.wasInForce(version), let known = try memory.approved(version: version) { return known.rules }
-        guard let held = await ApprovedRules.held(at: address, in: session), held.rules.version == version,
+        let memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
+        let seen = try memory.highestInForce
+        func isActive(_ rules: SigningRules) -> Bool {
+            RulesActivity(of: rules.mark, runs: runs, seen: seen) == .active
+        }
+        if let known = try memory.approved(version: seen)?.rules, isActive(known) { return known }
+        guard let held = await ApprovedRules.held(at: address, in: session), isActive(held.rules),
             held.rules.quorumKey == manifest.quorumKey.fingerprint, held.isComplete(under: manifest)
         else { return nil }
-        guard isHeld else {
-            let own = try memory.proposal(version: version) ?? memory.approved(version: version)
-            return own?.rules.hash == held.rules.hash ? held.rules : nil
-        }
         try memory.rememberInForce(held.checked(under: manifest))
         return held.rules
     }
 
-    /// What the approval of a proposal names. It is a standing freeze only if the member is shown ``frozenVersion``.
-    /// Otherwise it is below the rules in force, so it ends no later freeze, and no earlier one keeps it from loading.
-    package var liftsFreeze: UInt64 { max(frozenVersion ?? 0, replacedVersion) }
+    /// No run takes new rules below this version.
+    package var lowestVersion: UInt64 { runs.map(\.nextVersion).max() ?? 1 }
 
-    /// Whether a run signs by these very rules.
+    /// What the approval of a proposal covers: the rules against which its changes are shown. Without their text, the
+    /// whole proposal is shown. nil if an enclave of an earlier release would refuse such an approval.
+    package var base: RulesMark? { runs.contains(where: \.isOfEarlierRelease) ? nil : runs.lastActive }
+
+    /// The void version that the approval of a proposal names. Unless one is open, it is below the active rules, so it
+    /// ends no later freeze in the released form, and no earlier one keeps it from loading.
+    package var liftsFreeze: UInt64 { freezes.openVoidedVersion ?? max(runs.lastActive.version, 1) - 1 }
+
+    /// Whether a run holds these very rules, and they are not void. Signing may still be frozen.
     package func areInForce(_ rules: SigningRules) -> Bool {
-        current?.hash == rules.hash && frozenVersion ?? 0 < rules.version
+        current?.hash == rules.hash && runs.contains(where: StateChange.rules(rules.mark).isActive)
     }
 
     /// Whether these rules have budgets, and no grant lasts as long as they do.
-    package func lackGrant(_ rules: SigningRules) -> Bool { !rules.budgets.isEmpty && grantEnd ?? 0 < rules.validUntil }
+    package func lackGrant(_ rules: SigningRules) -> Bool {
+        guard let holder = runs.holder, holder.custody == .held, let grant = holder.grant else {
+            return !rules.budgets.isEmpty
+        }
+        return !rules.budgets.isEmpty && grant.validUntil < rules.validUntil
+    }
 
-    /// The lowest version that both the runs and this member would take for rules that the member has not seen.
-    package func nextVersion(for rules: SigningRules, in session: any ToolSession) throws(CommandFailure) -> UInt64 {
-        let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
-        return try max(lowestVersion, (frozenVersion ?? 0) + 1, memory.nextVersion())
+    /// The lowest version that the runs and this member would take for new rules, and that no proposal has.
+    package func freeVersion(
+        for rules: SigningRules, after others: [RulesProposal], in session: any ToolSession
+    ) throws(CommandFailure) -> UInt64 {
+        let next = try max(lowestVersion, RulesMemory(quorumKey: rules.quorumKey, in: session).nextVersion())
+        let taken = others.map { UInt64($0.version) }.filter { $0 < max(next, rules.version) + Self.largestStep }
+        return max(next, (taken.max() ?? 0) + 1)
     }
 
     /// The newest rules that the member has seen in force, if ``current`` is not proven.

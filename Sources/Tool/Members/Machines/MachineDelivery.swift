@@ -67,11 +67,10 @@ package struct MachineDelivery: Sendable {
     package func hasSigned(_ machine: Machine, for manifests: [CheckedManifest]) -> Bool {
         let statuses = roll.proven.filter { $0.machine == machine }
         guard !statuses.isEmpty else { return false }
+        let (change, genesis) = (StateChange.manifest(manifests.map(\.hash)), file.genesis.manifest)
         return statuses.allSatisfy { proven in
-            guard let stored = proven.stored(for: file.genesis.manifest) else {
-                return proven.holdsNothing || proven.servesOtherKey(than: file.genesis.manifest)
-            }
-            return manifests.contains { $0.hash == stored.manifestHash }
+            change.isStored(by: proven.status, quorumKey: genesis.quorumKey.fingerprint) || proven.holdsNothing
+                || proven.servesOtherKey(than: genesis)
         }
     }
 }

@@ -81,7 +81,7 @@ package struct RemoteShare: Sendable {
     package let rules: ApprovedRules?
     /// The member's approval of a grant for that enclave.
     package var grant: SignedText?
-    /// The status of a frozen run, if the member knows of a freeze that still stands.
+    /// The proof of an open freeze in the released form. The share's approval names all others.
     package var freeze: SignedText?
 
     package init(sealing: ShareSealing, manifestHash: [UInt8], rules: ApprovedRules?) {

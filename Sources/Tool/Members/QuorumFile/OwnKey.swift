@@ -29,6 +29,17 @@ package struct OwnKey: Sendable {
         OperationApproval(memberAlias: alias, signature: try pair.sign(message))
     }
 
+    /// Signs that freezes may end under these rules.
+    ///
+    /// - Parameter quorumKey: the fingerprint.
+    package func resumption(
+        of freezes: [Freeze], under rules: RulesMark, quorumKey: [UInt8]
+    ) throws(CommandFailure) -> SignedText {
+        let text = Resumption(member: alias, freezes: freezes, rules: rules).text
+        let message = TextPurpose.resumption.message(text, fingerprint: quorumKey)
+        return SignedText(text, signature: try pair.sign(message), member: alias)
+    }
+
     /// Signs a grant or a freeze.
     func sign(
         _ text: [UInt8], as purpose: TextPurpose, for quorumKey: QuorumPublicKey

@@ -75,8 +75,21 @@ package struct RulesFile: Sendable {
     package func grantOffers(
         under manifest: CheckedManifest, in session: any ToolSession
     ) throws(CommandFailure) -> [GrantOffer] {
+        try validLines(under: manifest, in: session).compactMap(\.grant)
+    }
+
+    /// The resumptions that stand beside the approvals of these rules.
+    package func resumptions(
+        under manifest: CheckedManifest, in session: any ToolSession
+    ) throws(CommandFailure) -> [SignedText] {
+        try validLines(under: manifest, in: session).compactMap(\.resumption)
+    }
+
+    private func validLines(
+        under manifest: CheckedManifest, in session: any ToolSession
+    ) throws(CommandFailure) -> [ApprovalLine] {
         let valid = rules.valid(try approvals(in: session), under: manifest)
-        return try lines(in: session).filter { valid.contains($0.approval) }.compactMap(\.grant)
+        return try lines(in: session).filter { valid.contains($0.approval) }
     }
 
     private func lines(in session: any ToolSession) throws(CommandFailure) -> [ApprovalLine] {
@@ -85,12 +98,13 @@ package struct RulesFile: Sendable {
 
     /// Adds an approval, in place of the member's earlier ones.
     package func add(
-        _ approval: RulesApproval, grant: GrantOffer?, in session: any ToolSession
+        _ approval: RulesApproval, grant: GrantOffer?, resumption: SignedText?, in session: any ToolSession
     ) throws(CommandFailure) {
         let lock = try FileLock(directoryOf: approvalsPath)
         defer { lock.release() }
         let others = try lines(in: session).filter { $0.approval.memberAlias != approval.memberAlias }
-        let text: [UInt8] = (others + [ApprovalLine(approval: approval, grant: grant)]).flatMap { $0.json + [0x0A] }
+        let line = ApprovalLine(approval: approval, grant: grant, resumption: resumption)
+        let text: [UInt8] = (others + [line]).flatMap { $0.json + [0x0A] }
         try StagedFile(text.span, for: approvalsPath, mode: 0o644).publish(replacing: MemberFiles.exists(approvalsPath))
     }
 }
@@ -99,11 +113,15 @@ package struct RulesFile: Sendable {
 private struct ApprovalLine {
     let approval: RulesApproval
     let grant: GrantOffer?
+    let resumption: SignedText?
 
     var json: [UInt8] {
-        guard let grant, case .object(let members) = approval.json else { return approval.json.compact() }
-        return JSONValue.object(members + [JSONMember(name: RulesCalls.grantBesideApproval.name, value: grant.json)])
-            .compact()
+        guard case .object(var members) = approval.json else { return approval.json.compact() }
+        if let grant { members.append(JSONMember(name: RulesCalls.grantBesideApproval.name, value: grant.json)) }
+        if let resumption, let value = try? JSONValue(parsing: resumption.json) {
+            members.append(JSONMember(name: RulesCalls.resumptionBesideApproval.name, value: value))
+        }
+        return JSONValue.object(members).compact()
     }
 
     static func all(in file: String, in session: any ToolSession) throws(CommandFailure) -> [ApprovalLine] {
@@ -112,7 +130,8 @@ private struct ApprovalLine {
             return try lines.filter { !$0.withoutLayout.isEmpty }.map { line in
                 let body = try JSONBody(line, RulesCalls.approvalFields)
                 return try ApprovalLine(
-                    approval: RulesApproval(body), grant: body[RulesCalls.grantBesideApproval].map(GrantOffer.init))
+                    approval: RulesApproval(body), grant: body[RulesCalls.grantBesideApproval].map(GrantOffer.init),
+                    resumption: body[RulesCalls.resumptionBesideApproval].map(SignedText.init))
             }
         } catch {
             throw .failed("\(file) has a line that is not an approval.")

@@ -26,14 +26,12 @@ extension GatewayClient {
         // Otherwise one instance that never gets new rules could prove a name's earlier wallet for ever.
         try CommandFailure.explaining { try rules.requireValid(at: Moment.now.milliseconds) }
         guard let manifest else { return rules }
-        let version = Int64(clamping: rules.version)
-        let runs = try await runs(of: manifest.quorumKey)
-        let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
-        let isReplaced = runs.contains { $0.status.rulesVersion > version }
-        guard !isReplaced, try memory.lastSightOfRules(above: version) == nil else {
+        let runs = try await runs(of: manifest.quorumKey).map(\.status)
+        let seen = try RulesMemory(quorumKey: rules.quorumKey, in: session).highestInForce
+        if let objection = RulesActivity(of: rules.mark, runs: runs, seen: seen).objection {
             throw .failed(
-                "The gateway has version \(version) of the rules, but a later version has replaced it.",
-                hint: "Members run renclave rules load. If the later version is in force, do not trust this gateway.")
+                "The gateway has version \(rules.version) of the rules, but \(objection).",
+                hint: "Members run renclave rules load. If other rules are active, do not trust this gateway.")
         }
         return rules
     }

@@ -22,15 +22,17 @@ package struct RulesMemory: Sendable {
 
     /// nil without a home directory.
     let folder: RecordFolder?
+    private let quorumKey: [UInt8]
     private let session: any ToolSession
 
     package init(quorumKey: [UInt8], in session: any ToolSession) {
+        self.quorumKey = quorumKey
         self.session = session
         folder = session.stateDirectory.map {
             RecordFolder(
                 Directory.path(of: "rules-\(Hex.encode(quorumKey))", in: $0), of: "record of rules",
                 remedy: "Restore it, or copy the same file from another member. If you move it away instead, older "
-                    + "rules or a freeze may go unnoticed.")
+                    + "rules may go unnoticed.")
         }
     }
 
@@ -54,12 +56,12 @@ package struct RulesMemory: Sendable {
     }
 
     /// The highest version that this user has seen, or has approved in any way.
-    var highestWithProposals: UInt64 {
+    package var highestWithProposals: UInt64 {
         get throws(CommandFailure) { try (versions() + proposalVersions).max() ?? 0 }
     }
 
     /// The highest version that this user has seen an enclave hold; 0 before the first.
-    var highestInForce: UInt64 {
+    package var highestInForce: UInt64 {
         get throws(CommandFailure) { try versionsInForce().max() ?? 0 }
     }
 
@@ -72,13 +74,6 @@ package struct RulesMemory: Sendable {
     package func wasInForce(_ version: UInt64) throws(CommandFailure) -> Bool {
         try versions(Self.inForce).contains(version)
     }
-
-    /// When this user last saw an enclave hold rules above a version, in milliseconds since 1970.
-    func lastSightOfRules(above version: Int64) throws(CommandFailure) -> Int64? {
-        guard let folder else { return nil }
-        return try versionsInForce().filter { $0 > version }
-            .compactMap { MemberFiles.timeOfChange(folder.path(of: "\($0)\(Self.inForce)")) }.max()
-    }
 }
 
 // MARK: - Checking new rules
@@ -87,7 +82,7 @@ extension RulesMemory {
     /// Refuses rules that would undo newer ones, or stand beside others with the same version.
     package func demandNewest(_ rules: SigningRules) throws(CommandFailure) {
         let (highest, highestWithProposals, next) = try (highest, highestWithProposals, nextVersion())
-        if let void = try voidVersion(), rules.version <= void {
+        if let void = try freezes.voidedVersion, rules.version <= void {
             throw .failed(
                 "A member or an approver has frozen version \(void) of the rules, and all before it.",
                 hint: "Give these version \(next) or higher.")
@@ -117,13 +112,17 @@ extension RulesMemory {
             hint: "Give them version \(highest + 1). If the jump is intended, add --allow-jump.")
     }
 
-    /// The lowest version that an enclave may take from this user's share: their highest, unless that is frozen.
-    func lowestAllowed() throws(CommandFailure) -> UInt64 {
-        try max(highest, voidVersion().map { UInt64($0) + 1 } ?? 0)
+    /// The lowest version that an enclave may take from this user's share: their highest, unless freezes require more.
+    func lowestAllowed() throws(CommandFailure) -> UInt64 { try max(highest, freezes.lowestVersion) }
+
+    private var freezes: FreezeLog {
+        get throws(CommandFailure) { try FreezeMemory(quorumKey: quorumKey, in: session).read().log }
     }
 
     /// The version for new rules.
-    package func nextVersion() throws(CommandFailure) -> UInt64 { try max(highestWithProposals + 1, lowestAllowed()) }
+    package func nextVersion() throws(CommandFailure) -> UInt64 {
+        try max(highestWithProposals + 1, freezes.resumedUnder.version + 1, lowestAllowed())
+    }
 }
 
 // MARK: - Rules and proposals
@@ -211,55 +210,5 @@ extension RulesMemory {
             throw .misuse("There is no home directory to remember the rules in.", hint: "Set XDG_STATE_HOME.")
         }
         return folder
-    }
-}
-
-// MARK: - Freezes
-
-extension RulesMemory {
-    /// The signed status of a frozen run, the newest that this user has seen.
-    func freeze() throws(CommandFailure) -> ProvenRun? {
-        try folder?.read("freeze.json", in: session) { try ProvenRun(SignedText(json: $0), by: nil) }
-    }
-
-    /// This user's last order to freeze servers. Locked ones give no status of a run.
-    func freezeOrder() throws(CommandFailure) -> SignedText? {
-        let name = "freeze-order.json"
-        guard let folder, let order = try folder.read(name, in: session, decode: { try SignedText(json: $0) }) else {
-            return nil
-        }
-        guard order.freezeOrder != nil else { throw folder.damage(in: name) }
-        return order
-    }
-
-    /// The highest version that this user knows to be void.
-    func voidVersion() throws(CommandFailure) -> Int64? {
-        try [freeze()?.status.rulesVersion, freezeOrder()?.freezeOrder?.voidVersion].compactMap(\.self).max()
-    }
-
-    /// Throws if the record can't tell which freezes and versions this user has seen.
-    package func requireIntactFreezes() throws(CommandFailure) {
-        _ = try (highestWithProposals, voidVersion())
-    }
-
-    /// The highest version in those files of the record that are intact. Only an emergency freeze may rely on it.
-    var highestReadableVersion: UInt64 {
-        let approved = (try? highestWithProposals) ?? 0
-        let frozen = (try? freeze())?.status.rulesVersion ?? 0
-        let ordered = (try? freezeOrder())?.freezeOrder?.voidVersion ?? 0
-        return max(approved, UInt64(clamping: frozen), UInt64(clamping: ordered))
-    }
-
-    /// Records a freeze among verified runs.
-    package func rememberFreeze(among runs: [ProvenRun]) throws(CommandFailure) {
-        guard let frozen = runs.filter(\.status.isFrozen).max(by: { $0.status.rulesVersion < $1.status.rulesVersion }),
-            try frozen.status.rulesVersion > freeze()?.status.rulesVersion ?? -1
-        else { return }
-        try folder?.write(frozen.signed.json, to: "freeze.json")
-    }
-
-    /// Records an order that voids at least ``voidVersion()``.
-    func remember(freezeOrder: SignedText) throws(CommandFailure) {
-        try folder?.write(freezeOrder.json, to: "freeze-order.json")
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-package import Contract
+import Contract
 package import GatewayAccess
 package import Quorum
 package import Rules
@@ -35,41 +35,33 @@ package struct RulesRestoring: Sendable {
         return newest.flatMap { $0.version >= lowest ? $0 : nil }
     }
 
-    /// The freeze that this member has seen, unless they have seen it lifted.
-    package func ownFreeze(under manifest: CheckedManifest) throws(CommandFailure) -> SignedText? {
-        let history = try FreezeHistory(of: manifest.quorumKey, in: session)
-        if let order = try history.openOrders.first { return order }
-        return try history.standingFreeze?.signed
-    }
-
     /// Leaves rules and freezes with the gateway, for the member who completes the key and may know less.
     ///
     /// - Parameter others: the shares of members who do not reach the gateway.
     package func offer(under manifest: CheckedManifest, with others: [RemoteShare] = []) async throws(CommandFailure) {
-        for freeze in (others.map(\.freeze) + [try ownFreeze(under: manifest)]).compactMap(\.self) {
-            await leave(freeze.json, at: BudgetCalls.offerFreeze)
-        }
+        let known = try FreezeMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).read()
+        await FreezeExchange(at: address, under: manifest, in: session).leave(
+            others.compactMap(\.freeze) + known.evidence)
         for rules in (others.map(\.rules) + [try own(under: manifest)]).compactMap(\.self) {
-            await leave(rules.json, at: RulesCalls.offer)
+            _ = try? await GatewayClient.withClient(of: address, in: session) {
+                try await $0.call(RulesCalls.offer, rules.json)
+            }
         }
-    }
-
-    private func leave(_ body: [UInt8], at call: Call) async {
-        _ = try? await GatewayClient.withClient(of: address, in: session) { try await $0.call(call, body) }
     }
 
     /// Loads the newest rules that this member, or one who gave a share to this enclave, has approved or seen. It never
-    /// lifts a freeze.
+    /// ends a freeze.
     ///
-    /// - Returns: whether a freeze stands.
+    /// - Returns: whether signing is frozen.
     @discardableResult
     package func load(under manifest: CheckedManifest) async -> Bool {
+        var freezes = FreezeLog()
         do {
-            return try await GatewayClient.withClient(of: address, in: session) { client in
-                let void = try await restoreFreeze(under: manifest, with: client)
-                if let void { remarkOnFreeze(of: void) } else { try await load(under: manifest, with: client) }
+            freezes = try await restoreFreezes(under: manifest)
+            freezes = try await GatewayClient.withClient(of: address, in: session) { [freezes] client in
+                let after = try await load(under: manifest, beside: freezes, with: client)
                 if !manifest.machines.isEmpty { try await resume(with: client) }
-                return void != nil
+                return after
             }
         } catch {
             session.reporter.remark("Warning: The rules are not loaded. \((error as? CommandFailure)?.sentence ?? "")")
@@ -79,8 +71,20 @@ package struct RulesRestoring: Sendable {
             )
             // If the record itself is the cause, the warning has named it.
             try? await offer(under: manifest)
-            return false
         }
+        if freezes.isFrozen { remark(on: freezes) }
+        return freezes.isFrozen
+    }
+
+    /// Shows the enclave what this member and the gateways know about freezes.
+    private func restoreFreezes(under manifest: CheckedManifest) async throws -> FreezeLog {
+        let exchange = FreezeExchange(at: address, under: manifest, in: session)
+        let known = try await exchange.learn()
+        let standing = try await GatewayClient.withClient(of: address, in: session) {
+            try await EnclaveStanding.ask($0)
+        }
+        guard standing.isFrozen || !known.evidence.isEmpty else { return FreezeLog() }
+        return try await exchange.synchronize().map(\.status).freezes
     }
 
     /// Ends a server's wait for a peer, now that it has the freezes and rules that this member knows.
@@ -91,25 +95,27 @@ package struct RulesRestoring: Sendable {
         if machine.hasUnlockedItself { session.reporter.remark("The server has stopped waiting for a peer.") }
     }
 
-    private func remarkOnFreeze(of void: Int64) {
-        session.reporter.remark(
-            "Note: A member or an approver has frozen version \(void) of the rules, "
-                + "so none are loaded, and nothing is signed.")
-        session.reporter.remark(
-            "To end the freeze, members run renclave rules approve FILE with version \(void + 1) or higher, and then "
-                + "renclave rules load FILE. If such rules were already in force, only load them again.")
-        session.reporter.suggest("Or through the inbox: renclave rules propose FILE")
+    private func remark(on freezes: FreezeLog) {
+        session.reporter.remark("Note: Signing is frozen \(freezes.words). To resume, members run: renclave unfreeze")
+        guard let voided = freezes.openVoidedVersion else { return }
+        session.reporter.remark("If rules above version \(voided) were already active, run: renclave rules load FILE")
     }
 
-    private func load(under manifest: CheckedManifest, with client: GatewayClient) async throws(CommandFailure) {
+    /// - Returns: the freezes afterwards.
+    private func load(
+        under manifest: CheckedManifest, beside freezes: FreezeLog, with client: GatewayClient
+    ) async throws(CommandFailure) -> FreezeLog {
         let memory = memory(of: manifest)
         let standing = try await EnclaveStanding.ask(client)
         // Offers outlive the enclave, and anyone may have left one. So they never decide the version.
         let version = try max(memory.highest, UInt64(clamping: standing.lowestRulesVersion ?? 0))
+        // Any higher version ends a freeze in the released form, so only one that has ended it before is loaded.
+        if let voided = freezes.openVoidedVersion, try memory.highestInForce <= voided { return freezes }
         guard version > UInt64(clamping: standing.rulesVersion ?? 0) else {
-            guard standing.rulesVersion == nil, !standing.signsEverything else { return }
+            guard standing.rulesVersion == nil, !standing.signsEverything, !freezes.isFrozen else { return freezes }
             session.reporter.remark("Note: The enclave signs nothing until it has rules: renclave rules load FILE")
-            return session.reporter.suggest("To write the first ones: renclave rules new --quorum QUORUM.quorum")
+            session.reporter.suggest("To write the first ones: renclave rules new --quorum QUORUM.quorum")
+            return freezes
         }
         let offered = await offers(of: client).filter {
             $0.rules.quorumKey == manifest.quorumKey.fingerprint && $0.rules.version == version
@@ -128,31 +134,12 @@ package struct RulesRestoring: Sendable {
         }
         let answer = try await client.call(RulesCalls.load, wanted.json)
         guard answer.status == 200 else { throw answer.refusal(from: address) }
-        session.reporter.remark("Version \(version) of the rules is in force.")
+        let proof = await FleetProof(at: address, under: manifest, in: session)
+        try proof.require(.rules(wanted.rules.mark), "Version \(version) of the rules", reporter: session.reporter)
+        let after = proof.runs.map(\.status).freezes
+        session.reporter.remark("Version \(version) of the rules is \(after.isFrozen ? "loaded" : "in force").")
         try memory.rememberInForce(wanted)
-    }
-
-    /// Shows the enclave the highest freeze that anyone knows of.
-    ///
-    /// - Returns: the version that it voids, if the freeze still stands.
-    private func restoreFreeze(
-        under manifest: CheckedManifest, with client: GatewayClient
-    ) async throws(CommandFailure) -> Int64? {
-        let quorumKey = manifest.quorumKey
-        let runs = try await EnclaveStanding.ask(client).isFrozen ? client.runs(of: quorumKey) : []
-        var history = try await FreezeHistory(of: quorumKey, runs: runs, asking: client, in: session)
-        for order in try history.openOrders {
-            // Anyone may have left an order with a gateway, so only the refusal of this member's own is a failure.
-            do throws(CommandFailure) {
-                history.add(try await client.freeze(by: order, evidence: [], of: quorumKey))
-            } catch {
-                if try order == memory(of: manifest).freezeOrder() { throw error }
-            }
-        }
-        guard let freeze = history.freeze else { return nil }
-        try memory(of: manifest).rememberFreeze(among: [freeze])
-        history.add(try await client.freeze(by: nil, evidence: [freeze.signed], of: quorumKey))
-        return try history.standingFreeze?.status.rulesVersion
+        return after
     }
 
     private func memory(of manifest: CheckedManifest) -> RulesMemory {

@@ -40,6 +40,7 @@ package struct ShareSealing: Sendable {
         in session: any ToolSession
     ) throws(CommandFailure) {
         let version = try RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).lowestAllowed()
+        let freezes = try FreezeMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).read().forShare
         let envelope = try CommandFailure.making("sealed share") { () throws(QuorumError) in
             try share.withBytes { (share) throws(QuorumError) in
                 try Envelope.seal(share, to: ephemeralKey, entropy: EntropySource(), memory: .guarded)
@@ -47,10 +48,11 @@ package struct ShareSealing: Sendable {
         }
         let signature = try pair.sign(
             ShareApproval.message(
-                manifestHash: manifest.hash, ephemeralKey: ephemeralKey, sealedShare: envelope, rulesVersion: version))
+                manifestHash: manifest.hash, ephemeralKey: ephemeralKey, sealedShare: envelope, rulesVersion: version,
+                freezes: freezes))
         self.init(
             alias: alias, envelope: envelope,
-            signature: ApprovalOfShare(signature: signature, rulesVersion: version).bytes)
+            signature: ApprovalOfShare(signature: signature, rulesVersion: version, freezes: freezes).bytes)
     }
 
     /// The element of `shares`.

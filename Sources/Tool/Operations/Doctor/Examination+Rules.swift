@@ -18,8 +18,9 @@ extension Examination {
     func rulesAndLimits() async -> (rules: Finding, limits: Finding) {
         guard let enclave, enclave.key != nil else { return (.noResponse, .noResponse) }
         let unknown = Finding.unchecked("There are no valid rules to judge.", cure: "Cure the point \"rules\" first.")
-        guard !enclave.isFrozen else {
-            return (.failure("The rules are frozen.", cure: Self.newRules).reported(), unknown)
+        if let freeze = enclave.freeze {
+            let cure = "Remove the cause. Then members run renclave unfreeze."
+            return (.failure("Signing is frozen \(freeze).", cure: cure).reported(), unknown)
         }
         guard let end = enclave.rulesValidUntil else {
             let cure = "Run renclave rules new, then rules approve and rules load."

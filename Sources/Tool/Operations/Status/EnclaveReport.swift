@@ -4,6 +4,7 @@
 package import Contract
 import GatewayAPI
 package import GatewayAccess
+import Session
 import TextFormats
 
 /// The parts of the answer to `GET /enclave/info` that a person needs. Unknown words of later versions are shown
@@ -39,7 +40,8 @@ package struct EnclaveReport: Sendable {
     /// Whether it has budgets, a grant or a freeze to tell of.
     let hasRunToTell: Bool
     package let holdsGrant: Bool
-    package let isFrozen: Bool
+    /// Completes "Signing is frozen …"; nil unless it is. A locked server tells what it has stored.
+    package let freeze: String?
     /// Whether it has the key, but its rules are missing, frozen or ended.
     package let lacksRules: Bool
     package let place: ReportedPlace
@@ -69,10 +71,10 @@ package struct EnclaveReport: Sendable {
         rules = try body[keys.rules].map(Self.rules)
         rulesValidUntil = try body[keys.rules]?[RulesCalls.Status.keys.validUntil]
         let custody = try body[keys.rules]?[RulesCalls.Status.keys.grant]
-        isFrozen = try body[keys.rules]?[RulesCalls.Status.keys.isFrozen] == true
+        freeze = try Self.freeze(in: body[keys.rules], stored: place.machine?.stored).map(TerminalText.printable)
         lacksRules = try body[keys.rules]?[RulesCalls.Status.keys.signs] == "nothing"
         holdsGrant = custody == RunStatus.Custody.held.rawValue
-        hasRunToTell = custody != nil || isFrozen
+        hasRunToTell = custody != nil || freeze != nil
         let entry = EnclaveInformation.Entry.keys
         let last = try body[keys.history].last
         since = try last?[entry.state.reading(Text())] == state ? last?[entry.time.reading(Text())] : nil
@@ -99,12 +101,18 @@ package struct EnclaveReport: Sendable {
 }
 
 extension EnclaveReport {
+    private static func freeze(in rules: JSONBody?, stored: MachineStatus.Stored?) throws(RequestError) -> String? {
+        let keys = RulesCalls.Status.keys
+        guard let rules else { return stored.flatMap { $0.isFrozen ? $0.freezes.words : nil } }
+        guard try rules[keys.isFrozen] == true else { return nil }
+        let open = try rules[keys.freezes]?.map(Freeze.init) ?? []
+        return open.isEmpty ? "by an order that voids a version of the rules" : FreezeLog(open: open).words
+    }
+
     private static func rules(_ body: JSONBody) throws(RequestError) -> String {
         let keys = RulesCalls.Status.keys
         let signs = try body[keys.signs]
-        if try body[keys.isFrozen] == true {
-            return "FROZEN; approve and load version \(try body[keys.lowestVersion] ?? 1) or later"
-        }
+        let isFrozen = try body[keys.isFrozen] == true
         guard let version = try body[keys.version], let end = try body[keys.validUntil] else {
             if let problem = try body[keys.problem] { return "none. \(problem) Approve a higher version" }
             guard let lowest = try body[keys.lowestVersion] else {
@@ -113,6 +121,7 @@ extension EnclaveReport {
             return "none, so it signs \(signs); renclave rules load FILE loads "
                 + (lowest == 0 ? "them" : "version \(lowest) or later")
         }
+        if isFrozen { return "version \(version), FROZEN" }
         return "version \(version), \(signs == "nothing" ? "ENDED" : "until") \(Moment(milliseconds: end).text)"
     }
 }

@@ -50,7 +50,11 @@ final class VerifiedRules: Sendable {
         } else {
             rules = try Self.verified(answer.body, under: manifest)
             // The enclave's own word, so that even a signer without a record gets no replaced version.
-            for run in try await runs() { try Self.require(rules, notOlderThan: UInt64(clamping: run.rulesVersion)) }
+            if let objection = RulesActivity(of: rules.mark, runs: try await runs(), seen: 0).objection {
+                throw SignerError(
+                    .failed, .olderRules, "The gateway has version \(rules.version) of the rules, but \(objection).",
+                    hint: "members run renclave rules load; if other rules are active, do not trust this gateway")
+            }
         }
         try rules.requireValid(at: Moment.now.milliseconds)
         try last.withLock { last in

@@ -61,6 +61,7 @@ package enum InjectShares {
         let rulesVersion = Field(
             "rules_version", Whole<Int64>().optional,
             "The highest version of the rules that the member has seen. If absent: 0.")
+        let freezes = Field("freezes", Freeze.list.optional, "The open freezes that the member knows.")
     }
 
     /// The answer if at least one share was accepted.
@@ -215,11 +216,15 @@ extension ApprovalOfShare: BodyOfCall {
     package init(_ bytes: [UInt8]) throws(RequestError) { try self.init(JSONBody(bytes, Fields(Self.keys))) }
 
     fileprivate init(_ body: JSONBody) throws(RequestError) {
-        try self.init(signature: body[Self.keys.signature], rulesVersion: UInt64(body[Self.keys.rulesVersion] ?? 0))
+        let open = try body[Self.keys.freezes]?.map(Freeze.init) ?? []
+        try self.init(
+            signature: body[Self.keys.signature], rulesVersion: UInt64(body[Self.keys.rulesVersion] ?? 0),
+            freezes: open.isEmpty ? [] : FreezeLog(open: open).text)
     }
 
     package func write(to object: inout JSONObject) {
         object.write(Self.keys.signature, signature)
         object.write(Self.keys.rulesVersion, rulesVersion == 0 ? nil : Int64(clamping: rulesVersion))
+        object.write(Self.keys.freezes, (try? FreezeLog(text: freezes))?.open) { $1.write(to: &$0) }
     }
 }

@@ -13,13 +13,15 @@ package enum ProposalCalls {
         "grant", Object(SignedText.Keys.keys).optional, "The member's approval of the grant for the budgets, unchecked."
     )
 
-    /// The approval of a file would end any freeze, so the gateway takes none.
+    /// The approval of a file is never outdated, so the gateway takes none.
     package static let liftsFreeze = RulesApproval.liftsFreeze.required()
 
     /// Why the enclave would not load a document.
     private static let flaws: [Reason] = [
         .wrongState, .badRules, .olderRules, .rulesExpired, .otherQuorumKey, .otherNamespace,
     ]
+
+    private static let approvalFields = Fields(SealedSeed.Approval.keys).all + [liftsFreeze, RulesApproval.base]
 
     private static var keys: RulesProposal.Keys { .keys }
 
@@ -39,7 +41,8 @@ package enum ProposalCalls {
     /// `POST /proposals/approve`.
     package static let approve = Call(
         .post, "/proposals/approve", "Adds a member's approval of a proposal, after the enclave has verified it.",
-        body: .required(Fields([keys.identifier] + Fields(SealedSeed.Approval.keys).all + [liftsFreeze, grant])),
+        body: .required(
+            Fields([keys.identifier] + approvalFields + [grant])),
         sample: "@approval.json", answer: .object(RulesProposal.fields),
         reasons: flaws + [
             .unknownProposal, .proposalClosed, .inboxFull, .unknownMember, .badApproval, .frozen, .stateUnwritable,

@@ -14,7 +14,7 @@ package struct RulesProposal: Equatable, Sendable {
         /// It is or was in force.
         case loaded
         case dropped
-        /// The enclave takes only higher versions.
+        /// The enclave takes only higher versions, or other rules were loaded after a member approved it.
         case outdated
     }
 
@@ -123,7 +123,7 @@ extension RulesProposal {
             "approvals_needed", Whole<Int>(1...Limits.members), "How many members must approve, unchecked.")
         let approvals = Field(
             "approvals", List(Object(RulesProposal.approvalFields), 0...RulesProposal.mostApprovals),
-            "Who has approved. During a freeze, only those who have named it.")
+            "Who has approved. While a version is void, only those who have named it.")
         let grants = Field(
             "grants", List(Object(SignedText.Keys.keys), 0...RulesProposal.mostApprovals),
             "Members' approvals of the grant for the budgets, unchecked.")
@@ -137,7 +137,7 @@ extension RulesProposal {
 
     fileprivate static let time = Field("time_ms", Whole<Int64>(ApprovalText.times), "When the gateway got it.")
     private static let approvalFields = Fields(
-        Fields(SealedSeed.Approval.keys).all + [RulesApproval.liftsFreeze, time])
+        Fields(SealedSeed.Approval.keys).all + RulesApproval.proposalFields + [time])
 
     package init(_ body: JSONBody) throws(RequestError) {
         let keys = Keys.keys

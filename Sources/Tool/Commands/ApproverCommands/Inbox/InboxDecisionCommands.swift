@@ -56,13 +56,19 @@ struct InboxApproveCommand: ToolCommand {
         let rules = try proposal.draft(under: manifest, in: session)
         let proven = try await ProvenRules(at: exchange.address, under: manifest, in: session)
         if proven.areInForce(rules) {
-            guard proven.lackGrant(rules) else {
+            guard proven.lackGrant(rules) || proven.freezes.isFrozen else {
+                _ = try await RulesDelivery(
+                    of: rules, resumptions: [], at: exchange.address, under: manifest, in: session)
                 return try session.output.lines(["Version \(rules.version) of the rules is already in force."])
             }
         } else if let drop = proposal.drop {
             throw CommandFailure.failed(
                 "\(drop.name.quoted) has dropped this proposal: \(drop.reason.quoted)",
                 hint: RulesProposal.howToRepeat(proposal.identifier))
+        } else if proposal.state == .outdated, rules.version >= proven.lowestVersion {
+            throw CommandFailure.failed(
+                "This proposal is outdated: it would undo rules that were loaded after a member approved it.",
+                hint: "Run renclave rules get --force, make the change again, and run renclave rules propose.")
         }
         let review = ProposalReview(
             rules: rules, proven: proven, options: reading, exchange: exchange, session: session)

@@ -33,7 +33,7 @@ struct BudgetShowCommand: ToolCommand {
             return (runs, await $0.grantKeeper(beside: runs, under: manifests, in: session))
         }
         if let key {
-            try RulesMemory(quorumKey: key.fingerprint, in: session).rememberFreeze(among: runs)
+            try FreezeMemory(quorumKey: key.fingerprint, in: session).learn(from: runs)
         } else {
             session.output.remark("Not verified: the enclaves' signatures. Use --quorum.")
         }
@@ -135,7 +135,7 @@ struct BudgetGrantCommand: ToolCommand {
 
     /// When a grant for the run's rules ends.
     private func end(of status: RunStatus, _ manifest: CheckedManifest, in session: CommandSession) throws -> Int64 {
-        guard !status.isFrozen, let end = status.rulesValidUntil, end > session.clock().milliseconds,
+        guard case .held(_, let end) = status.rules, end > session.clock().milliseconds,
             !status.budgets.isEmpty
         else {
             throw CommandFailure.failed(

@@ -25,7 +25,7 @@ struct UnlockCommand: ToolCommand {
             copy of the file. The command then prints a line for that member, who adds it with --add.
 
             Once the enclave has the key, the command loads the rules that you approved or saw last. If they have \
-            budgets whose grant is lost, it asks two questions, and approves a new one. It never lifts a freeze.
+            budgets whose grant is lost, it asks two questions, and approves a new one. It never ends a freeze.
             With --from, the key comes from another enclave that has it, and no member's share is needed.
             """,
         examples: ["renclave unlock treasury.quorum"]
@@ -77,8 +77,8 @@ struct UnlockCommand: ToolCommand {
         remarkLevel(of: quorum, on: session.output)
         let rules = RulesRestoring(address: address, session: session)
         if let from = from.flatMap(GatewayAddress.init) {
-            let quorumKey = quorum.present.manifest.checked.quorumKey
-            try RulesMemory(quorumKey: quorumKey.fingerprint, in: session).requireIntactFreezes()
+            // The gateway gets this member's freezes, and a damaged record stops the command, before the key moves.
+            try await rules.offer(under: quorum.present.manifest.checked)
             try await forward(quorum, from: from, to: address, in: session)
             await rules.load(under: quorum.present.manifest.checked)
             return .done
@@ -116,6 +116,7 @@ struct UnlockCommand: ToolCommand {
         if member == nil { session.output.remark("You give no share: this machine has the key of no member.") }
         if member != nil {
             try confirm(place, in: session)
+            try await FreezeExchange(at: rules.address, under: place.manifest.checked, in: session).learn()
             try await proposals.settle(at: rules.address, under: place.manifest.checked, in: session)
         }
         let shares = try place.shares(of: member, beside: added, nonces, in: session)
@@ -140,12 +141,12 @@ struct UnlockCommand: ToolCommand {
         try confirm(place, in: session)
         try await proposals.settle(at: nil, under: place.manifest.checked, in: session)
         guard let share = try place.shares(of: member, beside: [], nonces, in: session).first else { return }
-        let approval = await grant.approval(by: member, setupKey: place.key)
+        let approval = await grant.approval(by: member, setupKey: place.key, attestedAt: place.attestedAt)
         session.output.remark("The gateway cannot be reached. Send this line to the member who sent you the file:")
         let manifest = place.manifest.checked
         var remote = try RemoteShare(sealing: share, manifestHash: manifest.hash, rules: rules.own(under: manifest))
         remote.grant = approval
-        remote.freeze = try rules.ownFreeze(under: manifest)
+        remote.freeze = try FreezeMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).read().releasedFreeze
         try session.output.lines([MemberMessage.share(remote).line])
     }
 

@@ -8,6 +8,8 @@ import GatewayAccess
 package import Members
 package import Quorum
 package import Rules
+import Session
+import TextFormats
 
 /// What a person reads of a proposal, the same for `rules propose`, `inbox approve` and `inbox show`.
 package struct ProposalPage {
@@ -25,7 +27,9 @@ package struct ProposalPage {
     }
 
     /// A terminal shows the end of a long screen, so the change against the rules in force comes last.
-    package func show(_ reported: RulesProposal, whole: Bool, say: (String) -> Void) async throws {
+    package func show(
+        _ reported: RulesProposal, whole: Bool, keepsFreeze: Bool = false, say: (String) -> Void
+    ) async throws {
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)
         var head = InboxPage(for: session.output)
         head.addHead(of: reported, as: rules, approvals: approved(in: reported), under: manifest)
@@ -50,16 +54,21 @@ package struct ProposalPage {
         if isInForce, proven.lackGrant(rules) {
             say("These rules are in force, but their budgets still need the grant.")
         }
-        if let frozen = proven.frozenVersion {
-            say(
-                "WARNING: Version \(frozen) of the rules is FROZEN, and your approval ENDS THE FREEZE. "
-                    + "First ask why. renclave audit show tells who froze it.")
-        }
+        if proven.freezes.isFrozen { say(proven.freezes.warning(isKept: keepsFreeze)) }
     }
 
-    /// The approvals that are valid, and that count in spite of a freeze.
+    /// The valid approvals that add up with one that is given now.
     func approved(in reported: RulesProposal) -> [RulesApproval] {
-        let given = reported.approvals.map(\.given).filter { $0.lifts(freezeOf: proven.frozenVersion ?? 0) }
+        var given = reported.approvals.map(\.given).filter { $0.lifts(freezeOf: proven.freezes.openVoidedVersion ?? 0) }
+        if reported.state == .waiting { given.removeAll { $0.base != proven.base } }
         return rules.valid(given, under: manifest)
+    }
+}
+
+extension FreezeLog {
+    /// For a member who is about to approve rules.
+    func warning(isKept: Bool) -> String {
+        let effect = isKept ? "Your approval keeps it frozen." : "Your approval ENDS THE FREEZE. First ask why."
+        return "WARNING: Signing is FROZEN \(TerminalText.printable(words)). \(effect)"
     }
 }

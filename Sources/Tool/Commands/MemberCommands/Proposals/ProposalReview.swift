@@ -56,32 +56,38 @@ package struct ProposalReview {
                     + "higher.", hint: RulesProposal.howToRepeat(rules.proposalIdentifier))
         }
         try options.approving.requireNew(rules, in: session)
+        _ = try options.approving.endsFreeze(proven.freezes)
     }
 
     /// Shows the proposal before the question.
     package func show(_ reported: RulesProposal) async throws {
-        try await page.show(reported, whole: options.whole, say: session.output.remark)
+        try await page.show(
+            reported, whole: options.whole, keepsFreeze: options.approving.keepFrozen, say: session.output.remark)
     }
 
     /// - Parameter isGiven: whether an option stands for the answer.
     package func confirm(isGiven: Bool) throws(CommandFailure) {
-        guard proven.frozenVersion != nil else {
+        guard try options.approving.endsFreeze(proven.freezes) else {
             return try Confirmation.ask(RulesApprovalOptions.question, isGiven: isGiven, in: session)
         }
         guard !isGiven || options.liftFreeze else {
             throw .failed(
                 "This approval would end a freeze, so it needs an answer. Nothing was signed.",
-                hint: "If that is intended, add --lift-freeze.")
+                hint: "If that is intended, add --lift-freeze. Otherwise add --keep-frozen.")
         }
-        try Confirmation.ask(
-            "END THE FREEZE, and let these callers move money as the rules say?", isGiven: isGiven, in: session)
+        try Confirmation.ask(RulesApprovalOptions.questionInFreeze, isGiven: isGiven, in: session)
     }
 
     /// Signs the rules and their grant. With enough approvals, it loads them and delivers the grant.
     package func approve(_ reported: RulesProposal, as member: OwnKey) async throws {
         let (rules, lifts) = (rules, proven.liftsFreeze)
-        let message = RulesApproval.message(forHash: rules.hash, liftsFreeze: lifts)
-        let approval = RulesApproval(try member.approval(of: message), liftsFreeze: lifts)
+        let message = RulesApproval.message(forHash: rules.hash, liftsFreeze: lifts, base: proven.base)
+        let approval = RulesApproval(try member.approval(of: message), liftsFreeze: lifts, base: proven.base)
+        let resumptions = [try options.approving.resumption(of: proven.freezes, under: rules, by: member)].compactMap(
+            \.self)
+        for resumption in resumptions {
+            try await FreezeExchange(at: exchange.address, under: manifest, in: session).leave(resumption: resumption)
+        }
         try memory.remember(proposal: ApprovedRules(rules, approvals: [approval]))
         let grant = try await options.approving.grant(
             for: rules, by: member, beside: reported.grants.map { GrantOffer($0, run: nil) }, under: exchange.manifests,
@@ -95,33 +101,45 @@ package struct ProposalReview {
             "Approved as \(member.alias.quoted). It has \(approvals.count) of \(needed) approvals."
         ])
         guard approvals.count >= needed || proven.areInForce(rules) else {
+            remarkOnLeftOut(of: after, beside: approvals)
             return session.output.suggest("Other members run: \(command)")
         }
         do {
             try await finish(
-                ApprovedRules(rules, approvals: approvals), grants: after.grants + [grant].compactMap(\.self))
+                ApprovedRules(rules, approvals: approvals), grants: after.grants + [grant].compactMap(\.self),
+                resumptions: resumptions)
         } catch {
             session.output.remark("Note: The approvals are kept. To finish, any member runs: \(command)")
             throw error
         }
     }
 
+    private func remarkOnLeftOut(of proposal: RulesProposal, beside counted: [RulesApproval]) {
+        let given = proposal.approvals.flatMap { rules.valid([$0.given], under: manifest) }.map(\.memberAlias)
+        for name in given where !counted.contains(where: { $0.memberAlias == name }) {
+            session.output.remark(
+                "Note: \(name.quoted) has approved against other rules, or with an earlier release of the tool, and "
+                    + "must approve again.")
+        }
+    }
+
     private var command: String { "renclave inbox approve \(Hex.encode(rules.proposalIdentifier))" }
 
-    private func finish(_ approved: ApprovedRules, grants: [SignedText]) async throws {
+    private func finish(_ approved: ApprovedRules, grants: [SignedText], resumptions: [SignedText]) async throws {
         let isComplete = approved.isComplete(under: manifest)
         if isComplete {
+            let all = await FreezeExchange(at: exchange.address, under: manifest, in: session)
+                .resumptions(of: proven.freezes.open, under: rules.mark, beside: resumptions).texts
             let answer = try await GatewayClient.withClient(of: exchange.address, in: session) {
-                try await $0.call(RulesCalls.load, approved.json)
+                try await $0.call(RulesCalls.load, approved.json(beside: all))
             }
             guard answer.status == 200 else { throw answer.refusal(from: exchange.address) }
         }
-        guard try await ProvenRules(at: exchange.address, under: manifest, in: session).areInForce(rules) else {
-            throw CommandFailure.failed(
-                "The gateway reports that it has loaded version \(rules.version), but no enclave proves it.",
-                hint: "See: renclave rules show")
-        }
-        try session.output.lines(["Version \(rules.version) of the rules is in force."])
+        let delivery = try await RulesDelivery(
+            of: rules, resumptions: resumptions, at: exchange.address, under: manifest, in: session)
+        if isComplete { try memory.rememberInForce(approved) }
+        try session.output.lines([delivery.words])
+        delivery.remarkOnFreeze(to: session.output)
         session.warnIfRulesEnd(at: rules.validUntil)
         guard !rules.budgets.isEmpty else { return }
         session.output.remark(exchange.words(try await exchange.deliver(grants, rules: isComplete ? approved : nil)))

@@ -15,9 +15,6 @@ import TextFormats
 
 /// `renclave rules propose`
 struct RulesProposeCommand: ToolCommand {
-    /// The gateway reports the versions of other proposals, so it could use up all versions.
-    private static let largestStep: UInt64 = 1000
-
     static let configuration = CommandConfiguration(
         commandName: "propose", abstract: "Put rules into the inbox, where members approve them.",
         discussion: """
@@ -62,7 +59,9 @@ struct RulesProposeCommand: ToolCommand {
         }
         let (name, address) = try (member.name(among: manifest.manifestSet, in: session), gateway.address(in: session))
         let proven = try await ProvenRules(at: address, under: manifest, in: session)
-        guard !proven.areInForce(written.rules) else {
+        // During a freeze, the same rules are proposed under a higher version, which ends it.
+        guard !proven.areInForce(written.rules) || proven.freezes.isFrozen else {
+            _ = try await RulesDelivery(of: written.rules, resumptions: [], at: address, under: manifest, in: session)
             try session.output.lines(["Version \(written.rules.version) is already in force. Nothing was proposed."])
             return .done
         }
@@ -106,9 +105,7 @@ struct RulesProposeCommand: ToolCommand {
         _ rules: SigningRules, after others: [RulesProposal], _ proven: ProvenRules, under manifest: CheckedManifest,
         in session: CommandSession
     ) throws(CommandFailure) -> SigningRules {
-        let next = try proven.nextVersion(for: rules, in: session)
-        let taken = others.map { UInt64($0.version) }.filter { $0 < max(next, rules.version) + Self.largestStep }
-        let lowest = max(next, (taken.max() ?? 0) + 1)
+        let lowest = try proven.freeVersion(for: rules, after: others, in: session)
         guard rules.version < lowest else { return rules }
         let isWaiting = others.contains { $0.identifier == rules.proposalIdentifier && $0.state == .waiting }
         let memory = RulesMemory(quorumKey: rules.quorumKey, in: session)

@@ -14,12 +14,31 @@ import Session
 /// What a member's approval of rules takes, the same for a file and for a proposal.
 struct RulesApprovalOptions: ParsableArguments {
     static let question = "Let these callers move money as the rules say?"
+    static let questionInFreeze = "END THE FREEZE, and let these callers move money as the rules say?"
 
     @OptionGroup var logs: SpentOptions
     @OptionGroup var accepted: AttestationOptions
 
     @Flag(help: "Allow a version of the rules that is more than ten billion above the last one.")
     var allowJump = false
+
+    @Flag(help: "During a freeze: approve the rules, but keep signing frozen.")
+    var keepFrozen = false
+
+    /// Whether an approval of new rules also ends these freezes.
+    func endsFreeze(_ freezes: FreezeLog) throws(CommandFailure) -> Bool {
+        guard keepFrozen else { return freezes.isFrozen }
+        guard let voided = freezes.openVoidedVersion, freezes.open.isEmpty else { return false }
+        throw .failed(
+            "This freeze has voided version \(voided), so any higher version ends it. Nothing was signed.",
+            hint: "To keep signing frozen, upgrade all instances, and run renclave freeze again before you approve.")
+    }
+
+    /// The member's consent to resume under these rules; nil if it is not wanted or not needed.
+    func resumption(of freezes: FreezeLog, under rules: SigningRules, by member: OwnKey) throws -> SignedText? {
+        guard !keepFrozen, !freezes.open.isEmpty else { return nil }
+        return try member.resumption(of: freezes.open, under: rules.mark, quorumKey: rules.quorumKey)
+    }
 
     /// Refuses a version that this member must not approve.
     func requireNew(_ rules: SigningRules, in session: CommandSession) throws(CommandFailure) {

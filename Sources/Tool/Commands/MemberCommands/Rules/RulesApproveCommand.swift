@@ -18,7 +18,8 @@ struct RulesApproveCommand: ToolCommand {
             The approval goes into FILE.approvals. Ask the owner of each caller for its key, in person or by phone. \
             The command first shows what changes against the newest rules that you have seen, or that the gateway \
             has. From now on, an enclave that you unlock accepts no older rules. If the rules have budgets, you \
-            also approve or renew their grant. To pass no files on, use renclave rules propose.
+            also approve or renew their grant. If it shows a freeze, you also agree to end it. To pass no files on, \
+            use renclave rules propose.
             """)
 
     @Argument(help: ArgumentHelp("The rules.", valueName: "file"), completion: .file())
@@ -49,16 +50,22 @@ struct RulesApproveCommand: ToolCommand {
         if comparison.permitsMore {
             session.output.remark("Warning: These rules permit MORE than before. The changes are marked at the top.")
         }
+        let freezes = try await freezes(before: rules, under: manifest, at: address, in: session)
+        let endsFreeze = try approving.endsFreeze(freezes)
+        if freezes.isFrozen { session.output.remark(freezes.warning(isKept: !endsFreeze)) }
         try Confirmation.demandPossible(isGiven: yes, in: session)
         let member = try member.approver(under: manifest, in: session)
-        try Confirmation.ask(RulesApprovalOptions.question, isGiven: yes, in: session)
-        let approval = RulesApproval(try member.approval(of: rules.approvalMessage), liftsFreeze: nil)
+        try Confirmation.ask(
+            endsFreeze ? RulesApprovalOptions.questionInFreeze : RulesApprovalOptions.question, isGiven: yes,
+            in: session)
+        let approval = RulesApproval(try member.approval(of: rules.approvalMessage))
         let others = try manifest.map { rules.valid(try file.approvals(in: session), under: $0) } ?? []
         try memory.remember(ApprovedRules(rules, approvals: others.filter { $0 != approval } + [approval]))
         let grant = try await approving.grant(
             for: rules, by: member, beside: manifest.map { try file.grantOffers(under: $0, in: session) } ?? [],
             under: own.manifests(in: session), at: address, in: session)
-        try file.add(approval, grant: grant, in: session)
+        let resumption = try approving.resumption(of: freezes, under: rules, by: member)
+        try file.add(approval, grant: grant, resumption: resumption, in: session)
         let count = try manifest.map {
             " It has \(try rules.valid(file.approvals(in: session), under: $0).count) of "
                 + "\($0.manifestSet.threshold) approvals."
@@ -66,5 +73,24 @@ struct RulesApproveCommand: ToolCommand {
         try session.output.lines(["Approved in \(file.approvalsPath).\(count ?? "")"])
         session.output.suggest("Pass both files on. With enough approvals: renclave rules load \(self.file.shellWord)")
         return .done
+    }
+
+    /// The freezes that an approval of these rules ends. Rules that have already been active end none.
+    private func freezes(
+        before rules: SigningRules, under manifest: CheckedManifest?, at address: GatewayAddress?,
+        in session: CommandSession
+    ) async throws -> FreezeLog {
+        var freezes = try FreezeMemory(quorumKey: rules.quorumKey, in: session).read().log
+        var active = try RulesMemory(quorumKey: rules.quorumKey, in: session).highestInForce
+        if let manifest, let address,
+            let standing = try? await GatewayClient.withClient(
+                of: address, in: session, { try await EnclaveStanding.ask($0) }),
+            freezes.isFrozen || standing.isFrozen || standing.key == nil
+        {
+            let fleet = try await FreezeExchange(at: address, under: manifest, in: session).survey()
+            freezes = fleet.freezes
+            active = max(active, fleet.lastActive)
+        }
+        return rules.version > active ? freezes : FreezeLog()
     }
 }

@@ -123,14 +123,15 @@ struct RulesLoadCommand: ToolCommand {
                 )
             }
             let approved = ApprovedRules(file.rules, approvals: approvals)
-            return (try await clients[0].call(RulesCalls.load, approved.json), approved, members)
+            let body = approved.json(beside: try file.resumptions(under: members, in: session))
+            return (try await clients[0].call(RulesCalls.load, body), approved, members)
         }
-        let version = try answer.read(RulesCalls.load, from: address) { body throws(RequestError) in
-            try body[RulesCalls.version]
-        }
-        try json
-            ? session.output.json(answer.json ?? "")
-            : session.output.lines(["Version \(version) of the rules is in force."])
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        let delivery = try await RulesDelivery(
+            of: file.rules, resumptions: file.resumptions(under: members, in: session), at: address, under: members,
+            in: session)
+        try json ? session.output.json(answer.json ?? "") : session.output.lines([delivery.words])
+        delivery.remarkOnFreeze(to: session.output)
         session.warnIfRulesEnd(at: file.rules.validUntil)
         session.output.suggest("Callers sign with renclave wallet sign. To check the installation: renclave doctor")
         // A damaged record is reported last, so that the new rules don't stay without their grant.
@@ -199,9 +200,9 @@ struct RulesShowCommand: ToolCommand {
             try await EnclaveStanding.ask(client).isFrozen ? client.runs(of: manifest.quorumKey) : []
         }
         if let runs, !runs.isEmpty {
-            session.output.remark(
-                "Warning: These rules are frozen. Nothing is signed until a higher version is loaded.")
-            try memory.rememberFreeze(among: runs)
+            let words = TerminalText.printable(runs.map(\.status).freezes.words)
+            session.output.remark("Warning: Signing is frozen \(words). To resume, members run: renclave unfreeze")
+            try FreezeMemory(quorumKey: rules.quorumKey, in: session).learn(from: runs)
         }
         let highest = try memory.highest
         if highest > rules.version {

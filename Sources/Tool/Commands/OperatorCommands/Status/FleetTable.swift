@@ -90,7 +90,9 @@ struct FleetTable {
         let all = fleet.members.compactMap(\.status)
         let rows = (all.first { $0.runs.holder != nil } ?? all.first { !$0.runs.isEmpty })?.budgetRows ?? []
         let holders = all.filter { $0.enclave?.holdsGrant == true }.map { ("Holder", $0.address.text) }
-        let frozen = all.filter { $0.enclave?.isFrozen == true }.map { ("Frozen", $0.address.text) }
+        let frozen = all.compactMap { status in
+            status.enclave?.freeze.map { ("Frozen", "\(status.address.text): \($0)") }
+        }
         return LabelledLines(rows.filter { $0.label != "Frozen" } + holders + frozen).lines
     }
 

@@ -91,8 +91,8 @@ struct StatusCommand: ToolCommand {
         // A damaged record is reported after the status.
         let recording = Result {
             guard let key = history.last?.quorumKey else { return }
-            try RulesMemory(quorumKey: key.fingerprint, in: session)
-                .rememberFreeze(among: fleet.members.flatMap { $0.status?.runs ?? [] })
+            try FreezeMemory(quorumKey: key.fingerprint, in: session)
+                .learn(from: fleet.members.flatMap { $0.status?.runs ?? [] })
         }
         if watch != nil, !json { try session.output.beginScreen(headed: session.clock().text) }
         if fleet.members.count == 1, let member = fleet.members.first {

@@ -66,6 +66,7 @@ struct StatusPage {
         }
         if let next = Self.next(enclave) { rows.add("Next", next) }
         if let rules = enclave.rules { rows.add("Rules", rules) }
+        if let freeze = enclave.freeze { rows.add("Frozen", freeze) }
         for row in status.budgetRows where row.label != "Frozen" { rows.add(row.label, row.text) }
         addPlace(of: enclave, to: &rows)
         rows.add("Mode", enclave.mode)
@@ -92,6 +93,7 @@ struct StatusPage {
         case .waitingForQuorumShards: "members run renclave unlock FILE.quorum"
         case .waitingForForwardedKey: "renclave forward copies the key from another enclave"
         case .unrecoverableError: "restart the enclave, then load the key again"
+        case .applicationReady where enclave.freeze != nil: "to resume, members run renclave unfreeze"
         case .applicationReady where enclave.lacksRules:
             "members run renclave rules approve FILE, then renclave rules load FILE"
         case .genesisBooted, .quorumKeyProvisioned, .applicationReady, nil: nil

@@ -8,7 +8,7 @@ import Protocol
 ///
 /// Shares and a peer's key come with the floor of versions. A key from the disk does not, so with peers it waits for
 /// one of them or for a member.
-struct Resumption: EnclaveObserver {
+struct RestartGate: EnclaveObserver {
     /// Who has told the floor.
     private enum Source {
         case none
@@ -58,7 +58,7 @@ struct Resumption: EnclaveObserver {
         guard let own = await enclave.information(requestIdentifier: Self.identifier) else { return false }
         guard let machine = own.machineStatus, machine.awaitsFloor else { return true }
         if let stored = machine.stored {
-            guard await freeze.store(beyond: stored) else { return false }
+            guard await freeze.synchronize() else { return false }
             guard !machine.hasUnlockedItself || isKnown(floorOf: stored, from: source) else { return false }
         }
         return (try? await enclave.askMachine(.resume, Array("{}".utf8), requestIdentifier: Self.identifier)) != nil
@@ -74,7 +74,7 @@ struct Resumption: EnclaveObserver {
             var others: [MachineStatus.Stored] = []
             for case .stored(let theirs) in replies { others.append(theirs) }
             guard !others.isEmpty else { return follower.isAlone(by: replies) }
-            return !others.contains { stored.hasLowerFloor(than: $0) }
+            return !others.contains { stored.isBehind($0) }
         }
     }
 }

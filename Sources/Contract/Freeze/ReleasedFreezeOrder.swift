@@ -3,8 +3,12 @@
 
 import TextFormats
 
-/// A member's order to void a version of the rules, and all before it.
-package struct FreezeOrder: Sendable {
+/// A member's freeze in the form of earlier releases. It has no ID. It voids a version of the rules and all before it,
+/// and ends when a higher version is loaded.
+package struct ReleasedFreezeOrder: Sendable {
+    /// One member's share or draft can name any version, so half of all versions stay out of their reach.
+    package static let reachOfOneMember: UInt64 = 1 << 52
+
     /// A run must show it.
     package let version: UInt64
     /// A higher version that the member has approved.
@@ -22,7 +26,7 @@ package struct FreezeOrder: Sendable {
     }
 
     /// The highest version that it voids.
-    package var voidVersion: Int64 { Int64(clamping: max(version, draftVersion ?? 0)) }
+    package var voidedVersion: UInt64 { max(version, min(draftVersion ?? 0, Self.reachOfOneMember)) }
 
     /// What the member signs.
     package var text: [UInt8] {
@@ -33,15 +37,5 @@ package struct FreezeOrder: Sendable {
 
 extension SignedText {
     /// The order that it claims to be; nil for any other text.
-    package var freezeOrder: FreezeOrder? { member == nil ? nil : try? FreezeOrder(text: text) }
-}
-
-extension JSONNode {
-    /// Reads the JSON of a signed text.
-    package init(signed text: [UInt8]) throws(RequestError) {
-        guard let node = try? JSONNode(parsing: text, name: "text") else {
-            throw RequestError(.badEncoding, "text", "is not valid JSON")
-        }
-        self = node
-    }
+    package var releasedFreezeOrder: ReleasedFreezeOrder? { member == nil ? nil : try? ReleasedFreezeOrder(text: text) }
 }

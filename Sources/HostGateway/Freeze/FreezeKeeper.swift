@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import Logging
+import Protocol
+import Synchronization
+
+/// Carries freezes and resumptions between the file, the peers and this instance's enclave, which verifies them.
+final class FreezeKeeper: EnclaveObserver {
+    static let identifier = "freeze"
+
+    private static let interval = Duration.milliseconds(500)
+    /// The enclave will never accept a text that it refuses for one of these reasons. One of an earlier release refuses
+    /// an order with an ID as an unknown field, and the member's tool then sends the released form.
+    private static let finalReasons = [Reason.badSignature, .badApproval, .unknownMember, .outOfRange, .unknownField]
+        .map(\.rawValue)
+
+    private let enclave: any EnclaveAccess
+    private let file: MirroredFile<KeptFreezes>?
+    private let logger: Logger
+    private let state: Mutex<(kept: KeptFreezes, hasWriteFailed: Bool)>
+
+    init(enclave: any EnclaveAccess, file: FreezeFile?, logger: Logger) {
+        self.enclave = enclave
+        self.file = file?.copies
+        self.logger = logger
+        state = Mutex((file?.content ?? KeptFreezes(), false))
+        if file?.copies?.damage != nil {
+            logger.warning(
+                "one of the two files of freezes beside AUDIT_FILE is damaged; it is restored from the other")
+        }
+    }
+
+    var kept: KeptFreezes { state.withLock { $0.kept } }
+
+    /// Records a status that this instance's enclave has just signed.
+    func confirm(_ status: SignedText) { change { $0.confirm(status) } }
+
+    /// Keeps texts for an enclave that is locked or down, or for other members.
+    func offer(_ texts: [SignedText]) {
+        change { kept in
+            for text in texts { kept.offer(text) }
+        }
+    }
+
+    /// Keeps what is in the body of a freeze, unless the enclave has refused it for good.
+    func keep(_ body: JSONBody, after refusal: Refusal?) async throws {
+        if let refusal, Self.finalReasons.contains(refusal.reason) { return }
+        offer(try [body[FreezeCalls.order].map(SignedText.init)].compactMap(\.self) + body.texts(BudgetCalls.runs))
+        await synchronize()
+    }
+
+    /// Shows the enclave what peers keep. Only what it can't take now is kept, so a forgery costs no write.
+    func receive(_ texts: [SignedText]) async {
+        guard !texts.isEmpty else { return }
+        let info = await enclave.information(requestIdentifier: Self.identifier)
+        guard let info, info.phase == .applicationReady, let log = info.freezes else {
+            offer(texts)
+            await synchronize(with: info)
+            return
+        }
+        offer(await send(texts, beyond: log, to: info))
+    }
+
+    /// Shows the enclave what it lacks, and records what it knows.
+    ///
+    /// - Returns: whether it has all that is valid.
+    @discardableResult
+    func synchronize() async -> Bool {
+        await synchronize(with: enclave.information(requestIdentifier: Self.identifier))
+    }
+
+    func observe(_ info: EnclaveInfo?) async -> Duration {
+        // The disk may have room again.
+        change { _ in }
+        await synchronize(with: info)
+        return Self.interval
+    }
+
+    @discardableResult
+    private func synchronize(with info: EnclaveInfo?) async -> Bool {
+        guard let info, let log = info.freezes else { return kept.evidence.isEmpty }
+        let hasAll = await send(kept.evidence, beyond: log, to: info).isEmpty
+        guard let run = info.run, kept.lacks(run),
+            let status = try? await enclave.perform(.status, requestIdentifier: Self.identifier)
+        else { return hasAll }
+        confirm(status)
+        return hasAll
+    }
+
+    /// Sends the texts that would add something to the enclave's log.
+    ///
+    /// - Returns: those that should be sent again.
+    private func send(_ texts: [SignedText], beyond log: FreezeLog, to info: EnclaveInfo) async -> [SignedText] {
+        var (log, left) = (log, [SignedText]())
+        for text in texts where log.adding(unverified: text) != log {
+            if await !send(text, to: info) { left.append(text) }
+            // The next text may end a freeze in the released form that this one has brought.
+            log.merge(FreezeLog(voidedVersion: log.adding(unverified: text).voidedVersion))
+        }
+        return left
+    }
+
+    /// - Returns: false if the text should be sent again.
+    private func send(_ text: SignedText, to info: EnclaveInfo) async -> Bool {
+        var object = JSONObject()
+        if text.member != nil { object.write(FreezeCalls.order) { text.write(to: &$0) } }
+        object.write(BudgetCalls.runs, texts: text.member == nil ? [text] : [])
+        let body = object.finished()
+        do {
+            if info.phase == .applicationReady {
+                confirm(try await enclave.perform(.freeze, body, requestIdentifier: Self.identifier))
+            } else {
+                try await enclave.askMachine(.freeze, body, requestIdentifier: Self.identifier)
+            }
+        } catch {
+            let reason = Refusal(error).reason
+            // An enclave of an earlier release has no use for the status of a run that is not frozen.
+            guard reason != Reason.missingField.rawValue else { return true }
+            guard Self.finalReasons.contains(reason) else { return false }
+            change { $0.forget(text) }
+        }
+        return true
+    }
+
+    private func change(_ work: (inout KeptFreezes) -> Void) {
+        state.withLock { state in
+            work(&state.kept)
+            do throws(FileProblem) {
+                try file?.write(state.kept)
+                state.hasWriteFailed = false
+            } catch {
+                if !exchange(&state.hasWriteFailed, with: true) { logger.error("\(error)") }
+            }
+        }
+    }
+}
+
+extension EnclaveInfo {
+    /// What the enclave knows about freezes; nil if it can't learn of any now, because it has neither key nor state.
+    var freezes: FreezeLog? {
+        guard phase == .applicationReady else { return machineStatus?.stored?.freezes }
+        return run?.freezes ?? FreezeLog()
+    }
+}

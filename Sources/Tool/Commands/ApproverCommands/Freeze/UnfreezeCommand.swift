@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import CommandKit
+import Contract
+import GatewayAccess
+import MemberCommands
+import Members
+import Quorum
+import Session
+import TextFormats
+
+/// `renclave unfreeze`
+struct UnfreezeCommand: ToolCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "unfreeze", abstract: "End a freeze, together with other members.",
+        discussion: """
+            It shows who froze, and signs that signing may resume under the active rules. As many members as are \
+            needed run it, and the last one ends the freeze. Ask the person who froze first. If a key was stolen, \
+            change the rules before you resume.
+            If you do not reach the gateway, ask a member who does to run the command with --file, and to send you \
+            that file. Run it with the same option, and send the file back.
+            """,
+        examples: ["renclave unfreeze", "renclave unfreeze --file resume.jsonl"])
+
+    @Option(
+        help: ArgumentHelp(
+            "Also collect resumptions in this file, for members who don't reach the gateway.", valueName: "file"),
+        completion: .file())
+    var file: String?
+
+    @OptionGroup var member: OwnKeyOptions
+    @OptionGroup var own: QuorumOptions
+    @OptionGroup var gateway: GatewayOptions
+
+    @Flag(help: "Resume without asking.")
+    var yes = false
+
+    func validate() throws {
+        guard file.map(MemberFiles.isStandardInput) != true else { throw ValidationError("--file must name a file.") }
+    }
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        let manifests = try own.manifests(in: session)
+        guard let manifest = manifests.last else { throw QuorumOptions.missing }
+        let address = try gateway.address(in: session)
+        let exchange = FreezeExchange(at: address, under: manifest, in: session)
+        var file = try file.map { try ResumptionFile($0, under: manifest, in: session) }
+        let (runs, isOnline) = try await runs(from: exchange, orIn: file, under: manifest, in: session)
+        let statuses = runs.map(\.status)
+        guard statuses.freezes.isFrozen else {
+            if isOnline {
+                try await FleetProof(at: address, under: manifest, in: session)
+                    .require(.resumption, "The end of the freeze", reporter: session.output)
+            }
+            try session.output.lines(["Signing is not frozen."])
+            return .done
+        }
+        try Confirmation.demandPossible(isGiven: yes, in: session)
+        guard statuses.freezes.openVoidedVersion == nil else {
+            let grants = GrantExchange(address: address, manifest: manifest, among: manifests, session: session)
+            try await RenewedRules(exchange: grants, session: session)
+                .approve(as: member.read(for: manifest.manifestSet, in: session), isConfirmed: yes)
+            return .done
+        }
+        let resumption = try sign(for: statuses, under: manifest, in: session)
+        try file?.save(resumption, beside: runs)
+        guard isOnline else {
+            try session.output.lines(["Signed in \(file?.path ?? ""). Send it to a member who reaches the gateway."])
+            return .done
+        }
+        try await exchange.leave(resumption: resumption)
+        let result = try await exchange.resume(with: file?.resumptions ?? [resumption], at: statuses)
+        try session.output.lines([exchange.words(result)])
+        if case .resumed = result, statuses.holder == nil, statuses.contains(where: { !$0.budgets.isEmpty }) {
+            session.output.remark("Note: The budgets have no grant. Members run: renclave budget grant")
+        }
+        return .done
+    }
+
+    /// Fresh statuses; if the gateway can't be reached, those in the file.
+    private func runs(
+        from exchange: FreezeExchange, orIn file: ResumptionFile?, under manifest: CheckedManifest,
+        in session: CommandSession
+    ) async throws -> (runs: [ProvenRun], isOnline: Bool) {
+        // A damaged record is reported here, so that it is not taken for a gateway that is down.
+        try FreezeMemory(quorumKey: manifest.quorumKey.fingerprint, in: session).learn(from: file?.runs ?? [])
+        do {
+            return (try await exchange.synchronize(), true)
+        } catch let failure as CommandFailure {
+            guard let file, !file.runs.isEmpty, !failure.details.contains(where: { $0.label == "reason" }) else {
+                throw failure
+            }
+            session.output.remark("Note: \(failure.sentence) This is the freeze as \(file.path) shows it.")
+            return (file.runs, false)
+        }
+    }
+
+    private func sign(
+        for runs: [RunStatus], under manifest: CheckedManifest, in session: CommandSession
+    ) throws -> SignedText {
+        let memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
+        let (rules, open) = (runs.lastActive, runs.freezes.open)
+        let needed = max(try memory.highestInForce, runs.map(\.lowestMissingVersion).min() ?? 0)
+        guard rules.version >= needed, runs.contains(where: { $0.lowestMissingVersion == 0 }) else {
+            throw CommandFailure.failed(
+                "Signing can resume only under version \(needed) of the rules or later, which no enclave holds.",
+                hint: "Load the rules first: renclave unlock, or renclave rules load FILE")
+        }
+        for freeze in open { session.output.remark("Frozen \(TerminalText.printable(freeze.words))") }
+        session.output.remark(
+            rules == .noRules
+                ? "The key has no rules yet." : "Signing resumes under version \(rules.version) of the rules.")
+        let approved = try memory.highestWithProposals
+        if approved > rules.version {
+            session.output.remark("Warning: You have approved version \(approved), which is NOT loaded.")
+        }
+        let key = try member.read(for: manifest.manifestSet, in: session)
+        try Confirmation.ask("END THE FREEZE, and let callers move money again?", isGiven: yes, in: session)
+        return try key.resumption(of: open, under: rules, quorumKey: manifest.quorumKey.fingerprint)
+    }
+}
+
+extension RunStatus {
+    /// The lowest version of the rules that it waits for; 0 if it has rules, or the key has never had any.
+    fileprivate var lowestMissingVersion: UInt64 {
+        guard case .missing(let lowest) = rules else { return 0 }
+        return lowest
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+package import CommandKit
+import Contract
+import GatewayAPI
+import GatewayAccess
+package import Members
+import Quorum
+import RuleAnalysis
+import Rules
+import Session
+import TextFormats
+
+/// Ends a freeze in the released form, which has voided a version: members approve the same rules under a higher one.
+package struct RenewedRules {
+    private let exchange: GrantExchange
+    private let session: CommandSession
+
+    package init(exchange: GrantExchange, session: CommandSession) {
+        self.exchange = exchange
+        self.session = session
+    }
+
+    /// Approves the proposal that another member has made, or else makes it.
+    package func approve(as member: OwnKey, isConfirmed: Bool) async throws {
+        let (address, manifest) = (exchange.address, exchange.manifest)
+        let proven = try await ProvenRules(at: address, under: manifest, in: session)
+        let old = try await voidedRules(proven)
+        let others = try await GatewayClient.withClient(of: address, in: session) { try await $0.proposals() }
+        let waiting = try waiting(among: others, repeating: old)
+        let rules = try waiting ?? old.renumbered(as: proven.freeVersion(for: old, after: others, in: session))
+        let review = ProposalReview(
+            rules: rules, proven: proven, options: try ProposalOptions.parse(["--lift-freeze"]), exchange: exchange,
+            session: session)
+        try review.requireApprovable()
+        session.output.remark(
+            "Note: This freeze has voided a version, so the same rules need your approval as version \(rules.version).")
+        let proposal = try await GatewayClient.withClient(of: address, in: session) {
+            try await $0.propose(
+                rules, replacing: proven.current, by: member.alias, note: "to end the freeze", under: manifest)
+        }
+        try await review.show(proposal)
+        try review.confirm(isGiven: isConfirmed)
+        try await review.approve(proposal, as: member)
+    }
+
+    /// A run of an earlier release tells only the void version. Older text would undo the changes since, so it serves
+    /// only a member who has approved nothing newer.
+    private func voidedRules(_ proven: ProvenRules) async throws -> SigningRules {
+        if let current = proven.current { return current }
+        let manifest = exchange.manifest
+        let memory = RulesMemory(quorumKey: manifest.quorumKey.fingerprint, in: session)
+        let (approved, voided) = (try memory.highestWithProposals, proven.freezes.openVoidedVersion ?? 0)
+        var known = try [ProvenRules.lastSeen(under: manifest, in: session), memory.approved(version: voided)?.rules]
+            .compactMap(\.self)
+        if let held = await ApprovedRules.held(at: exchange.address, in: session), held.isComplete(under: manifest),
+            held.rules.quorumKey == manifest.quorumKey.fingerprint
+        {
+            known.append(held.rules)
+        }
+        guard let newest = known.max(by: { $0.version < $1.version }),
+            newest.version >= min(approved, voided)
+        else {
+            throw CommandFailure.failed(
+                "This freeze ends only with a higher version of the rules, and nothing proves which rules were active.",
+                hint: "Choose them yourself, and run: renclave rules propose FILE")
+        }
+        return newest
+    }
+
+    /// The newest proposal that only renumbers the rules, and that this member can approve.
+    private func waiting(among others: [RulesProposal], repeating old: SigningRules) throws -> SigningRules? {
+        let memory = RulesMemory(quorumKey: old.quorumKey, in: session)
+        for proposal in others.filter({ $0.state == .waiting }).sorted(by: { $0.version > $1.version }) {
+            let rules = try old.renumbered(as: UInt64(proposal.version))
+            if rules.proposalIdentifier == proposal.identifier, (try? memory.demandNewest(rules)) != nil {
+                return rules
+            }
+        }
+        return nil
+    }
+}
+
+extension SigningRules {
+    fileprivate func renumbered(as version: UInt64) throws -> SigningRules {
+        var text = JSONDraft(bytes)
+        text?.set("version", to: .number(version))
+        return try CommandFailure.explaining { try SigningRules(text?.bytes ?? []) }
+    }
+}

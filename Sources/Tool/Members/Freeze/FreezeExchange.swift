@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+package import GatewayAccess
+package import Quorum
+import Rules
+package import Session
+
+/// Moves freezes and resumptions between a member's record and a fleet.
+package struct FreezeExchange: Sendable {
+    /// What became of resumptions.
+    package enum Resuming: Sendable {
+        case resumed
+        /// So many members have signed for the freeze that has the fewest.
+        case waiting(members: Int)
+    }
+
+    private let address: GatewayAddress
+    private let manifest: CheckedManifest
+    private let session: any ToolSession
+
+    package init(at address: GatewayAddress, under manifest: CheckedManifest, in session: any ToolSession) {
+        self.address = address
+        self.manifest = manifest
+        self.session = session
+    }
+
+    private var memory: FreezeMemory { FreezeMemory(quorumKey: manifest.quorumKey.fingerprint, in: session) }
+
+    /// Records the verified statuses that the gateways keep. Orders there count once an enclave has accepted them.
+    ///
+    /// - Parameter runs: fresh statuses to record too.
+    @discardableResult
+    package func learn(beside runs: [ProvenRun] = []) async throws(CommandFailure) -> FreezeKnowledge {
+        try memory.learn(
+            from: (await kept(FreezeCalls.kept) ?? []).compactMap { try? ProvenRun($0, by: manifest.quorumKey) } + runs)
+    }
+
+    /// All that the member and the fleet know, whether it is locked or not. A gateway that fails tells nothing.
+    package func survey() async throws(CommandFailure) -> (freezes: FreezeLog, lastActive: UInt64) {
+        let proof = await FleetProof(at: address, under: manifest, in: session)
+        let known = try await learn(beside: proof.runs).log
+        let versions = proof.runs.map(\.status.lastActive.version) + proof.stored.map { UInt64($0.rulesVersion) }
+        return (known.merging(proof.freezes), versions.max() ?? 0)
+    }
+
+    /// Leaves texts with the gateway, which shows them to its enclave as soon as that can verify them.
+    package func leave(_ texts: [SignedText]) async {
+        for text in texts {
+            _ = try? await GatewayClient.withClient(of: address, in: session) {
+                try await $0.call(FreezeCalls.offer, text.json)
+            }
+        }
+    }
+
+    /// Tells the runs what they lack of the member's record and of each other's statuses.
+    ///
+    /// - Returns: their statuses afterwards.
+    package func synchronize() async throws -> [ProvenRun] {
+        let quorumKey = manifest.quorumKey
+        let runs = try await GatewayClient.withClient(of: address, in: session) { try await $0.runs(of: quorumKey) }
+        let evidence = try await learn(beside: runs).evidence
+        let missing = evidence.filter { text in runs.contains { $0.status.lacks(text) } }
+        guard !missing.isEmpty else { return runs }
+        let after = try await GatewayClient.withClient(of: address, in: session) { client in
+            // An order by a former member must not keep the rest out.
+            for order in missing where order.member != nil {
+                _ = try? await client.freeze(by: order, evidence: [], of: quorumKey)
+            }
+            if missing.contains(where: { $0.member == nil }) {
+                _ = try await client.freeze(by: nil, evidence: evidence.filter { $0.member == nil }, of: quorumKey)
+            }
+            return try await client.runs(of: quorumKey)
+        }
+        try memory.learn(from: after)
+        return after
+    }
+
+    // MARK: Resuming
+
+    private static var earlierGateway: CommandFailure {
+        .failed(
+            "This gateway is of an earlier release, so it can't end the freeze.",
+            hint: "Run the command with --url for an upgraded instance.")
+    }
+
+    /// Leaves a member's resumption with the gateway, for the member who resumes last.
+    package func leave(resumption: SignedText) async throws(CommandFailure) {
+        guard await kept(FreezeCalls.keptResumptions) != nil else { throw Self.earlierGateway }
+        await leave([resumption])
+    }
+
+    /// Adds resumptions to those at the gateways, and delivers them if enough members have signed for a freeze.
+    ///
+    /// - Parameter runs: fresh statuses.
+    /// - Throws: if the fleet refuses them, or doesn't confirm the result.
+    package func resume(with own: [SignedText], at runs: [RunStatus]) async throws -> Resuming {
+        let open = runs.freezes.open
+        let (useful, signers) = await resumptions(of: open, under: runs.lastActive, beside: own)
+        let counts = open.map { signers[$0]?.count ?? 0 }
+        let threshold = manifest.manifestSet.threshold
+        if counts.contains(where: { $0 >= threshold }) { try await deliver(useful) }
+        if let fewest = counts.min(), fewest < threshold { return .waiting(members: fewest) }
+        let proof = await FleetProof(at: address, under: manifest, in: session)
+        try memory.learn(from: proof.runs)
+        guard !proof.runs.map(\.status).freezes.isFrozen else { return .waiting(members: 0) }
+        try proof.require(.resumption, "The end of the freeze", reporter: session.reporter)
+        return .resumed
+    }
+
+    /// The valid resumptions, of the member and at the gateways, that count under these rules, and who has signed for
+    /// each freeze. Each one adds a member to a freeze, so one member's flood can't fill a call.
+    package func resumptions(
+        of open: [Freeze], under rules: RulesMark, beside own: [SignedText]
+    ) async -> (texts: [SignedText], signers: [Freeze: Set<String>]) {
+        var (texts, signers): ([SignedText], [Freeze: Set<String>]) = ([], [:])
+        guard !open.isEmpty else { return (texts, signers) }
+        // The newest come first, because they name the most freezes.
+        for text in own + (await kept(FreezeCalls.keptResumptions) ?? []).reversed() {
+            guard let resumption = try? Resumption(text, byMemberOf: manifest), rules.isAtLeast(resumption.rules) else {
+                continue
+            }
+            let new = open.filter {
+                resumption.freezes.contains($0) && signers[$0]?.contains(resumption.member) != true
+            }
+            for freeze in new { signers[freeze, default: []].insert(resumption.member) }
+            if !new.isEmpty { texts.append(text) }
+        }
+        return (texts, signers)
+    }
+
+    /// The result, as a sentence.
+    package func words(_ result: Resuming) -> String {
+        switch result {
+        case .resumed: "The freeze has ended."
+        case .waiting(let count):
+            "Signing is still frozen: \(count) of \(manifest.manifestSet.threshold) members have agreed to resume. "
+                + "Members run: renclave unfreeze"
+        }
+    }
+
+    private func deliver(_ resumptions: [SignedText]) async throws {
+        var object = JSONObject()
+        object.write(FreezeCalls.resumptions, texts: resumptions)
+        let body = object.finished()
+        let answer = try await GatewayClient.withClient(of: address, in: session) {
+            try await $0.call(FreezeCalls.unfreeze, body)
+        }
+        guard answer.status != 404 else { throw Self.earlierGateway }
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+    }
+
+    /// Unchecked; nil from a gateway of an earlier release. One that fails keeps nothing.
+    private func kept(_ field: Field<Maybe<List<Object>>>) async -> [SignedText]? {
+        do {
+            return try await GatewayClient.withClient(of: address, in: session) { client in
+                try await client.call(BudgetCalls.offered).read(BudgetCalls.offered, from: address) {
+                    body throws(RequestError) in try body[field]?.map(SignedText.init)
+                }
+            }
+        } catch {
+            return []
+        }
+    }
+}
+
+extension RunStatus {
+    /// Whether the run would learn something from a status or an order.
+    fileprivate func lacks(_ text: SignedText) -> Bool {
+        guard isOfEarlierRelease else { return freezes.adding(unverified: text) != freezes }
+        // Such a run reads any frozen status as a void version, and forgets one that newer rules have ended.
+        let frozenVersion = text.status.flatMap { $0.isFrozen ? UInt64($0.rulesVersion) : nil }
+        guard let voided = frozenVersion ?? text.releasedFreezeOrder?.voidedVersion else { return false }
+        guard let own = freezes.openVoidedVersion else { return voided >= lastActive.version }
+        return voided > own
+    }
+}

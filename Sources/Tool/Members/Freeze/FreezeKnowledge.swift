@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import Contract
+
+/// What a member knows about freezes, as signed texts that an enclave can verify too.
+package struct FreezeKnowledge: Equatable, Sendable {
+    /// With so many of a member's own freezes open, the newest is sent again. It stays below an enclave's limit, so
+    /// that a command which is repeated until it succeeds can still succeed.
+    private static let mostOwnOpen = FreezeLog.mostOpen / 2
+
+    /// Statuses that the tool has verified, and the member's own orders.
+    package private(set) var evidence: [SignedText]
+    /// The highest version that the member has seen active. It ends a lower freeze in the released form.
+    private let seenActive: UInt64
+
+    package init(evidence: [SignedText] = [], seenActive: UInt64 = 0) {
+        self.evidence = evidence
+        self.seenActive = seenActive
+    }
+
+    /// All that follows from the evidence.
+    package var log: FreezeLog {
+        var log = provenLog
+        log.endVoid(under: RulesMark(version: seenActive, hash: nil))
+        return log
+    }
+
+    private var provenLog: FreezeLog {
+        var log = evidence.reduce(FreezeLog()) { $0.adding(unverified: $1) }
+        log.learn(from: evidence.compactMap(\.status))
+        return log
+    }
+
+    /// Adds a verified status or the member's order if it tells something new, and drops what it covers.
+    package mutating func add(_ text: SignedText) {
+        let known = provenLog
+        guard known.adding(unverified: text) != known else { return }
+        let alone = FreezeLog().adding(unverified: text)
+        evidence.removeAll { old in
+            // A status without any freeze is kept as the proof that newer rules have ended a void version.
+            let told = FreezeLog().adding(unverified: old)
+            return told.isEmpty ? alone.covers(known) : alone.covers(told)
+        }
+        evidence.append(SignedText(text.text, signature: text.signature, member: text.member))
+    }
+
+    /// Withdraws one of the member's orders.
+    mutating func remove(_ text: SignedText) { evidence.removeAll { $0 == text } }
+
+    /// The order to send instead of a new one; nil unless the member has too many open freezes.
+    package func orderToRepeat(by member: String) -> Freeze? {
+        let own = log.open.filter { $0.author == member }
+        return own.count >= Self.mostOwnOpen ? own.last : nil
+    }
+
+    /// The freezes that go with the member's share. If they are too many, each author's newest come first, so that one
+    /// person's flood keeps out no other's freeze.
+    package var forShare: [UInt8] {
+        let ranked = Dictionary(grouping: log.open.reversed(), by: \.author).values.flatMap { $0.enumerated() }
+        let chosen = ranked.sorted { ($0.offset, $1.element) < ($1.offset, $0.element) }.prefix(FreezeLog.mostInShare)
+        return chosen.isEmpty ? [] : FreezeLog(open: chosen.map(\.element)).text
+    }
+
+    /// The text that proves an open freeze in the released form, which a share can't name.
+    package var releasedFreeze: SignedText? {
+        guard let voided = log.openVoidedVersion else { return nil }
+        return evidence.last { FreezeLog().adding(unverified: $0).voidedVersion == voided }
+    }
+}
