@@ -25,6 +25,8 @@ final class RulesOfferRoutes: RouteGroup {
     }
 
     private func keep(_ body: JSONBody) throws -> Answer {
+        // They are not kept, but a malformed one is refused as in `POST /rules`.
+        _ = try RulesCalls.resumptions(in: body)
         let offer = Offer(
             document: try body[RulesCalls.document],
             approvals: try body[RulesCalls.approvals].map(RulesApproval.init))

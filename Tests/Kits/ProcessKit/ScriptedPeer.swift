@@ -44,6 +44,9 @@ package final class ScriptedPeer: Sendable {
     /// Its address for `PEERS`.
     package var url: String { "http://127.0.0.1:\(port)" }
 
+    /// Where every gateway asks its peers for freezes, whatever its own enclave is doing.
+    package static let freezes = "/budgets/offers"
+
     /// The targets of all requests so far, in order.
     package var targets: [String] { record.withLock { $0.targets } }
 

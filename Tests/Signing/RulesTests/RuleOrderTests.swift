@@ -111,12 +111,12 @@ struct RuleOrderTests {
     @Test("members don't replace an approver without a share whom a rule without budgets requires", arguments: [1, 2])
     func requiredOutsider(_ members: Int) throws {
         let dora = #""approvers":[{"name":"dora","public_key":"\#(World.recipients[0])"}],"#
-        let later = onEthereum + #","approvals":\#(members),"also":["large_access_lists"]"#
-        let request = try use(named: "a large access list")
+        let later = onEthereum + #","approvals":\#(members),"also":["blobs"]"#
+        let request = try use(Deed(form: .payment, coins: 9, fee: 200_000, feature: "blobs"))
         for (list, isBarred) in [(#"["dora"]"#, true), (#"["alice","dora"]"#, false)] {
             let first = onEthereum + #","approvals":1,"approvers":\#(list)"#
             let rules = try SigningRules.with(rules: [first, later], ether + dora)
-            #expect((rules.rule(for: request, by: "app") == nil) == isBarred)
+            #expect(rules.rule(for: request, by: "app")?.name == (isBarred ? nil : "1"))
         }
     }
 

@@ -11,10 +11,11 @@ from instances import ROOT, ask, wait_until
 from tokens import ROLES, bearer, require_tokens
 
 OPEN = "/health", "/livez", "/readyz"
+SIGN_IN = "/passkeys/sign-in"  # its body is the credential
 TABLE = (ROOT / "docs/api.md").read_text().split("<!-- contract: roles -->")[1].split("\n\n")[0]
 # The cells of the roles, by method and path.
 ROWS = {(method, path): line.split("|")[3:] for line in TABLE.splitlines()
-        for method, path in re.findall(r"`(GET|POST) (\S+)`", line) if path not in OPEN}
+        for method, path in re.findall(r"`(GET|POST) (\S+)`", line) if path not in (*OPEN, SIGN_IN)}
 
 
 def reason(instance, method, path, header=None):
@@ -52,7 +53,11 @@ def shared(share, development_ceremony, local_network):
 def test_the_table_of_roles_has_every_call_but_the_open_ones(shared):
     calls = {(method.upper(), path) for path, methods in read(shared, "/openapi.json")["paths"].items()
              for method in methods}
-    assert calls == ROWS.keys() | {("GET", path) for path in OPEN}
+    assert calls == ROWS.keys() | {("GET", path) for path in OPEN} | {("POST", SIGN_IN)}
+
+
+def test_signing_in_with_a_passkey_needs_no_token(shared):
+    assert reason(shared.instance, "POST", SIGN_IN) == "invalid_json"
 
 
 @pytest.mark.parametrize("path", OPEN)

@@ -44,6 +44,10 @@ def test_a_flawed_state_gives_nothing_and_says_why_and_shares_bring_the_key_back
                 assert machine.is_locked and words in machine.report["problem"]
             for person in world.alice, world.bob:
                 person.run(machine, "unlock", FILE)
+            if words == "later release":  # a record that can't be read may have held a freeze
+                assert world.pay(machine, 1)["reason"] == "frozen"
+                for person in world.alice, world.bob:
+                    person.run(machine, "unfreeze", "--quorum", FILE, "--yes")
             assert world.pay(machine, 1)["reason"] == "no_grant" and "problem" not in machine.report
             for person in world.alice, world.bob:
                 world.grant(machine, person)

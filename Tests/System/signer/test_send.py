@@ -254,7 +254,7 @@ def test_names_come_only_from_the_newest_approved_rules(books, gateway):
     gateway.changes["/rules"] = lambda _: old
     assert books.check(row)["reason"] == "older_rules"
     without_record = f"send 1 USDC --to Northwind --id moved --yes {books.own_signer()[0]}"
-    assert "but the signer has seen version" in books.run(without_record, 1).stderr
+    assert "have replaced it" in books.run(without_record, 1).stderr
     gateway.changes.clear()
     books.load()
     assert books.count() == before

@@ -173,7 +173,7 @@ def test_a_gateway_cannot_choose_the_rules_that_give_a_name(company, gateway):
     earlier = company.load([company.other | {"name": "hot"}, *company.wallets[1:]])
     company.load(company.wallets)
     unapproved = earlier | {"document": earlier["document"].replace('"version": ', '"version": 9')}
-    for held, words in (earlier, "a later version has replaced it"), (unapproved, "lack the approvals"):
+    for held, words in (earlier, "have replaced it"), (unapproved, "lack the approvals"):
         gateway.changes["/rules"] = lambda _, held=held: held
         for command in "wallet list", "wallet sign hot --chain ethereum --message hello --yes --caller payouts.pem":
             assert words in company.tool(command, 1, gateway.url).stderr

@@ -49,6 +49,8 @@ final class VerifiedRules: Sendable {
             rules = known.rules
         } else {
             rules = try Self.verified(answer.body, under: manifest)
+            // First, because expired rules have a reason of their own.
+            try rules.requireValid(at: Moment.now.milliseconds)
             // The enclave's own word, so that even a signer without a record gets no replaced version.
             if let objection = RulesActivity(of: rules.mark, runs: try await runs(), seen: 0).objection {
                 throw SignerError(
