@@ -199,9 +199,9 @@ class World(CompanyWithHomes):
         valid_until = valid_until or f"{2101 + self.members.version}-01-01"
         self.write_rules(person, *rules, **{"valid_until": valid_until, "assets": ASSETS, "budgets": budgets} | fields)
 
-    def propose(self, machine, person):
+    def propose(self, machine, person, **fields):
         """The person approves at once."""
-        self._write_rules(person)
+        self._write_rules(person, **fields)
         shown = self.tool(person, machine, "rules", "propose")
         self.members.version = json.loads((person.home / "rules.json").read_text())["version"]
         if proposed := re.search(r"Members run: renclave inbox approve (\w+)", shown):

@@ -91,7 +91,8 @@ def test_a_member_with_an_old_quorum_file_learns_of_the_machine_that_is_missing(
 def test_rules_that_a_disk_has_not_stored_are_never_reported_as_active(begin):
     world = begin(1)
     machine = world.first
-    world.propose(machine, world.alice)
+    # The grant outlasts them, so the last approval has nothing to store but the rules.
+    world.propose(machine, world.alice, valid_until="2100-06-01")
     command = "inbox", "approve", *world.proposals, "--quorum", FILE, "--yes"
     machine.break_disk()
     world.bob.run(machine, *command, code=1)
