@@ -194,4 +194,30 @@ struct GrantFindingsTests {
         scene.deliver(to: 1)
         #expect(scene.fleet.holders == 1)
     }
+
+    @Test("an old line does not replace a member's record of a grant that has not ended")
+    func staleLineDuringGrant() throws {
+        var scene = try Scene()
+        var line = try scene.showing(0)
+        line.failure = .failed("The gateway cannot be reached.")
+        for member in 1...2 { try scene.command(of: member, until: 1, scene.showing(0)) }
+        scene.deliver(to: 0)
+        scene.fleet.tick()
+        let present = scene.fleet.runs[1].custody.ticket
+        try scene.grant(to: 1, until: 3)
+        try scene.command(of: 0, until: 3, line) { _ in [line] }
+        #expect(scene.members.records[0]?.grant == present)
+    }
+
+    @Test("a gateway that shows another run does not make an old file count", arguments: [false, true])
+    func staleFile(isOld: Bool) throws {
+        var scene = try Scene()
+        let (waiting, start) = (scene.fleet.runs[0].custody.ticket, scene.fleet.now)
+        try scene.grant(to: 1, until: 1)
+        for _ in 0..<2 { scene.fleet.tick() }
+        var shown = try scene.showing(2, waiting: waiting)
+        shown.waitingAttestedAt = isOld ? start : scene.fleet.now
+        try scene.command(of: 0, until: 3, shown)
+        #expect((scene.members.records[0]?.grant == waiting) == !isOld)
+    }
 }

@@ -105,8 +105,13 @@ struct GrantReplay {
     private mutating func compareDecision(_ step: ModelStep) throws {
         let (index, member, outcome) = (step[0], step[1], step.words[0])
         let command = commands[index]
-        let situation = situation(of: command, first: step[3], isBacked: step[4] == 1)
+        var situation = situation(of: command, first: step[3], isBacked: step[4] == 1)
         let decision = command.progress?.decision ?? members.decision(of: member, untilTick: step[2], in: fleet)
+        if command.isOffline, let record = decision.record {
+            // The model's members accept a line from before their last grant or its end, which the tool refuses.
+            let earliest = record.validUntil > fleet.now ? record.since : record.validUntil
+            situation.runs = try situation.runs.map { try $0.dated(noEarlierThan: earliest) }
+        }
         let next =
             if case .proveAgain(let check) = command.progress?.step {
                 decision.resume(check, in: situation, at: fleet.now)
@@ -158,6 +163,15 @@ struct GrantReplay {
         let next = decision.acceptingFigures(decision.resume(draft, despite: doubt, if: true))
         try require("decision", next.nameInModel, model: "provesAgain")
         commands[index].progress = (decision, next)
+    }
+}
+
+extension ProvenRun {
+    fileprivate func dated(noEarlierThan time: Int64) throws -> ProvenRun {
+        let dated = RunStatus(
+            run: status.run, time: max(status.time, time), ticket: status.ticket, custody: status.custody,
+            grant: status.grant)
+        return try ProvenRun(SignedText(dated.text, signature: [], member: nil), by: nil)
     }
 }
 

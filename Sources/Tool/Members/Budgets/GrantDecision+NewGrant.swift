@@ -40,10 +40,9 @@ extension GrantDecision {
     }
 
     func beginNewGrant(for ticket: [UInt8], in situation: GrantSituation, at now: Int64, round: Int) -> Step {
+        guard !isStale(ticket, in: situation, at: now) else { return .decline(.staleEvidence) }
         let draft = Draft(ticket: ticket, situation: situation, past: past(before: ticket, at: now), round: round)
-        guard let doubt = draft.past.doubt else {
-            return isStale(ticket, in: situation) ? .decline(.staleEvidence) : askWhatIsSpent(draft)
-        }
+        guard let doubt = draft.past.doubt else { return askWhatIsSpent(draft) }
         // The question leaves out the enclave that the member is unlocking, although it may have the key by now.
         if let waiting = situation.waiting, !situation.covers(waiting, inPlaceOf: ticket) {
             return .decline(.waitingUnproven)
@@ -91,11 +90,12 @@ extension GrantDecision {
     }
 
     /// An old ticket may have become a grant that the member's last one has replaced. The member could then renew it.
-    private func isStale(_ ticket: [UInt8], in situation: GrantSituation) -> Bool {
-        guard situation.failure != nil, let record, record.grant != ticket else { return false }
-        let statusTime = situation.runs.first { $0.status.ticket == ticket }?.status.time
-        guard let time = statusTime ?? situation.waitingAttestedAt else { return false }
-        return time < record.validUntil
+    private func isStale(_ ticket: [UInt8], in situation: GrantSituation, at now: Int64) -> Bool {
+        guard let record, record.grant != ticket, let time = situation.timeOfRelayedEvidence(for: ticket) else {
+            return false
+        }
+        // Until the last grant ends, no evidence can be newer than its end.
+        return time < (record.validUntil > now ? record.since - Limits.clockSkewMilliseconds : record.validUntil)
     }
 
     private func isAnswerAboutUnprovenMachines(_ draft: Draft) -> Bool {

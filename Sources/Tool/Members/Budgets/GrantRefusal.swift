@@ -21,7 +21,7 @@ enum GrantRefusal: Sendable {
     case waitingUnproven
     /// The member has not confirmed that the other enclaves are gone.
     case unconfirmed(GrantDoubt)
-    /// The line or file from another member is older than the end of the member's last grant.
+    /// The line or file from another member is older than the member's last grant, or than its end.
     case staleEvidence
     case noFigures
     /// An earlier proof no longer holds, for this reason.
@@ -48,7 +48,7 @@ enum GrantRefusal: Sendable {
                 + "Once it has the key, run: renclave budget grant"
         case .unconfirmed(let doubt): doubt.words
         case .staleEvidence:
-            "what another member sent you is older than the end of your last grant. Ask them to send it again"
+            "what another member sent you is older than your last grant, or than its end. Ask them to send it again"
         case .noFigures: "you have accepted no figures for what is spent"
         case .changed(let change): "\(change). Run the command again"
         case .unsteady: "the enclaves have changed meanwhile. Run the command again"

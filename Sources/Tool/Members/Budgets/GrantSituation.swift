@@ -62,6 +62,12 @@ package struct GrantSituation: Sendable {
         return .ticket(ticket)
     }
 
+    /// The date of the line or file from which a ticket comes; nil if its enclave has just answered the member.
+    func timeOfRelayedEvidence(for ticket: [UInt8]) -> Int64? {
+        guard let run = runs.first(where: { $0.status.ticket == ticket }) else { return waitingAttestedAt }
+        return failure == nil ? nil : run.status.time
+    }
+
     /// The runs that need not be stopped. An old status proves nothing, except for the run that gets the grant: the
     /// approval is void if its ticket has changed.
     func provenRuns(beside ticket: [UInt8]) -> [ProvenRun] {
