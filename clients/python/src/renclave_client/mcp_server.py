@@ -6,13 +6,24 @@ import dataclasses
 import functools
 import json
 from collections.abc import Callable
+from decimal import Decimal
 from typing import Annotated, Any
 
 from mcp.server import MCPServer
-from mcp.types import CallToolResult, TextContent, ToolAnnotations
+from mcp.server.mcpserver import Context
+from mcp.types import CallToolResult, InputRequiredResult, TextContent, Tool, ToolAnnotations
 from pydantic import Field
 
-from .errors import KINDS, InsufficientFunds, OutcomeUnknown, OverBudget, PaymentClosed, Rejected, RenclaveError
+from .errors import (
+    KINDS,
+    InsufficientFunds,
+    InvalidRequest,
+    OutcomeUnknown,
+    OverBudget,
+    PaymentClosed,
+    Rejected,
+    RenclaveError,
+)
 from .results import Forecast, Payment
 from .signer import ENDED_UNPAID, Signer
 
@@ -25,20 +36,63 @@ INSTRUCTIONS = (
 # Notes, a node's errors and an approver's words reach the agent in these fields.
 FREE_TEXTS = "note", "explanation", "error", "hint"
 LONGEST_TEXT = 1000
+UNKNOWN_ARGUMENT_STEP = (
+    "This call did nothing. Remove the unknown arguments only if the call still means the same without them: pay has "
+    "no dry run (use check_payment), and pays only on the signer's chain. For a payment, keep its id."
+)
+NO_ESTIMATE_STEP = (
+    "Nothing is paid yet. The balance covers the amount, but the node gave no fee estimate: it is unavailable, or it "
+    "expects the payment to fail. Check again in a few seconds. If it lasts, tell the operator."
+)
 
 # Results escape all but ASCII. An id that came back changed could be taken for another payment.
 Id = Annotated[str, Field(pattern=r"^[!-~]{1,128}$", description=(
     "Names what is paid, such as invoice-4711, in ASCII without spaces. The same for every repeat of this payment."))]
 Amount = Annotated[str, Field(description='A number, a space and a symbol, such as "25.5 USDC".')]
 Receiver = Annotated[str, Field(description="An address, or a name in the rules.")]
-Note = Annotated[str | None, Field(description="What it is for, for approvers and the audit log. At most 256 bytes.")]
+Note = Annotated[str, Field(description="What it is for, for approvers and the audit log. At most 256 bytes.")]
 Chain = Annotated[str, Field(description="Such as solana. Every EVM chain is ethereum.")]
 Answer = dict[str, Any]
 
 
+class _StrictServer(MCPServer):
+    """Refuses unknown arguments. The MCP library ignores them, so `pay` with "dry_run": true would pay."""
+
+    async def list_tools(self) -> list[Tool]:
+        tools = await super().list_tools()
+        return [tool.model_copy(update={"input_schema": _strict(tool.input_schema)}) for tool in tools]
+
+    async def call_tool(
+        self, name: str, arguments: dict[str, Any], context: Context[Any, Any] | None = None
+    ) -> CallToolResult | InputRequiredResult:
+        schema = next((tool.input_schema for tool in await self.list_tools() if tool.name == name), None)
+        if schema is None:
+            return await super().call_tool(name, arguments, context)
+        if unknown := [each for each in arguments if each not in schema["properties"]]:
+            return _result(_unknown_arguments(name, unknown, [*schema["properties"]]), is_error=True)
+        # Some MCP hosts send every argument, with "" or null for those that the agent left out.
+        required = schema.get("required", [])
+        given = {key: value for key, value in arguments.items() if key in required or value not in ("", None)}
+        return await super().call_tool(name, given, context)
+
+
+def _strict(schema: dict[str, Any]) -> dict[str, Any]:
+    """Forbid other arguments. Drop empty defaults, since "" doesn't match the pattern of an id."""
+    properties = {
+        name: {key: value for key, value in argument.items() if (key, value) != ("default", "")}
+        for name, argument in schema.get("properties", {}).items()}
+    return schema | {"properties": properties, "additionalProperties": False}
+
+
+def _unknown_arguments(tool: str, unknown: list[str], known: list[str]) -> Answer:
+    message = f"{tool} accepts {', '.join(known) or 'no arguments'}. Unknown arguments: {', '.join(unknown)}."
+    return _refusal(InvalidRequest(message, {"reason": "unknown_field"})) | {"next_step": UNKNOWN_ARGUMENT_STEP}
+
+
 def server(signer: Signer) -> MCPServer:
     """The server for one signer."""
-    app = MCPServer("renclave", instructions=INSTRUCTIONS, log_level="WARNING")
+    # Optional arguments default to "", not None: some MCP hosts reject a schema that allows two types.
+    app = _StrictServer("renclave", instructions=INSTRUCTIONS, log_level="WARNING")
     reads = ToolAnnotations(read_only_hint=True)
 
     @_tool(app, reads)
@@ -52,15 +106,16 @@ def server(signer: Signer) -> MCPServer:
         return {"budgets": [dataclasses.asdict(budget) for budget in signer.budgets()]}
 
     @_tool(app, reads)
-    def check_payment(amount: Amount, to: Receiver, id: Id | None = None) -> Answer:
+    def check_payment(amount: Amount, to: Receiver, id: Id = "") -> Answer:
         """Try a payment against the rules, the budgets and the balance. It pays nothing."""
-        forecast = signer.check(amount, to=to, id=id)
-        return dataclasses.asdict(forecast) | {"next_step": _after_forecast(forecast)}
+        forecast = signer.check(amount, to=to, id=id or None)
+        has_funds = None if _lacks_only_estimate(forecast) else forecast.has_funds
+        return dataclasses.asdict(forecast) | {"has_funds": has_funds, "next_step": _after_forecast(forecast)}
 
     @_tool(app, ToolAnnotations(read_only_hint=False, destructive_hint=True, idempotent_hint=True))
-    def pay(amount: Amount, to: Receiver, id: Id, note: Note = None) -> Answer:
+    def pay(amount: Amount, to: Receiver, id: Id, note: Note = "") -> Answer:
         """Pay a coin or a token. It cannot be undone. After a timeout or an error, repeat it with the same id."""
-        return _report(signer.pay(amount, to=to, id=id, note=note))
+        return _report(signer.pay(amount, to=to, id=id, note=note or None))
 
     @_tool(app, reads)
     def payment_state(id: Id) -> Answer:
@@ -76,15 +131,19 @@ def _tool(app: MCPServer, annotations: ToolAnnotations) -> Callable[[Callable[..
         @functools.wraps(function)
         def run(**arguments: object) -> CallToolResult:
             try:
-                answer, is_error = _inert(function(**arguments)), False
+                return _result(function(**arguments), is_error=False)
             except RenclaveError as error:
-                answer, is_error = _inert(_refusal(error)), True
-            text = TextContent(type="text", text=json.dumps(answer))
-            return CallToolResult(content=[text], structured_content=answer, is_error=is_error)
+                return _result(_refusal(error), is_error=True)
 
         app.add_tool(run, annotations=annotations, structured_output=False)
 
     return add
+
+
+def _result(answer: Answer, *, is_error: bool) -> CallToolResult:
+    answer = _inert(answer)
+    text = TextContent(type="text", text=json.dumps(answer))
+    return CallToolResult(content=[text], structured_content=answer, is_error=is_error)
 
 
 def _refusal(error: RenclaveError) -> Answer:
@@ -125,11 +184,20 @@ def _after_forecast(forecast: Forecast) -> str:
         return _after_payment(forecast.payment)
     if forecast.forecast not in ("permitted", "approval_required"):
         return KINDS.get(forecast.forecast or "", RenclaveError).next_step
+    if _lacks_only_estimate(forecast):
+        return NO_ESTIMATE_STEP
     if not forecast.has_funds:
         return InsufficientFunds.next_step
     if forecast.forecast == "approval_required":
         return "Nothing is paid yet. If you call pay, the payment waits until a person approves it."
     return "Nothing is paid yet. To pay it, call pay."
+
+
+def _lacks_only_estimate(forecast: Forecast) -> bool:
+    """Whether the balance covers the amount, but the fee is unknown. `has_funds` is also false in that case."""
+    if forecast.max_fee is not None or forecast.balance is None:
+        return False
+    return Decimal(forecast.balance.split()[0]) >= Decimal(forecast.amount.split()[0])
 
 
 def _inert(value: Any) -> Any:

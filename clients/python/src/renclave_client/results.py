@@ -40,6 +40,8 @@ class Payment(Result):
     transaction_id: str | None = None
     goes_on: bool = False
     """Whether the signer asks again by itself while the payment is `waiting`."""
+    final: bool | None = None
+    """Whether the state can no longer change. None if the signer is too old to report it."""
     request: str | None = None
     """Its id in the inbox, while it waits for approvals."""
     reason: str | None = None
