@@ -191,7 +191,8 @@ let tool: [Target] = [
     .module(
         "Tool/Operations",
         [
-            "Attestation", "AuditLog", "CClock", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "MachineCreation",
+            "Attestation", "AuditLog", "AuditReader", "CClock", "Contract", "GatewayAPI", "GatewayAccess", "Intent",
+            "MachineCreation",
             "MachineIdentity", "Members", "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules",
             "SecretMemory", "Session", "TAPNetwork", "TextFormats", .nioSSL,
         ], optimized: .never),
@@ -226,8 +227,10 @@ let tool: [Target] = [
     .module(
         "Tool/Commands/PaymentCommands",
         [
-            "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "Intent", "KeyImport", "Members",
-            "Networks", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory", "SeedWords",
+            "AuditLog", "AuditReader", "Chains", "CommandKit", "Contract", "GatewayAPI", "GatewayAccess", "Intent",
+            "KeyImport", "Members",
+            "Networks", "Operations", "Primitives", "Protocol", "Quorum", "RuleAnalysis", "Rules", "SecretMemory",
+            "SeedWords",
             "Session", "Settings", "Signer", "StructuredLog", "TextFormats", "Wallets", .argumentParser, .logging,
         ], optimized: .never),
     .module(
@@ -370,7 +373,12 @@ let tests: [Target] = [
             "Intent", "Members", "Networks", "ProcessKit", "Quorum", "RuleAnalysis", "RuleEditing", "Rules",
             "SecretMemory", "Session", "TextFormats", "VectorKit",
         ]),
-    .tests("Tool/SignerTests", ["Session", "Signer"]),
+    .tests(
+        "Tool/SignerTests",
+        [
+            "Chains", "Contract", "GatewayAccess", "Intent", "ModelKit", "ProcessKit", "Session", "Signer",
+            "TextFormats", "VectorKit",
+        ]),
     .executableTarget(
         name: "curve-floor", dependencies: ["Primitives"], path: "Benchmarks/curve-floor", swiftSettings: settings),
 ]

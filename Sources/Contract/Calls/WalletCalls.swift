@@ -135,6 +135,10 @@ package enum WalletCalls {
         package let decision = Field("decision", Text().optional, "Dry run: `sign`, or the reason of the refusal.")
         package let rule = Field("rule", Text().optional, "Dry run: the rule that permits it, perhaps with approvals.")
         package let explanation = Field("explanation", Text().optional, "Dry run: the sentence of the refusal.")
+        package let inboxRequest = Field(
+            "request", Digits(16).optional, "Dry run: the entry in the inbox that still waits for its approvals.")
+        package let progress = Field(
+            "progress", Text().optional, "Dry run: how many approvals that entry has, as a sentence, once it has any.")
         package let curve = Field("curve", Text(), "As in the request, or the chain's.")
         package let chain = Field("chain", NetworkName(), "The chain of the address.")
         package let path = Field("path", Text(), "The path of the key.")
@@ -235,7 +239,7 @@ package enum WalletCalls {
                 answer.signature, answer.psbt, answer.publicKey, answer.address, answer.transaction,
                 answer.transactionID,
                 answer.remark, RulesCalls.receipt, answer.intent, answer.words, answer.decision, answer.rule,
-                answer.explanation, WaitingCause.field,
+                answer.explanation, WaitingCause.field, answer.inboxRequest, answer.progress,
             ])),
         reasons: pathReasons + [
             .wrongCoinType, .notSupported, .badTransaction, .alreadySigned, .trailingBytes, .badChainID, .badTypedData,

@@ -47,10 +47,12 @@ extension WalletPassage {
             }
         }
         for case (let place, .answered(let result)) in results.parts.enumerated() {
-            guard let query = result.rehearsed, let entry = services.inbox.approved(for: query, in: view) else {
-                continue
+            guard let query = result.rehearsed else { continue }
+            if let entry = services.inbox.approved(for: query, in: view) {
+                sorted.approved.append(Approved(place: place, call: nil, entry: entry, peer: view.peer(for: entry)))
+            } else if let entry = services.inbox.waiting(for: query, in: view) {
+                sorted.results.parts[place] = .answered(result.naming(entry, given: entry.count(with: query.inBody)))
             }
-            sorted.approved.append(Approved(place: place, call: nil, entry: entry, peer: view.peer(for: entry)))
         }
         sorted.approved.sort { $0.place < $1.place }
         return sorted
@@ -128,6 +130,17 @@ extension WalletPassage {
         for (place, call) in sorted.waiting { results.parts[place] = .refused(call.enter(adding: &changed)) }
         await services.inbox.publish(changed)
         return .outcome(Result { [results] in try answer(results) })
+    }
+}
+
+extension WalletResult {
+    /// The response of a dry run, with its entry in the inbox. So a caller can poll without risking a signature.
+    fileprivate func naming(_ entry: InboxEntry, given: Int) -> WalletResult {
+        var added = JSONObject()
+        added.write(WalletCalls.answer.inboxRequest, entry.identifier)
+        added.write(WalletCalls.answer.progress, entry.progress(given: given))
+        let members = answer.dropLast() + [UInt8(ascii: ",")] + added.finished().dropFirst()
+        return WalletResult(answer: Array(members), usesKey: usesKey, decision)
     }
 }
 

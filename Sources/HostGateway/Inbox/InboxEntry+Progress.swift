@@ -50,6 +50,12 @@ extension InboxEntry {
         !isStale && rejection == nil && !signatures.isEmpty && count(with: inBody) >= text.needed
     }
 
+    /// How many approvals it has, as a sentence; nil while it has none.
+    func progress(given: Int) -> String? {
+        guard !signatures.isEmpty else { return nil }
+        return "The rule \"\(text.rule)\" demands \(ApprovalText.words(forApprovals: text.needed)); it has \(given)."
+    }
+
     /// Records the first signature of its payment.
     mutating func noteSignature(at time: Int64, transaction identifier: String?) {
         signedAt = signedAt ?? time

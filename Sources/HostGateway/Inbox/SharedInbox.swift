@@ -131,6 +131,15 @@ final class SharedInbox: ServiceLifecycle.Service {
         return entries.markingStale(runs: view.runs, rules: own.rules).approved(for: query)
     }
 
+    /// The entry that a request would only find waiting, for its dry run. nil if the request would open or renew one,
+    /// or be rejected.
+    func waiting(for query: InboxQuery, in view: View) -> InboxEntry? {
+        let view = view.narrowed(to: query)
+        let entries = view.entries.markingStale(runs: view.runs, rules: own.rules)
+        guard !entries.contains(where: { $0.state == .rejected }) else { return nil }
+        return entries.last { $0.key == query.key && $0.state == .waiting }
+    }
+
     /// Records which entries have lost the grant. Their run may still answer, so they would keep the place of new ones.
     func noteLostGrants(among entries: [InboxEntry]) {
         for entry in entries where entry.hasLostGrant {

@@ -109,10 +109,7 @@ extension Refusal {
         var refusal = self
         let identifier = Hex.encode(entry.identifier)
         refusal.inboxRequest = entry.identifier
-        if !entry.signatures.isEmpty {
-            let needed = ApprovalText.words(forApprovals: entry.text.needed)
-            refusal.message = "The rule \"\(entry.text.rule)\" demands \(needed); it has \(given)."
-        }
+        refusal.message = entry.progress(given: given) ?? message
         if let warning = entry.warning { refusal.message += " \(warning)" }
         refusal.hint = "approvers run renclave inbox approve \(identifier); then send the same request again"
         return refusal

@@ -31,26 +31,28 @@ package struct Signer: Sendable {
     /// Asks the enclave for the addresses, and opens the journal.
     private init(_ options: SignerOptions, client: WalletClient, logger: Logger) async throws {
         let accounts = try await Accounts(options, client: client, logger: logger)
-        guard options.node == nil || !accounts.all.isEmpty else {
+        guard options.nodes.isEmpty || !accounts.all.isEmpty else {
             throw CommandFailure.failed(
                 "Payments through a node are for EVM chains, but no wallet here has a key for ethereum.",
                 hint: "Use another wallet, or a signer without a node.")
         }
         try await Self.proveKeysOfOtherChains(options.wallets, client: client, logger: logger)
-        let node = options.node.map { Node($0, timeLimit: options.nodeTimeLimit) }
-        let chain = ChainIdentity(named: options.chainID, node: node)
+        let budget = AnswerBudget()
+        let all = options.nodes.map { Node($0, timeLimit: options.nodeTimeLimit, budget: budget) }
+        let nodes = all.isEmpty ? nil : Nodes(all, chainID: options.chainID)
+        let chain = ChainIdentity(named: options.chainID, nodes: nodes)
         token = options.token
         gateway = client.gateway
         waiter = ApprovalWaiter(limit: options.wait, logger: logger)
         monitor = Monitor(logger: logger)
         let rules: VerifiedRules
-        if let node {
-            let payments = Payments(
-                accounts: accounts, chain: chain, node: node,
-                journal: await Journal(in: options.sending.state, logger: logger), waiter: waiter,
-                monitor: PaymentMonitor(monitor), options: options.sending, maxFee: options.maxFee,
-                patience: options.nodeTimeLimit)
-            rules = VerifiedRules(client: client, directory: payments.journal.isDurable ? options.sending.state : nil)
+        if let nodes {
+            let journal = await Journal(in: options.sending.state, logger: logger)
+            rules = VerifiedRules(client: client, directory: journal.isDurable ? options.sending.state : nil)
+            let services = PaymentServices(
+                accounts: accounts, nodes: nodes, journal: journal, rules: rules, monitor: PaymentMonitor(monitor),
+                options: options.sending, maxFee: options.maxFee)
+            let payments = Payments(services, waiter: waiter, patience: options.nodeTimeLimit)
             let terms = PaymentTerms(payments: payments, rules: rules, caller: options.caller)
             paymentCalls = PaymentCalls(payments: payments, terms: terms)
         } else {
@@ -133,8 +135,9 @@ package struct Signer: Sendable {
     private func lookingAfterPayments(while serve: () async throws -> Void) async throws {
         guard let payments = paymentCalls?.payments else { return try await serve() }
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { await payments.watch() }
-            group.addTask { await payments.resumeWaiting() }
+            group.addTask { await payments.run() }
+            // So that a payment can be accepted while the enclave is locked.
+            group.addTask { _ = try? await payments.services.rules.recent() }
             defer { group.cancelAll() }
             try await serve()
         }
@@ -142,9 +145,7 @@ package struct Signer: Sendable {
 
     /// A node on another chain is a mistake. One that is down may come back.
     private func checkNode() async throws(CommandFailure) {
-        do {
-            _ = try await rpc.methods.chain.number()
-        } catch {
+        for error in await rpc.methods.chain.nodes?.verifyAll() ?? [] {
             guard error.reason != Reason.badChainID.rawValue else { throw .failed(error.sentence) }
             monitor.logger.warning("the node does not tell its chain", metadata: ["error": "\(error.sentence)"])
         }
@@ -172,14 +173,14 @@ package struct Signer: Sendable {
                 try await waiter.outcome(for: request.client) { try await web3Signer.sign(request.body, key: key) }
             }
         case .upcheck: SignerResponse(text: "OK")
-        case .healthcheck: await web3Signer.health(of: gateway)
+        case .healthcheck: await web3Signer.health(of: gateway, rules: paymentCalls?.terms.rules)
         case .metrics: await metrics()
         case .budgets: await rest("GET /budgets") { try await budgets.answer() }
         }
     }
 
     private func metrics() async -> SignerResponse {
-        if let payments = paymentCalls?.payments { await payments.monitor.measure(payments) }
+        if let payments = paymentCalls?.payments { await payments.services.monitor.measure(payments) }
         return SignerResponse(text: monitor.exposition)
     }
 

@@ -25,7 +25,8 @@ package struct SignerOptions: Sendable {
     package var path: DerivationPath?
     /// The addresses of each wallet.
     package var count = 1
-    package var node: NodeAddress?
+    /// The first is used until it fails.
+    package var nodes: [NodeAddress] = []
     package var nodeTimeLimit = Duration.seconds(20)
     package var chainID: Amount?
     package var result = ResultForm.string

@@ -62,6 +62,7 @@ class Receipt:
     succeeded: bool
     gas_used: int
     price: int
+    logs: tuple[tuple[bytes, tuple[int, ...], bytes], ...]  # the contract, the topics and the data of each
 
 
 @dataclasses.dataclass
@@ -128,11 +129,13 @@ class EVMChain:
             for place, each in enumerate(transactions):
                 state.lock_changes()
                 before = state.get_balance(each.signed.sender)
-                succeeded = state.apply_transaction(each.signed).is_success
+                computation = state.apply_transaction(each.signed)
+                succeeded = computation.is_success
                 moved = each.value if succeeded and each.to != each.sender else 0
                 price = min(each.cap, self.base_fee + each.tip)
                 gas_used = (before - moved - state.get_balance(each.signed.sender)) // price
-                block.receipts.append(Receipt(each, block.number, place, succeeded, gas_used, price))
+                block.receipts.append(Receipt(each, block.number, place, succeeded, gas_used, price,
+                                              computation.get_log_entries()))
             state.persist()
             block.root = state.state_root
         self.blocks.append(block)

@@ -182,8 +182,14 @@ class View:
         receipt = self._receipt(name)
         return receipt and self._place(receipt) | {
             "transactionHash": name, "from": receipt.transaction.sender, "to": receipt.transaction.to,
-            "status": hex(receipt.succeeded), "gasUsed": hex(receipt.gas_used), "logs": [], "contractAddress": None,
-            "effectiveGasPrice": hex(receipt.price)}
+            "status": hex(receipt.succeeded), "gasUsed": hex(receipt.gas_used), "contractAddress": None,
+            "effectiveGasPrice": hex(receipt.price),
+            "logs": [{"address": f"0x{contract.hex()}", "topics": [f"0x{topic:064x}" for topic in topics],
+                      "data": f"0x{data.hex()}"} for contract, topics, data in receipt.logs]}
+
+    def receipts(self, tag: str) -> list[dict] | None:
+        block = self.find(tag)
+        return block and [self.receipt(each.transaction.hash) for each in block.receipts]
 
     def _run(self, call: dict, tag: str) -> tuple[bytes, int]:
         """The output of a call, and all its gas."""
@@ -226,6 +232,7 @@ METHODS: dict[str, Callable[..., Any]] = {
     "eth_getBlockByNumber": View.block,
     "eth_getTransactionByHash": View.transaction,
     "eth_getTransactionReceipt": View.receipt,
+    "eth_getBlockReceipts": View.receipts,
     "eth_call": View.call,
     "eth_estimateGas": View.estimate,
     SEND: View.send,

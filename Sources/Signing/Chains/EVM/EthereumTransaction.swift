@@ -21,20 +21,20 @@ package struct EthereumTransaction: Equatable, Sendable {
         case authorizations([SignedAuthorization])
     }
 
-    package let type: UInt8
+    package var type: UInt8
     package let chainID: Amount
-    package let nonce: Amount
+    package var nonce: Amount
     /// Zero for types 0 and 1.
-    package let priorityFee: Amount
+    package var priorityFee: Amount
     /// The highest price of one unit of gas.
-    package let price: Amount
-    package let gas: Amount
+    package var price: Amount
+    package var gas: Amount
     /// nil creates a contract.
     package let to: EthereumAddress?
     package let value: Amount
     package let data: [UInt8]
     package let accessList: [Access]
-    package let extra: Extra
+    package var extra: Extra
     /// The account that the client expects to sign. It is not part of the bytes.
     let sender: EthereumAddress?
 

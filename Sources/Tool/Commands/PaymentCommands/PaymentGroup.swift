@@ -19,12 +19,13 @@ extension CommandGroup {
 /// `renclave payments …`
 struct PaymentsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "payments", abstract: "List, show and cancel the payments of a signer.",
+        commandName: "payments", abstract: "List and cancel the payments of a signer, and repair its journal.",
         examples: [
             "renclave payments", "renclave payments show invoice-4711", "renclave payments cancel invoice-4711",
         ],
         subcommands: [
             PaymentsListCommand.self, PaymentsShowCommand.self, PaymentsCancelCommand.self, PaymentsConfirmCommand.self,
+            PaymentsBackupCommand.self, PaymentsRecoverCommand.self,
         ],
         defaultSubcommand: PaymentsListCommand.self)
 }

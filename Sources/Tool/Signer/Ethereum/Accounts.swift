@@ -24,7 +24,6 @@ struct Accounts: Sendable {
         let walletPlace: Int
         /// The name under which the signer asks for its signatures; empty without a caller.
         let caller: String
-        let turns = Turns()
     }
 
     /// What the enclave is told beside a transaction.
@@ -127,26 +126,33 @@ struct Accounts: Sendable {
         try await send(request(transaction, as: account, labels: labels))
     }
 
-    /// A dry run, whose result is only the gateway's word.
-    func wouldSign(_ transaction: EthereumTransaction, as account: Account, labels: Labels) async throws -> Bool {
+    /// Its result is only the gateway's word.
+    ///
+    /// - Throws: the refusal that the real request would get, unless that is for lack of approvals.
+    func dryRun(_ transaction: EthereumTransaction, as account: Account, labels: Labels) async throws -> DryRun {
         let content = try transaction.content
         let request = body(for: account) {
             $0.write(WalletCalls.request.content(.transaction), content)
             $0.write(WalletCalls.request.dryRun, true)
             labels.write(to: &$0)
         }
-        do {
-            return try await client.granted(.sign, request)[WalletCalls.answer.decision] == "sign"
-        } catch let error as SignerError where error.refusal?.isOfMaxFee == true {
-            return false
+        let (answer, keys) = (try await client.granted(.sign, request), WalletCalls.answer)
+        let (decision, explanation) = (
+            try answer[keys.decision], try answer[keys.explanation] ?? "It would be refused."
+        )
+        if decision == "sign" { return .wouldSign }
+        // A later release can have other reasons, and the real request then tells them.
+        guard let reason = decision.flatMap(Reason.init(rawValue:)) else { return .needsApprovals(entry: nil) }
+        guard reason == .approvalRequired else { throw SignerError(.failed, reason, explanation) }
+        guard let entry = try answer[keys.inboxRequest].map({ Hex.encode($0) }) else {
+            return .needsApprovals(entry: nil)
         }
-    }
-
-    /// The enclave refuses `flexible` for a deployment or a delegation.
-    func canBeFlexible(_ transaction: EthereumTransaction, as account: Account) throws -> Bool {
-        let request = try SigningRequest(.transaction, transaction.content, on: Self.network, path: account.path)
-        let intent = try request.read().intent
-        return !intent.deploys && intent.delegations.isEmpty
+        let cause = try answer[WaitingCause.field].map { try WaitingCause($0).text }
+        let sentences = [try answer[keys.progress] ?? explanation, "It waits in the inbox as \(entry).", cause]
+        return .needsApprovals(
+            entry: Refusal(
+                reason: reason.rawValue, explanation: sentences.compactMap(\.self).joined(separator: " "),
+                request: entry))
     }
 
     func send<Value>(_ request: SignatureRequest<Value>) async throws -> Value {
@@ -202,12 +208,5 @@ struct Accounts: Sendable {
         object.write(WalletCalls.request.path, account.path?.description)
         fields(&object)
         return object.finished()
-    }
-}
-
-extension EthereumTransaction {
-    /// The field `transaction` of a request.
-    fileprivate var content: JSONNode {
-        get throws { try WrittenJSON.data(encoded()).node(named: "transaction") }
     }
 }

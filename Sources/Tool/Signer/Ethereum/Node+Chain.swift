@@ -6,98 +6,155 @@ import Contract
 import Intent
 import TextFormats
 
-/// Where a transaction was mined, by the node's word.
-struct Receipt: Equatable, Sendable {
-    let hash: [UInt8]
-    let block: Int64
-    /// nil if the node does not tell it.
-    let blockHash: [UInt8]?
-    let succeeded: Bool
-}
+// The calls for payments, in JSON-RPC. An unreadable response is an error, because it proves nothing.
 
-/// The chain as the node told it in one round. Behind a balancer, its parts can be of different moments.
-struct ChainView: Sendable {
-    let head: Int64
-    /// Of one sender's mined transactions.
-    let count: Int64
-    /// The newest block with enough confirmations. It is negative on a young chain.
-    let lastDeepBlock: Int64
-    /// The same, or a newer one that the node calls `finalized`.
-    let lastFinalBlock: Int64
-
-    init(head: Int64, count: Int64, confirmations: Int64, finalized: Int64?) {
-        self.head = head
-        self.count = count
-        lastDeepBlock = head + 1 - confirmations
-        lastFinalBlock = finalized.map { max($0, head + 1 - confirmations) } ?? lastDeepBlock
-    }
-
-    func stage(of receipt: Receipt) -> HeldNonce.Stage {
-        if receipt.block <= lastDeepBlock { return .settled }
-        return receipt.block <= lastFinalBlock ? .final : .mined
-    }
-}
-
-extension Node {
+extension Node: EVMNode {
     private static let countBits = 61
+    private static let priceBits = 128
+    private static let balanceSelector: [UInt8] = [0x70, 0xA0, 0x82, 0x31]
+    private static let transferTopic = Hex.decode("ddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef")
+    /// A transaction within the block gas limit can't emit more.
+    private static let mostLogs = 1 << 17
 
-    /// - Parameter block: `latest`, or `pending` to count the node's pool too.
-    func count(of address: EthereumAddress, at block: String) async throws -> Int64 {
-        let method = "eth_getTransactionCount"
-        return Int64(try await number(method, .text(address.description), .text(block), bits: Self.countBits).low)
+    func head() async throws(SignerError) -> Int64 {
+        Int64(try await number("eth_blockNumber", bits: Self.countBits).low)
     }
 
-    func balance(of address: EthereumAddress) async throws -> Amount {
-        try await number("eth_getBalance", .text(address.description), .text("latest"), bits: 256)
-    }
-
-    func head() async throws -> Int64 { Int64(try await number("eth_blockNumber", bits: Self.countBits).low) }
-
-    /// nil if the node does not tell it.
-    func finalizedBlock() async -> Int64? {
-        let number = try? await header(of: "finalized")?["number"]?.amount(bits: Self.countBits)
-        return number.map { Int64($0.low) }
-    }
-
-    /// The hash of the first block; nil if the node does not keep that block.
-    func genesis() async throws -> [UInt8]? {
+    func header(of block: BlockTag) async throws(SignerError) -> BlockHeader? {
+        let method = "eth_getBlockByNumber"
+        let found: JSONNode?
         do {
-            let first = try await header(of: "0x0")
-            return try? first?["hash"]?.hex(count: 32)
-        } catch let error as SignerError where error.isOfNode {
+            found = try await call(method, .list([block.json, WrittenJSON(.bool(false))]))
+        } catch {
+            // A limit of the rate, or a failure, must not pass for a block that isn't there.
+            guard error.isOfNode, let message = error.nodeMessage else { throw error }
+            let lacksTag = block == .finalized && NodeReply.lacksFinalizedTag(code: error.nodeCode, message: message)
+            guard lacksTag || block != .finalized && block != .latest && NodeReply.lacksBlock(message: message) else {
+                throw error
+            }
+            return nil
+        }
+        guard let found else { return nil }
+        guard let fields = try? found.members(["number", "hash", "baseFeePerGas"]) else {
+            throw unavailable("answered \(method) with something other than a block")
+        }
+        return BlockHeader(
+            number: Int64(try number(in: fields["number"], of: method, bits: Self.countBits).low),
+            hash: try? fields["hash"]?.hex(count: 32),
+            baseFee: try fields["baseFeePerGas"].map { fee throws(SignerError) in
+                try number(in: fee, of: method, bits: Self.priceBits)
+            })
+    }
+
+    func count(of address: EthereumAddress, at block: BlockTag) async throws(SignerError) -> Int64 {
+        Int64(try await number("eth_getTransactionCount", address.json, block.json, bits: Self.countBits).low)
+    }
+
+    func balance(of address: EthereumAddress, at block: BlockTag) async throws(SignerError) -> Amount {
+        try await number("eth_getBalance", address.json, block.json, bits: 256)
+    }
+
+    func balance(
+        of address: EthereumAddress, in token: EthereumAddress, at block: BlockTag
+    ) async throws(SignerError) -> Amount? {
+        let data = Self.balanceSelector + Amount(bytes: address.bytes).word
+        let request = WrittenJSON.object([("from", address.json), ("to", token.json), ("data", .data(data))])
+        do {
+            let result = try await call("eth_call", .list([request, block.json]))
+            return (try? result?.hex(count: 32)).map { Amount(bytes: $0) }
+        } catch {
+            guard error.isOfNode, error.isOfExecution else { throw error }
             return nil
         }
     }
 
-    /// nil if the node says that it is not mined. An unreadable answer throws, because it proves nothing.
-    func receipt(of hash: [UInt8]) async throws -> Receipt? {
-        let method = "eth_getTransactionReceipt"
-        guard let found = try await call(method, .list([.data(hash)])) else { return nil }
-        let fields = try found.members(["blockNumber", "blockHash", "status"])
-        // Some nodes give a receipt without a block while the transaction is pending.
-        guard let block = fields["blockNumber"] else { return nil }
-        return Receipt(
-            hash: hash, block: Int64(try number(in: block, of: method, bits: Self.countBits).low),
-            blockHash: try? fields["blockHash"]?.hex(count: 32),
-            succeeded: try number(in: fields["status"], of: method, bits: 1) != .zero)
-    }
+    func gasPrice() async throws(SignerError) -> Amount { try await number("eth_gasPrice", bits: Self.priceBits) }
 
-    /// False also if the node cannot tell, as while it builds its index.
-    func has(_ hash: [UInt8]) async -> Bool {
-        (try? await call("eth_getTransactionByHash", .list([.data(hash)]))) != nil
-    }
-
-    /// False also if the node cannot tell.
-    func lacks(_ hash: [UInt8]) async -> Bool {
+    func suggestedTip(over baseFee: Amount) async throws(SignerError) -> Amount {
         do {
-            return try await call("eth_getTransactionByHash", .list([.data(hash)])) == nil
+            return try await number("eth_maxPriorityFeePerGas", bits: Self.priceBits)
         } catch {
-            return false
+            guard error.isOfNode else { throw error }
+            return try await gasPrice().reduced(by: baseFee)
         }
     }
 
-    private func header(of block: String) async throws -> JSONBody? {
-        try await call("eth_getBlockByNumber", .list([.text(block), WrittenJSON(.bool(false))]))?
-            .members(["number", "hash"])
+    func blobBaseFee() async throws(SignerError) -> Amount { try await number("eth_blobBaseFee", bits: Self.priceBits) }
+
+    func estimateGas(
+        of transaction: EthereumTransaction, from sender: EthereumAddress
+    ) async throws(SignerError) -> Amount {
+        try await number(
+            "eth_estimateGas", .object([("from", sender.json)] + transaction.call(dataAs: "data")), bits: 48)
     }
+
+    func receipt(of id: TransactionID) async throws(SignerError) -> NodeReceipt? {
+        guard let found = try await call("eth_getTransactionReceipt", .list([.data(id)])) else { return nil }
+        do {
+            return try Self.receipt(found, of: id)
+        } catch {
+            throw unavailable("answered eth_getTransactionReceipt with something other than a receipt")
+        }
+    }
+
+    func receipts(inBlock number: Int64, among ids: Set<TransactionID>) async -> [NodeReceipt] {
+        let found = try? await call("eth_getBlockReceipts", .list([BlockTag.number(number).json]))
+        return ((try? found?.elements(atMost: Self.mostLogs)) ?? []).compactMap { receipt in
+            guard let id = try? receipt.members(["transactionHash"])["transactionHash"]?.hex(count: 32),
+                ids.contains(id)
+            else { return nil }
+            return try? Self.receipt(receipt, of: id)
+        }
+    }
+
+    func has(_ id: TransactionID) async throws(SignerError) -> Bool {
+        try await call("eth_getTransactionByHash", .list([.data(id)])) != nil
+    }
+
+    func send(_ signed: SignedBytes) async throws(SignerError) {
+        let stated = try await call("eth_sendRawTransaction", .list([.data(signed.bytes)]))
+        guard (try? stated?.hex()) != signed.id else { return }
+        throw SignerError(.nodeUnavailable, "The node answered with another transaction's hash.")
+    }
+
+    /// nil for the receipt of a transaction that is not in a block yet, which some nodes and rollups give.
+    static func receipt(_ node: JSONNode, of id: TransactionID) throws -> NodeReceipt? {
+        let fields = try node.members(["blockNumber", "blockHash", "status", "logs"])
+        guard let block = fields["blockNumber"], let blockHash = try fields["blockHash"]?.hex(count: 32),
+            blockHash.contains(where: { $0 != 0 })
+        else { return nil }
+        return NodeReceipt(
+            id: id, block: Int64(try block.amount(bits: countBits).low), blockHash: blockHash,
+            succeeded: try fields.required("status").amount(bits: 1) != .zero,
+            transfers: try fields.required("logs").elements(atMost: mostLogs).compactMap(transferEvent))
+    }
+
+    private static func transferEvent(_ log: JSONNode) throws -> NodeReceipt.TransferEvent? {
+        let fields = try log.members(["address", "topics", "data"])
+        let topics = try fields.required("topics").elements(atMost: 4).map { try $0.hex(count: 32) }
+        guard topics.first == transferTopic else { return nil }
+        // Some early tokens index fewer arguments, and have them in the data instead.
+        let words = Array(topics.dropFirst().joined()) + (try fields.required("data").hex())
+        guard words.count == 96 else { return nil }
+        return try NodeReceipt.TransferEvent(
+            sender: EthereumAddress(Array(words[12..<32])),
+            transfer: TokenTransfer(
+                token: EthereumAddress(fields.required("address").hex(count: 20)),
+                recipient: EthereumAddress(Array(words[44..<64])), amount: Amount(bytes: Array(words[64...]))))
+    }
+}
+
+extension BlockTag {
+    fileprivate var json: WrittenJSON {
+        switch self {
+        case .latest: .text("latest")
+        case .pending: .text("pending")
+        case .finalized: .text("finalized")
+        case .number(let number): .quantity(Amount(UInt64(number)))
+        }
+    }
+}
+
+extension EthereumAddress {
+    fileprivate var json: WrittenJSON { .text(description) }
 }

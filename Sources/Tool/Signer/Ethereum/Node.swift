@@ -9,22 +9,27 @@ import Intent
 import NIOHTTP1
 import TextFormats
 
-/// Calls a node. No call is ever repeated.
+/// Calls one node. It never repeats a call.
 struct Node: Sendable {
     private static let mostAnswerBytes = 32 << 20
 
     private let address: NodeAddress
     private let timeLimit: Duration
     private let http = HTTPClient(connectTimeout: .seconds(5), bodyLimit: mostAnswerBytes)
-    private let budget = AnswerBudget()
+    private let budget: AnswerBudget
+    private let identity = UInt64.random(in: 0...UInt64.max)
 
-    init(_ address: NodeAddress, timeLimit: Duration) {
+    /// - Parameter budget: all nodes share one.
+    init(_ address: NodeAddress, timeLimit: Duration, budget: AnswerBudget) {
+        self.budget = budget
         self.address = address
         self.timeLimit = timeLimit
     }
 
     /// Its scheme, host and port, which hold no key.
     var origin: String { address.server.text }
+
+    func isSame(as other: Node) -> Bool { identity == other.identity }
 
     /// A call of the signer itself.
     ///
@@ -92,7 +97,7 @@ struct Node: Sendable {
         let answer = try? node?.members(["result", "error"])
         var failure: SignerError
         if let error = answer?["error"], error.kind == .object {
-            failure = SignerError(ofNode: error)
+            failure = SignerError(ofNode: error, isLimited: reply.status == SlowDown.status)
         } else if reply.status == 200, let result = answer?["result"] {
             return result
         } else if reply.status == 200, node?.hasNull("result") == true {
@@ -128,7 +133,7 @@ struct Node: Sendable {
         return "sent an answer that is not JSON-RPC \(status)"
     }
 
-    private func unavailable(_ what: String) -> SignerError {
+    func unavailable(_ what: String) -> SignerError {
         SignerError(.nodeUnavailable, "The node at \(address.server.text) \(what).")
     }
 }

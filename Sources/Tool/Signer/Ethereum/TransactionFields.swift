@@ -8,7 +8,7 @@ import Intent
 /// A transaction as a client wrote it, which may lack fields. The enclave's own reader judges it in the end.
 struct TransactionFields: Sendable {
     /// The blobs of a transaction of type 3. No signature covers them, so the enclave never gets them.
-    struct Sidecar: Sendable {
+    struct Sidecar: Equatable, Sendable {
         static let names = ["blobs", "commitments", "proofs"]
         /// With EIP-7594, a blob has a proof for each of its cells.
         private static let cells = 128
@@ -44,10 +44,8 @@ struct TransactionFields: Sendable {
         try self.init(WrittenJSON.object(members).node(named: "transaction"))
     }
 
-    /// What the client gave, without its blobs.
-    var bytes: [UInt8] { WrittenJSON.object(members(without: Sidecar.names)).bytes }
-
-    var hasPrices: Bool { has("gasPrice", "maxFeePerGas", "maxPriorityFeePerGas") }
+    /// All its fields but the blobs.
+    var bytes: [UInt8] { WrittenJSON.object(members(without: Sidecar.names) + added).bytes }
 
     func without(_ names: [String]) -> TransactionFields {
         var fields = self
@@ -87,7 +85,7 @@ struct TransactionFields: Sendable {
         fill("chainId", with: Amount(1))
         fill("nonce")
         fill("gas", "gasLimit")
-        if namesOldType || has("gasPrice") || added.contains(where: { $0.name == "gasPrice" }) {
+        if namesOldType || has("gasPrice") {
             fill("gasPrice")
         } else {
             fill("maxFeePerGas", with: .highest)
@@ -98,12 +96,12 @@ struct TransactionFields: Sendable {
     }
 
     /// Whether `type` says 0 or 1, which have a single price.
-    var namesOldType: Bool {
+    private var namesOldType: Bool {
         guard let type = self["type"] else { return false }
         return (try? EthereumTransaction.type(type)).map { $0 < 2 } ?? false
     }
 
-    var hasBlobs: Bool { (try? self["blobVersionedHashes"]?.elements(atMost: 128))?.isEmpty == false }
+    private var hasBlobs: Bool { (try? self["blobVersionedHashes"]?.elements(atMost: 128))?.isEmpty == false }
 
     private func members(without ignored: [String]) -> WrittenJSON.Members {
         given.written.filter { !ignored.contains($0.name) && !removed.contains($0.name) }

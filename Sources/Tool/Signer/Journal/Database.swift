@@ -9,6 +9,8 @@ import CSQLite
 
     private let handle: OpaquePointer
     private var statements: [String: OpaquePointer] = unsafe [:]
+    /// The places of the columns that each statement returns.
+    private var layouts: [String: [String: Int]] = [:]
 
     /// Never creates a file.
     ///
@@ -33,6 +35,18 @@ import CSQLite
         unsafe sqlite3_close(handle)
     }
 
+    /// A copy in memory.
+    func copied() throws(JournalFault) -> Database {
+        let copy = try Database(nil)
+        guard let backup = unsafe sqlite3_backup_init(copy.handle, "main", handle, "main") else {
+            throw JournalFault(code: unsafe sqlite3_errcode(copy.handle))
+        }
+        let code = unsafe sqlite3_backup_step(backup, -1)
+        unsafe sqlite3_backup_finish(backup)
+        guard code == SQLITE_DONE else { throw JournalFault(code: code) }
+        return copy
+    }
+
     /// Runs several statements that have no parameters.
     func execute(script: String) throws(JournalFault) {
         try check(unsafe sqlite3_exec(handle, script, nil, nil, nil))
@@ -48,9 +62,14 @@ import CSQLite
         }
         for (place, value) in zip(CInt(1)..., values) { try check(unsafe bind(value.column, at: place, of: statement)) }
         var rows: [Row] = []
+        var places: [String: Int]?
         while true {
             switch unsafe sqlite3_step(statement) {
-            case SQLITE_ROW: rows.append(unsafe row(of: statement))
+            case SQLITE_ROW:
+                let layout = unsafe places ?? layout(of: statement, sql)
+                places = layout
+                let count = unsafe sqlite3_column_count(statement)
+                rows.append(Row(places: layout, columns: (0..<count).map { unsafe column(at: $0, of: statement) }))
             case SQLITE_DONE: return rows
             case let code: throw JournalFault(code: code)
             }
@@ -93,13 +112,15 @@ import CSQLite
         }
     }
 
-    private func row(of statement: OpaquePointer) -> Row {
-        var columns: [String: Column] = [:]
+    private func layout(of statement: OpaquePointer, _ sql: String) -> [String: Int] {
+        if let known = layouts[sql] { return known }
+        var places: [String: Int] = [:]
         for place in 0..<(unsafe sqlite3_column_count(statement)) {
             guard let name = unsafe sqlite3_column_name(statement, place) else { continue }
-            unsafe columns[String(cString: name)] = column(at: place, of: statement)
+            unsafe places[String(cString: name)] = Int(place)
         }
-        return Row(columns: columns)
+        layouts[sql] = places
+        return places
     }
 
     private func column(at place: CInt, of statement: OpaquePointer) -> Column {
@@ -121,6 +142,7 @@ extension JournalFault {
         // Our statements are right for our tables, so a plain error means that a table has changed.
         case SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_ERROR: self = .damaged(words)
         case SQLITE_FULL: self = .full
+        case SQLITE_CONSTRAINT: self = .constraint
         default: self = .unreachable(words)
         }
     }

@@ -66,7 +66,7 @@ final class Journal: Sendable {
     /// Makes this process the only one that sends for an address on a chain from this journal.
     func claim(_ address: EthereumAddress, on chain: String) throws(SignerError) {
         guard let folder else { return }
-        let name = Self.nameOfLock(address, chain)
+        let name = "\(chain)-\(address)"
         let isOwn: Bool
         do {
             isOwn = try locks.withLock { locks throws(JournalFault) in
@@ -81,12 +81,6 @@ final class Journal: Sendable {
             .addressInUse, "Another signer sends for \(address) on chain \(chain) from the journal in \(folder.path).",
             hint: "send through that signer, or stop it first")
     }
-
-    func hasClaimed(_ address: EthereumAddress, on chain: String) -> Bool {
-        folder == nil || locks.withLock { $0.contains(Self.nameOfLock(address, chain)) }
-    }
-
-    private static func nameOfLock(_ address: EthereumAddress, _ chain: String) -> String { "\(chain)-\(address)" }
 
     /// The disk may be slow, so the work runs on a thread that serves no connections. It is never cancelled.
     private func use<Value: Sendable>(

@@ -9,6 +9,8 @@ enum JournalFault: Error, Equatable {
     case damaged(String)
     case newer(version: Int64)
     case full
+    /// A write would have given two rows one key.
+    case constraint
     /// It cannot be read or written at the moment.
     case unreachable(String)
 
@@ -16,7 +18,7 @@ enum JournalFault: Error, Equatable {
     var lasts: Bool {
         switch self {
         case .damaged, .newer: true
-        case .full, .unreachable: false
+        case .full, .constraint, .unreachable: false
         }
     }
 
@@ -26,26 +28,28 @@ enum JournalFault: Error, Equatable {
         case .damaged(let how): "is damaged (\(how))"
         case .newer(let version): "has version \(version), which only a newer release of renclave reads"
         case .full: "cannot grow, because its disk is full"
+        case .constraint: "has refused a row that it already has"
         case .unreachable(let why): "cannot be read or written (\(why))"
         }
     }
 
     var hint: String {
         switch self {
-        case .damaged: "stop the signer and restore a backup; see \"Restore a backup\" in docs/guides/journal.md"
+        case .damaged:
+            "stop the signer and restore a backup; see \"Recover the journal\" in docs/guides/payment-problems.md"
         case .newer: "run the release that wrote it"
         case .full: "make room on that disk, and ask again"
-        case .unreachable: "check its disk and its permissions, and ask again"
+        case .constraint, .unreachable: "check its disk and its permissions, and ask again"
         }
     }
 
-    fileprivate init(errno code: CInt) {
+    init(errno code: CInt) {
         // The text is copied at once.
         self = code == ENOSPC || code == EDQUOT ? .full : .unreachable(unsafe String(cString: strerror(code)))
     }
 }
 
-/// The journal's folder. `docs/guides/journal.md` describes it.
+/// The journal's folder. `docs/operating/signer.md` describes it.
 struct JournalFolder: Sendable {
     let path: String
 
@@ -96,7 +100,7 @@ struct JournalFolder: Sendable {
         return false
     }
 
-    private func descriptor(of path: String, _ flags: CInt) throws(JournalFault) -> CInt {
+    func descriptor(of path: String, _ flags: CInt) throws(JournalFault) -> CInt {
         // The path is copied for the call.
         let number = unsafe open(path, flags | O_CLOEXEC, 0o600)
         guard number >= 0 else { throw JournalFault(errno: errno) }

@@ -2,55 +2,64 @@
 // Copyright (c) the renclave authors
 
 import Chains
-import Intent
 import Session
 import TextFormats
 
-/// A payment as `GET payments/ID` tells it.
+/// A payment as `GET payments/ID` reports it.
 struct PaymentReport: Sendable {
-    let payment: Payment
-    let sender: Sender
-    /// nil unless it is signed.
-    let held: HeldNonce?
+    let number: Int64
+    let payment: Payment<UnreadChain>
+    let account: AccountRow
     /// The newest block that is known.
     var head: Int64
-    /// Its own, the oldest first.
-    private let transactions: [StoredTransaction]
-    private let goesOn: Bool
+    private let continues: Bool
 
     /// - Parameter caller: of the signer that reports; nil for a reader of the journal, which speaks for every signer.
-    init(_ payment: Payment, in records: Records, caller: String?) throws {
-        goesOn = caller.map(payment.goesOn(with:)) ?? payment.goesOn
-        self.payment = payment
-        sender = try records.numbered(payment.sender)
-        held = payment.isSigned ? try records.held(payment.nonce, of: payment.sender) : nil
-        head = sender.head
-        transactions = try held.map(records.transactions)?.filter { $0.payment == payment.number } ?? []
+    init(_ entry: JournalEntry<UnreadChain>, of account: AccountRow, caller: String?) {
+        number = entry.number
+        payment = entry.payment
+        self.account = account
+        head = account.head
+        continues = entry.payment.continues(as: caller ?? entry.payment.caller ?? "")
     }
 
+    /// The address that pays.
+    var sender: String { (try? EthereumAddress(account.address).description) ?? Hex.encode(account.address) }
+
+    /// Whether a request with its id changes nothing.
+    var isSettled: Bool { payment.firstTransaction != nil || payment.state.name == .cancelled }
+
     /// Of its own transaction, if the state rests on it.
-    private var receipt: Receipt? {
-        guard [.mined, .failed, .cancelled].contains(payment.state), let receipt = held?.receipt else { return nil }
-        return transactions.contains { $0.hash == receipt.hash } ? receipt : nil
+    var receipt: Receipt? {
+        switch payment.state {
+        case .mined(let receipt), .failed(let receipt): receipt
+        case .cancelled, .outcomeUnknown: payment.attempts.lazy.compactMap(\.receipt).first
+        case .waiting, .rejected, .sent, .replaced, .withdrawn: nil
+        }
     }
 
     var json: WrittenJSON {
         func number(_ value: Int64) -> WrittenJSON { WrittenJSON(.number(value)) }
         func flag(_ isSet: Bool) -> WrittenJSON? { isSet ? WrittenJSON(.bool(true)) : nil }
-        let isOpen = payment.state.isUnderway
-        let hash = receipt?.hash ?? transactions.last { !$0.cancels }?.hash
+        let (state, receipt, summary) = (payment.state, receipt, payment.summary)
+        let mined = payment.attempts.first { $0.receipt != nil }
+        let signed = payment.attempts.last { $0.id != nil && !$0.isCancellation }
+        let attempt = mined ?? signed ?? (state.name == .outcomeUnknown ? payment.attempts.last : nil)
+        let isOpen = [.waiting, .rejected, .sent, .stuck].contains(state.name)
+        let isCancelling = isOpen && payment.attempts.last(where: \.isSent)?.isCancellation == true
+        let refusal = isOpen ? payment.refusal : nil
         return .object([
-            ("number", number(payment.number)), ("id", payment.identifier.map(WrittenJSON.text)),
-            ("note", payment.note.map(WrittenJSON.text)), ("state", .text(payment.state.rawValue)),
-            ("chain_id", .text(sender.chainID)), ("from", .text(sender.address.description)),
-            ("to", payment.receiver.map(WrittenJSON.text)), ("name", payment.name.map(WrittenJSON.text)),
-            ("amount", payment.amount.map(WrittenJSON.text)),
-            ("nonce", payment.isSigned || payment.state == .outcomeUnknown ? number(payment.nonce) : nil),
-            ("transaction_id", hash.map(WrittenJSON.data)),
+            ("number", number(self.number)), ("id", payment.id.map(WrittenJSON.text)),
+            ("note", payment.note.map(WrittenJSON.text)), ("state", .text(state.name.rawValue)),
+            ("final", WrittenJSON(.bool(payment.isFinal))), ("chain_id", .text(account.chainID)),
+            ("from", .text(sender)),
+            ("to", summary.recipient.map(WrittenJSON.text)), ("name", summary.name.map(WrittenJSON.text)),
+            ("amount", summary.amount.map(WrittenJSON.text)), ("nonce", attempt.map { number($0.slot) }),
+            ("transaction_id", (receipt?.transaction ?? signed?.id).map(WrittenJSON.data)),
             ("confirmations", number(receipt.map { max(head, $0.block) - $0.block + 1 } ?? 0)),
-            ("cancelling", flag(isOpen && transactions.last?.cancels == true)), ("goes_on", flag(goesOn)),
-            ("request", payment.request.map(WrittenJSON.text)), ("reason", payment.reason.map(WrittenJSON.text)),
-            ("explanation", payment.explanation.map(WrittenJSON.text)), ("created", .text(payment.created.rfc3339)),
+            ("cancelling", flag(isCancelling)), ("goes_on", flag(continues)),
+            ("request", refusal?.request.map(WrittenJSON.text)), ("reason", refusal?.reason.map(WrittenJSON.text)),
+            ("explanation", state.explanation.map(WrittenJSON.text)), ("created", .text(payment.created.rfc3339)),
         ])
     }
 }
@@ -59,24 +68,41 @@ struct PaymentReport: Sendable {
 struct PaymentSelection: Sendable {
     static let limits: ClosedRange<Int64> = 1...1000
 
-    var state: PaymentState?
+    var state: StateName?
     /// Only lower numbers.
     var before = Int64.max
     var limit: Int64 = 100
 }
 
 extension Records {
-    func report(on name: String, caller: String?) throws -> PaymentReport {
-        guard let payment = try payment(knownAs: name) else {
-            throw SignerError(
-                .unknownPayment, "The journal has no payment \(name.cut(toScalars: 128).quoted).",
-                hint: "give its id, or the hash of one of its transactions")
+    /// - Parameter name: an id, or the hash of one of its transactions.
+    func entry<Chain: StoredChain>(knownAs name: String) throws -> JournalEntry<Chain> {
+        if let named: JournalEntry<Chain> = try entry(withID: PaymentID(name)) { return named }
+        if let hash = Hex.decode(name), let found: JournalEntry<Chain> = try entry(withTransaction: hash) {
+            return found
         }
-        return try PaymentReport(payment, in: self, caller: caller)
+        throw SignerError(
+            .unknownPayment, "The journal has no payment \(name.cut(toScalars: 128).quoted).",
+            hint: "give its id, or the hash of one of its transactions")
     }
 
+    func report(on name: String, caller: String?) throws -> PaymentReport {
+        try report(on: entry(knownAs: name), caller: caller)
+    }
+
+    func report(on entry: JournalEntry<UnreadChain>, caller: String?) throws -> PaymentReport {
+        PaymentReport(entry, of: try account(numbered: entry.account), caller: caller)
+    }
+
+    /// The newest first.
     func list(_ selection: PaymentSelection, caller: String?) throws -> WrittenJSON {
-        let found = try payments(in: selection.state, before: selection.before, limit: selection.limit)
-        return .object([("payments", .list(try found.map { try PaymentReport($0, in: self, caller: caller).json }))])
+        let page = "number < ? ORDER BY number DESC LIMIT ?"
+        let found: [JournalEntry<UnreadChain>] =
+            if let state = selection.state {
+                try entries("WHERE state = ? AND \(page)", state, selection.before, selection.limit)
+            } else {
+                try entries("WHERE \(page)", selection.before, selection.limit)
+            }
+        return .object([("payments", .list(try found.map { try report(on: $0, caller: caller).json }))])
     }
 }

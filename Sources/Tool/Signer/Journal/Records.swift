@@ -1,81 +1,83 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-/// The tables of the journal, within one of its transactions. Each kind of row has its queries in its own file.
+/// The tables of the journal, within one of its transactions.
 struct Records {
     let database: Database
+}
 
-    /// - Parameters:
-    ///   - index: where SQLite would choose one with which the work grows with the journal.
-    ///   - condition: all that follows `WHERE`.
-    func all<Kind: Record>(by index: String? = nil, _ condition: String, _ values: any ColumnValue...) throws -> [Kind]
-    {
-        try select(by: index, condition, values)
+/// A family whose payments and accounts the journal can store.
+protocol StoredChain: ChainTypes where Transfer: ColumnValue, Transaction: ColumnValue {}
+
+/// Leaves transfers and transactions as bytes, for readers that need only the state of a payment.
+enum UnreadChain: StoredChain {
+    typealias Transfer = [UInt8]
+    typealias Transaction = [UInt8]
+}
+
+/// One address on one chain.
+struct AccountRow: Sendable {
+    let number: Int64
+    let chainID: String
+    let address: [UInt8]
+    let head: Int64
+    let isRestored: Bool
+    private let family: Column
+
+    fileprivate init(_ row: Row) throws {
+        number = try row["number"]
+        chainID = try row["chain_id"]
+        address = try row["address"]
+        head = try row["head"]
+        isRestored = try row["is_restored"]
+        family = row.column("family") ?? .null
     }
 
-    func first<Kind: Record>(by index: String? = nil, _ condition: String, _ values: any ColumnValue...) throws -> Kind?
-    {
-        let found: [Kind] = try select(by: index, "\(condition) LIMIT 1", values)
-        return found.first
+    func state<Stored: ColumnValue>() throws(JournalFault) -> AccountState<Stored> {
+        guard let stored = Stored(column: family) else { throw .damaged("the column family has an invalid value") }
+        return AccountState(head: head, isRestored: isRestored, family: stored)
+    }
+}
+
+extension Records {
+    func accounts() throws -> [AccountRow] {
+        try database.run("SELECT * FROM accounts ORDER BY number").map(AccountRow.init)
     }
 
-    private func select<Kind: Record>(
-        by index: String?, _ condition: String, _ values: [any ColumnValue]
-    ) throws -> [Kind] {
-        let source = Kind.table + (index.map { " INDEXED BY \($0)" } ?? "")
-        return try database.run("SELECT * FROM \(source) WHERE \(condition)", values).map(Kind.init)
-    }
-
-    /// A row that another one names.
-    func numbered<Kind: NumberedRecord>(_ number: Int64) throws -> Kind {
-        guard let found: Kind = try first("number = ?", number) else {
-            throw JournalFault.damaged("row \(number) of \(Kind.table) is missing")
+    func account(numbered number: Int64) throws -> AccountRow {
+        guard let row = try database.run("SELECT * FROM accounts WHERE number = ?", [number]).first else {
+            throw JournalFault.damaged("row \(number) of accounts is missing")
         }
-        return found
+        return try AccountRow(row)
     }
 
-    /// For a new row of this kind.
-    func nextNumber(of kind: (some NumberedRecord).Type) throws -> Int64 {
-        let last: Int64? = try database.run("SELECT max(number) AS last FROM \(kind.table)").first?["last"]
-        return (last ?? 0) + 1
+    /// Adds the row if the journal doesn't have it.
+    func account(_ address: [UInt8], on chainID: String, startingWith family: some ColumnValue) throws -> AccountRow {
+        let sql = "SELECT * FROM accounts WHERE chain_id = ? AND address = ?"
+        if let row = try database.run(sql, [chainID, address]).first { return try AccountRow(row) }
+        let added = try database.run(
+            "INSERT INTO accounts (chain_id, address, head, is_restored, family) VALUES (?, ?, 0, 0, ?) RETURNING *",
+            [chainID, address, family])
+        guard let row = added.first else { throw JournalFault.damaged("an account cannot be added") }
+        return try AccountRow(row)
     }
 
-    /// Adds a row, or changes the one with its key. It never takes the place of another row.
-    func save<Kind: Record>(_ record: Kind) throws {
-        let names = record.columns.map(\.key)
-        let sql = """
-            INSERT INTO \(Kind.table) (\(names.joined(separator: ", ")))
-            VALUES (\(names.map { _ in "?" }.joined(separator: ", ")))
-            ON CONFLICT (\(Kind.key)) DO UPDATE SET \(names.map { "\($0) = excluded.\($0)" }.joined(separator: ", "))
-            """
-        try database.run(sql, record.columns.map(\.value))
+    /// All that an engine needs to continue.
+    func book<Chain: StoredChain>(of account: Int64) throws -> Book<Chain> {
+        let last: Int64? = try database.run("SELECT max(key) AS last FROM payments WHERE account = ?", [account])
+            .first?["last"]
+        return Book(try openPayments(of: account), nextKey: (last ?? 0) + 1)
     }
 
-    /// Changes a row as it is now, so that no older copy of it undoes another change.
-    @discardableResult
-    func change<Kind: NumberedRecord>(_ record: Kind, _ change: (inout Kind) throws -> Void) throws -> Kind {
-        var present: Kind = try numbered(record.number)
-        try change(&present)
-        try save(present)
-        return present
+    func commit<Family: StoredChain>(_ step: Step<Family>, of account: Int64) throws where Family.Stored: ColumnValue {
+        if let state = step.account {
+            try database.run(
+                "UPDATE accounts SET head = ?, is_restored = ?, family = ? WHERE number = ?",
+                [state.head, state.isRestored, state.family, account])
+        }
+        for change in step.payments { try save(change.payment, of: account) }
     }
-}
 
-/// A row of the journal.
-protocol Record: Sendable {
-    static var table: String { get }
-    /// The columns that name a row.
-    static var key: String { get }
-
-    init(_ row: Row) throws
-    var columns: KeyValuePairs<String, any ColumnValue> { get }
-}
-
-/// A row whose key is its number.
-protocol NumberedRecord: Record {
-    var number: Int64 { get }
-}
-
-extension NumberedRecord {
-    static var key: String { "number" }
+    /// Makes every signer that opens this journal wait for a recovery or a confirmation.
+    func markAsRestored() throws { try database.run("UPDATE accounts SET is_restored = 1") }
 }

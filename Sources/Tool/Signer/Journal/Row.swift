@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copyright (c) the renclave authors
 
-import Chains
 import TextFormats
 
 /// A value as SQLite stores it.
-enum Column: Equatable {
+enum Column: Equatable, Sendable {
     case null
     case integer(Int64)
     case text(String)
@@ -14,12 +13,16 @@ enum Column: Equatable {
 
 /// One result of a statement.
 struct Row {
-    let columns: [String: Column]
+    /// The places of the columns, which all rows of a statement share.
+    let places: [String: Int]
+    let columns: [Column]
+
+    func column(_ name: String) -> Column? { places[name].map { columns[$0] } }
 
     /// A column that is missing or has another type is damage, never a default.
     subscript<Value: ColumnValue>(name: String) -> Value {
         get throws(JournalFault) {
-            guard let column = columns[name], let value = Value(column: column) else {
+            guard let column = column(name), let value = Value(column: column) else {
                 throw .damaged("the column \(name) has an invalid value")
             }
             return value
@@ -93,30 +96,6 @@ extension Moment: ColumnValue {
     }
 
     var column: Column { .integer(milliseconds) }
-
-    /// A later moment, or an earlier one for a negative time.
-    func adding(_ time: Duration) -> Moment { Moment(milliseconds: milliseconds + Int64(time / .milliseconds(1))) }
-
-    /// Whether at least this time has passed since.
-    func isPast(by time: Duration) -> Bool { adding(time).milliseconds <= Moment.now.milliseconds }
-}
-
-extension EthereumAddress: ColumnValue {
-    init?(column: Column) {
-        guard let bytes = [UInt8](column: column), let address = try? EthereumAddress(bytes) else { return nil }
-        self = address
-    }
-
-    var column: Column { .blob(bytes) }
-}
-
-extension EthereumTransaction: ColumnValue {
-    init?(column: Column) {
-        guard let bytes = [UInt8](column: column), let read = try? EthereumTransaction(bytes: bytes) else { return nil }
-        self = read
-    }
-
-    var column: Column { .blob(encoded()) }
 }
 
 extension ColumnValue where Self: RawRepresentable<String> {

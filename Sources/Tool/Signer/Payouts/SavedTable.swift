@@ -19,6 +19,8 @@ struct SavedTable {
 
     /// No list needs more, and a file of separators must not fill the memory.
     private static let mostCells = 256
+    /// Far more than any id, name or note has. After a stray quotation mark, the rest of the file would be one cell.
+    private static let mostCellBytes = 16_384
     private static let quote = UInt8(ascii: "\"")
 
     let separator: UInt8
@@ -63,19 +65,23 @@ struct SavedTable {
         var bytes: [UInt8] = []
         let isQuoted = rest.first == Self.quote
         if isQuoted {
-            if !readQuoted(into: &bytes) { row.flaw = "A quotation mark is never closed." }
+            if !readQuoted(into: &bytes) {
+                row.flaw = "A quotation mark is never closed."
+                rest = []
+            }
             skipSpaces()
         }
         let plain = rest.prefix { $0 != separator && $0 != 0x0A && $0 != 0x0D }
         rest = rest[plain.endIndex...]
         if isQuoted, !plain.isEmpty { row.flaw = "A cell goes on after its closing quotation mark." }
-        let text = String(decoding: bytes + plain, as: UTF8.self)
+        let text = String(decoding: bytes + plain.prefix(Self.mostCellBytes), as: UTF8.self)
         // In a guessed encoding, an id could differ from the one that was paid.
         if text.unicodeScalars.contains("\u{FFFD}") {
             row.flaw = "It has a character that is not UTF-8. Save the list as \"CSV UTF-8\"."
         }
-        row.innerLines += text.drop { !$0.isNewline }.split(whereSeparator: \.isNewline)
+        if plain.count > Self.mostCellBytes { row.flaw = "It has a cell of more than \(Self.mostCellBytes) bytes." }
         if row.cells.count < Self.mostCells {
+            row.innerLines += text.drop { !$0.isNewline }.split(maxSplits: Self.mostCells, whereSeparator: \.isNewline)
             row.cells.append(text.trimmed)
         } else if !text.isEmpty {
             row.flaw = "It has more than \(Self.mostCells) cells."
@@ -85,10 +91,10 @@ struct SavedTable {
         return end == separator
     }
 
-    /// - Returns: whether the closing quote was found.
+    /// - Returns: whether the closing quote was found within the limit of a cell.
     private mutating func readQuoted(into bytes: inout [UInt8]) -> Bool {
         rest.removeFirst()
-        while let byte = rest.popFirst() {
+        while bytes.count < Self.mostCellBytes, let byte = rest.popFirst() {
             if byte == Self.quote {
                 guard rest.first == Self.quote else { return true }
                 rest.removeFirst()
@@ -99,14 +105,4 @@ struct SavedTable {
     }
 
     private mutating func skipSpaces() { rest = rest.drop { $0 == UInt8(ascii: " ") } }
-}
-
-extension String {
-    /// Without the white space and the invisible characters at its ends, which come with pasted text.
-    fileprivate var trimmed: String {
-        func isBlank(_ scalar: Unicode.Scalar) -> Bool { scalar.properties.isWhitespace || !scalar.isVisible }
-        var scalars = unicodeScalars.drop(while: isBlank)
-        while let last = scalars.last, isBlank(last) { scalars.removeLast() }
-        return String(scalars)
-    }
 }

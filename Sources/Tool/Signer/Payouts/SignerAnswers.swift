@@ -10,11 +10,11 @@ package struct ReportedPayment: Sendable {
     /// All its fields.
     package let json: JSONValue
     package let number: Int64
-    package let state: PaymentState
+    package let state: StateName
 
     /// - Throws: if it is not a payment.
     package init(_ json: JSONValue) throws(CommandFailure) {
-        guard let number = json.integer("number"), let state = json.text("state").flatMap(PaymentState.init(rawValue:))
+        guard let number = json.integer("number"), let state = json.text("state").flatMap(StateName.init(rawValue:))
         else { throw .unexpectedAnswer }
         self.json = json
         self.number = number
@@ -34,7 +34,7 @@ package struct ReportedPayment: Sendable {
     package var goesOn: Bool { json.member("goes_on") == .bool(true) }
 
     /// Whether its end is still to come.
-    package var isOpen: Bool { goesOn || PaymentState.open.contains(state) }
+    package var isOpen: Bool { goesOn || StateName.open.contains(state) }
 }
 
 /// A signer's error.
@@ -89,6 +89,8 @@ package struct CheckedList: Sendable {
         package let to: String
         package let name: String?
         package let amount: String
+        /// The token's contract; nil for the coin, and for a row that is not to pay.
+        package let token: String?
         /// What the rules would say; nil if the payment is signed or cancelled.
         package let forecast: String?
         package let explanation: String?
@@ -115,7 +117,8 @@ package struct CheckedList: Sendable {
             let payment = try row.member("payment").map { json throws(CommandFailure) in try ReportedPayment(json) }
             return .success(
                 Entry(
-                    to: to, name: row.text("name"), amount: amount, forecast: row.text("forecast"),
+                    to: to, name: row.text("name"), amount: amount, token: row.text("token"),
+                    forecast: row.text("forecast"),
                     explanation: row.text("explanation"), payment: payment))
         }
     }

@@ -12,6 +12,8 @@ package import TextFormats
 package struct SignerClient: Sendable {
     /// The most payments that one call lists.
     package static let longestPage = 1000
+    /// The most signatures for one call of ``recover(_:isComplete:)``, unless one nonce has more.
+    package static let recoveryPage = Recovery.pageSize
     /// A check of the longest list is one call, and a payment is several to the node and the gateway.
     private static let timeLimit = Duration.seconds(280)
 
@@ -35,7 +37,7 @@ package struct SignerClient: Sendable {
     package func paymentsAtRest(from sender: String) async throws -> [ReportedPayment] {
         guard gate != nil else { return [] }
         var open: [ReportedPayment] = []
-        for state in PaymentState.open {
+        for state in StateName.open {
             open += try await list(state: state.rawValue, before: nil, limit: Self.longestPage)
         }
         return open.filter { $0.json.text("from") == sender && ($0.goesOn || $0.state != .waiting) }
@@ -76,6 +78,14 @@ package struct SignerClient: Sendable {
     package func confirm(lacking: LackingTransactions? = nil) async throws -> JSONValue {
         try JSONValue(
             answer: await call("/confirm", .fields([LackingTransactions.field: lacking.map { .string($0.rawValue) }])))
+    }
+
+    /// One call of `POST payments/recover`.
+    ///
+    /// - Parameter isComplete: ends the recovery, because the logs reach to the present.
+    package func recover(_ signatures: [JSONValue], isComplete: Bool = false) async throws -> JSONValue {
+        try JSONValue(
+            answer: await call("/recover", .fields(["signatures": .array(signatures), "complete": .bool(isComplete)])))
     }
 
     private static func body(_ row: PaymentList.Row, from sender: String?) -> JSONValue {

@@ -14,8 +14,9 @@ enum PaymentRoute: Sendable {
     case cancel(String)
     case check
     case confirm
+    case recover
 
-    /// nil for other paths. Only `POST` tells `check` and `confirm` from ids.
+    /// nil for other paths. Only `POST` tells `check`, `confirm` and `recover` from ids.
     init?(_ path: Substring, query: Substring, method: HTTPMethod) throws(RequestError) {
         let steps = path.dropFirst().split(separator: "/", omittingEmptySubsequences: false)
         guard steps.first == "payments" else { return nil }
@@ -23,6 +24,7 @@ enum PaymentRoute: Sendable {
         case []: self = method == .POST ? .submit : .list(try PaymentSelection(query: query))
         case ["check"] where method == .POST: self = .check
         case ["confirm"] where method == .POST: self = .confirm
+        case ["recover"] where method == .POST: self = .recover
         case let rest where rest.count == 1: self = .show(try rest[0].withoutPercents())
         case let rest where rest.count == 2 && rest[1] == "cancel": self = .cancel(try rest[0].withoutPercents())
         default: return nil
@@ -32,7 +34,7 @@ enum PaymentRoute: Sendable {
     var method: HTTPMethod {
         switch self {
         case .list, .show: .GET
-        case .submit, .cancel, .check, .confirm: .POST
+        case .submit, .cancel, .check, .confirm, .recover: .POST
         }
     }
 
@@ -45,6 +47,7 @@ enum PaymentRoute: Sendable {
         case .cancel: "POST /payments/ID/cancel"
         case .check: "POST /payments/check"
         case .confirm: "POST /payments/confirm"
+        case .recover: "POST /payments/recover"
         }
     }
 }
@@ -56,13 +59,14 @@ struct PaymentCalls: Sendable {
 
     func answer(_ route: PaymentRoute, _ body: [UInt8]) async throws -> WrittenJSON {
         switch route {
-        case .submit: try await payments.submit(terms.order(from: body)).json
+        case .submit: try await terms.submit(body).json
         case .list(let selection):
             try await payments.journal.read { try $0.list(selection, caller: payments.accounts.caller) }
         case .show(let name): try await payments.report(on: name).json
         case .cancel(let name): try await payments.cancel(name).json
         case .check: try await terms.check(body)
         case .confirm: try await confirm(body)
+        case .recover: try await Recovery(payments: payments).answer(body)
         }
     }
 
@@ -80,7 +84,7 @@ struct PaymentCalls: Sendable {
         var inUse: SignerError?
         for account in payments.accounts.all {
             do {
-                guard let doubt = try await payments.confirm(account, lacking: lacking) else { continue }
+                guard let doubt = try await payments.confirm(account, .byOperator(lacking: lacking)) else { continue }
                 confirmed.append(.object([("address", .text(account.address.description)), ("doubt", .text(doubt))]))
             } catch let error as SignerError where error.isOf(.addressInUse) {
                 inUse = error
@@ -94,8 +98,8 @@ struct PaymentCalls: Sendable {
 extension PaymentSelection {
     init(state: String?, before: Int64?, limit: Int64?) throws(RequestError) {
         if let state {
-            guard let known = PaymentState(rawValue: state) else {
-                let names = PaymentState.allCases.map(\.rawValue).joined(separator: ", ")
+            guard let known = StateName(rawValue: state) else {
+                let names = StateName.allCases.map(\.rawValue).joined(separator: ", ")
                 throw RequestError(.outOfRange, "state", "must be one of \(names)")
             }
             self.state = known

@@ -15,16 +15,24 @@ struct Web3SignerCalls: Sendable {
     let chain: ChainIdentity
 
     /// `GET /healthcheck`. The signer is up while it reaches an enclave with a quorum key.
-    func health(of gateway: GatewayClient) async -> SignerResponse {
+    ///
+    /// - Parameter rules: those that payments need; nil without a node.
+    func health(of gateway: GatewayClient, rules: VerifiedRules?) async -> SignerResponse {
         let call = EnclaveInformation.call
         let state = try? await gateway.call(call).read(call, from: gateway.address) { body throws(RequestError) in
             try body[EnclaveInformation.keys.state]
         }
-        let isUp = state == .applicationReady
-        let status = WrittenJSON.text(isUp ? "UP" : "DOWN")
-        let checks = WrittenJSON.list([.object([("id", .text("enclave")), ("status", status)])])
+        func status(_ isUp: Bool) -> WrittenJSON { .text(isUp ? "UP" : "DOWN") }
+        var isUp = state == .applicationReady
+        var checks = [WrittenJSON.object([("id", .text("enclave")), ("status", status(isUp))])]
+        if isUp, let flaw = await rules?.lastingFlaw() {
+            isUp = false
+            let data = WrittenJSON.object([("error", .text(flaw.sentence)), ("hint", flaw.hint.map(WrittenJSON.text))])
+            checks.append(.object([("id", .text("rules")), ("status", status(false)), ("data", data)]))
+        }
         return SignerResponse(
-            .object([("status", status), ("checks", checks), ("outcome", status)]), status: isUp ? 200 : 503)
+            .object([("status", status(isUp)), ("checks", .list(checks)), ("outcome", status(isUp))]),
+            status: isUp ? 200 : 503)
     }
 
     /// `GET /api/v1/eth1/publicKeys`

@@ -68,7 +68,8 @@ struct EthereumMethods: Sendable {
         case .sendTransaction:
             guard let payments else { throw Self.needsNode(method.rawValue) }
             let fields = try TransactionFields(call.arguments("transaction")[0])
-            return .data(try await payments.send(PaymentOrder(fields, key: call.key, among: accounts), for: client))
+            let order = try await PaymentOrder(fields, key: call.key, among: accounts, on: chain)
+            return .data(try await payments.send(order, for: client))
         }
     }
 
@@ -112,8 +113,8 @@ struct EthereumMethods: Sendable {
                 .unknownMethod, .notSupported, "The signer does not have the method \(name), and does not pass it on.",
                 hint: "it signs transactions, messages and typed data of version 4, and never asks a node to sign")
         }
-        guard let node = chain.node else { throw Self.needsNode(name) }
-        let result = try await node.pass(method, Self.forNode(parameters, of: method), keptIn: reservation)
+        guard let nodes = chain.nodes else { throw Self.needsNode(name) }
+        let result = try await nodes.pass(method, Self.forNode(parameters, of: method), keptIn: reservation)
         guard result.bytes == WrittenJSON.null.bytes, Self.lookUps.contains(method),
             let hash = try? parameters?.elements(atMost: 1).first?.hex(count: 32)
         else { return result }

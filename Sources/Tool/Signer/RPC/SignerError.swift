@@ -62,6 +62,7 @@ struct SignerError: Error, Sendable {
     private(set) var refusal: GatewayRefusal?
     /// The start of a node's own words, which are foreign text.
     private(set) var nodeMessage: String?
+    private(set) var nodeCode: Int?
     private let code: Code
     /// The error object of a node, which clients get as it came.
     private var original: WrittenJSON?
@@ -131,10 +132,20 @@ struct SignerError: Error, Sendable {
     }
 
     /// The node's own error, such as the data of a revert.
-    init(ofNode error: JSONNode) {
-        let message = try? error.members(["message"]).required("message").string().cut(toScalars: 200)
-        self.init(.nodeRefused, "The node refused the call." + (message.map { " It says \($0.quoted)." } ?? ""))
+    ///
+    /// - Parameter isLimited: whether it came with HTTP 429. Some providers report their limits with 200 instead.
+    init(ofNode error: JSONNode, isLimited: Bool = false) {
+        let fields = try? error.members(["message", "code"])
+        let message = try? fields?["message"]?.string().cut(toScalars: 200)
+        let code = fields?["code"].flatMap { Int(String(decoding: $0.written, as: UTF8.self)) }
+        let words = message.map { " It says \($0.quoted)." } ?? ""
+        if isLimited || NodeReply.isOverload(code: code, message: message ?? "") {
+            self.init(.nodeUnavailable, "The node is overloaded, or limits the rate of calls.\(words)")
+        } else {
+            self.init(.nodeRefused, "The node refused the call.\(words)")
+        }
         nodeMessage = message
+        nodeCode = code
         original = WrittenJSON(error)
     }
 
@@ -156,6 +167,8 @@ struct SignerError: Error, Sendable {
 
     static var forged: Self { Self(CommandFailure.forged) }
 
+    var hint: String? { try? body.node(named: "").members(["hint"])["hint"]?.string() }
+
     func isOf(_ cause: Cause) -> Bool { refusal == nil && reason == cause.rawValue }
 
     /// Whether the same call may pass a moment later.
@@ -165,7 +178,7 @@ struct SignerError: Error, Sendable {
     }
 
     /// Whether a node has answered, and said no.
-    var isOfNode: Bool { original != nil }
+    var isOfNode: Bool { original != nil && isOf(.nodeRefused) }
 
     /// The `error` of JSON-RPC.
     var object: WrittenJSON {

@@ -5,29 +5,23 @@ import Chains
 import Contract
 import Intent
 import Networks
-import Primitives
 import Rules
 import TextFormats
 
 /// A payment of a coin or a token, read from `to` and `amount`.
-struct Transfer: Sendable {
-    static let balanceSelector = selector(of: "balanceOf(address)")
-    static let transferSelector = selector(of: TokenMethod.transfer.rawValue)
-
-    let receiver: EthereumAddress
-    /// The receiver's name in the rules.
+struct NamedTransfer: Sendable {
+    let recipient: EthereumAddress
+    /// The recipient's name in the rules.
     let name: String?
     let amount: Amount
     let asset: ChainNames.Currency
 
-    /// The fields of the transaction that pays it.
-    var call: (to: EthereumAddress, value: Amount, data: [UInt8]) {
-        guard let token = asset.contract else { return (receiver, amount, []) }
-        return (token, .zero, Self.transferSelector + Amount(bytes: receiver.bytes).word + amount.word)
+    var summary: PaymentSummary {
+        PaymentSummary(recipient: recipient.description, name: name, amount: asset.text(amount))
     }
 
-    private static func selector(of method: String) -> [UInt8] {
-        Array(ChainHash.keccak256(Array(method.utf8)).prefix(4))
+    func transfer(on chainID: Amount) throws -> EVMTransfer {
+        try EVMTransfer(chainID: chainID, paying: amount, of: asset.contract, to: recipient)
     }
 }
 
@@ -70,7 +64,7 @@ struct ChainNames: Sendable {
             ?? Currency(symbol: "of the chain's coin", decimals: Accounts.network.coin.decimals, contract: nil)
     }
 
-    func transfer(to written: JSONNode, amount: JSONNode) throws -> Transfer {
+    func transfer(to written: JSONNode, amount: JSONNode) throws -> NamedTransfer {
         let (receiver, name) = try receiver(written)
         let isToken = currencies.contains { $0.contract == receiver }
         guard !isToken, receiver.bytes.contains(where: { $0 != 0 }) else {
@@ -78,7 +72,22 @@ struct ChainNames: Sendable {
                 .outOfRange, "is \(isToken ? "a token's contract" : "the zero address"), where the money would be lost")
         }
         let (units, asset) = try money(amount)
-        return Transfer(receiver: receiver, name: name, amount: units, asset: asset)
+        return NamedTransfer(recipient: receiver, name: name, amount: units, asset: asset)
+    }
+
+    /// Refuses a payment that was accepted under earlier rules, if its name or its symbol now means something else.
+    func requireUnchanged(_ order: Order<EVMFamily>) throws(SignerError) {
+        let (template, summary) = (order.transfer.template, order.summary)
+        let recipient = template.tokenTransfer?.recipient ?? template.to
+        let named = summary.name.flatMap { addresses[$0] }
+        let symbol = summary.amount?.split(separator: " ").last.map(String.init)
+        let asset = currencies.first { $0.symbol == symbol }
+        let hasOtherRecipient = named.map { $0.address.bytes != recipient?.bytes } ?? false
+        let hasOtherAsset = asset.map { $0.contract != template.tokenTransfer?.token } ?? false
+        guard hasOtherRecipient || hasOtherAsset else { return }
+        throw SignerError(
+            .failed, .notPermitted, "While the payment waited, the rules gave its name or its symbol another meaning.",
+            hint: "check the recipient and the asset, and send it with a new id")
     }
 
     private func receiver(_ node: JSONNode) throws -> (address: EthereumAddress, name: String?) {

@@ -8,21 +8,22 @@ import Intent
 import Networks
 import Protocol
 import Rules
+import Session
 import TextFormats
 import Wallets
 
 /// Compares a list of payments with the journal, the rules, the balances and the budgets. The node is asked once for
 /// each asset, however long the list is.
-struct ListCheck {
+struct ListCheck: Sendable {
     private typealias Currency = ChainNames.Currency
 
-    /// What the journal knows of a row.
+    /// What the journal knows of a row. Only written JSON is kept of its payment, because a list can be long.
     private enum Row {
         case invalid(SignerError)
-        /// With its record, if it was asked for before.
-        case toPay(PaymentTerms.Entry, PaymentReport?)
-        /// It is signed or cancelled, so asking again changes nothing.
-        case settled(PaymentTerms.Entry, PaymentReport)
+        /// With its payment, if it was requested before.
+        case toPay(NamedTransfer, earlier: WrittenJSON?)
+        /// It is signed or cancelled, so a request changes nothing.
+        case settled(PaymentSummary, WrittenJSON)
     }
 
     /// The gas and the prices of the first payment of an asset, which stand for those of the others.
@@ -40,11 +41,11 @@ struct ListCheck {
 
     private var payments: Payments { terms.payments }
 
-    func answer(for entries: [Result<PaymentTerms.Entry, SignerError>]) async throws -> WrittenJSON {
-        let rows = try await rows(entries)
-        var (transfers, hasNewIDs): ([Transfer], Bool) = ([], false)
-        for case .toPay(let entry, let earlier) in rows {
-            transfers.append(entry.transfer)
+    func answer(for nodes: [JSONNode]) async throws -> WrittenJSON {
+        let rows = try await rows(nodes)
+        var (transfers, hasNewIDs): ([NamedTransfer], Bool) = ([], false)
+        for case .toPay(let transfer, let earlier) in rows {
+            transfers.append(transfer)
             hasNewIDs = hasNewIDs || earlier == nil
         }
         var costs: [Currency: Costs] = [:]
@@ -57,13 +58,13 @@ struct ListCheck {
         let written = try rows.map { row -> WrittenJSON in
             switch row {
             case .invalid(let error): return .object([("error", error.body)])
-            case .settled(let entry, let payment): return Self.json(entry.transfer, payment, nil)
-            case .toPay(let entry, let earlier):
-                let use = try use(of: entry.transfer, like: costs[entry.transfer.asset]?.sample, walletID: walletID)
-                return Self.json(entry.transfer, earlier, forecast.add(use))
+            case .settled(let summary, let payment): return Self.json(summary, token: nil, payment, nil)
+            case .toPay(let transfer, let earlier):
+                let use = try use(of: transfer, like: costs[transfer.asset]?.sample, walletID: walletID)
+                return Self.json(transfer.summary, token: transfer.asset.contract, earlier, forecast.add(use))
             }
         }
-        let obstacle = hasNewIDs ? await obstacle() : nil
+        let obstacle = transfers.isEmpty ? nil : await obstacle(hasNewIDs: hasNewIDs)
         let (totals, fees) = try await (totals(of: transfers), fees(of: transfers, costs))
         return .object([
             ("chain_id", .text("\(chainID)")), ("from", .text(account.address.description)),
@@ -74,106 +75,135 @@ struct ListCheck {
 
     // MARK: The journal
 
-    private func rows(_ entries: [Result<PaymentTerms.Entry, SignerError>]) async throws -> [Row] {
-        let earlier = try await payments.earlier(entries.compactMap { try? $0.get().order })
-        var reports = try await payments.journal.read { records in
-            try earlier.map { result -> Result<PaymentReport?, SignerError> in
-                switch result {
-                case .success(let payment):
-                    .success(
-                        try payment.map { try PaymentReport($0, in: records, caller: payments.accounts.caller) })
-                case .failure(let conflict): .failure(conflict)
+    private func rows(_ nodes: [JSONNode]) async throws -> [Row] {
+        let listed = Set(nodes.compactMap { try? PaymentTerms.row($0).id.text })
+        return try await payments.journal.read { records in
+            var seen: Set<String> = []
+            var similar: [[UInt8]: SimilarIDs] = [:]
+            return try nodes.map { node in
+                do {
+                    let written = try PaymentTerms.row(node)
+                    guard seen.insert(written.id.text).inserted else {
+                        throw RequestError(.duplicateKey, "id", "is that of an earlier payment in the list")
+                    }
+                    return try row(written, in: records) { effect in
+                        if let known = similar[effect] { return known }
+                        let others = SimilarIDs(
+                            try records.idsOfPayments(withEffect: effect).filter { !listed.contains($0) })
+                        // A list can have as many effects as rows, and most have no earlier payment.
+                        if !others.isEmpty { similar[effect] = others }
+                        return others
+                    }
+                } catch let fault as JournalFault {
+                    throw fault
+                } catch {
+                    return .invalid(SignerError(error))
                 }
-            }
-        }[...]
-        return entries.map { entry in
-            do throws(SignerError) {
-                let entry = try entry.get()
-                guard let report = try reports.removeFirst().get() else { return .toPay(entry, nil) }
-                let isSettled = report.payment.isSigned || report.payment.state == .cancelled
-                return isSettled ? .settled(entry, report) : .toPay(entry, report)
-            } catch {
-                return .invalid(error)
             }
         }
     }
 
+    /// The id is looked up first, so that a paid row stays paid whatever has become of its name.
+    private func row(
+        _ written: PaymentTerms.Written, in records: Records, others: ([UInt8]) throws -> SimilarIDs
+    ) throws -> Row {
+        let report = try records.report(withID: written.id, caller: account.caller)
+        let resolved = Result { try names.transfer(to: written.to, amount: written.amount) }
+        let order = try? resolved.map { named in
+            try? PaymentOrder(
+                id: written.id, note: nil, account: account, transfer: named.transfer(on: chainID),
+                summary: named.summary)
+        }.get()
+        let conflict = order.flatMap { report?.conflict(with: $0, on: chainID) }
+        if let report, order == nil || conflict != nil, written.repeats(report, from: account, on: chainID) {
+            return .settled(report.payment.summary, report.json)
+        }
+        let named = try resolved.get()
+        if let conflict { throw conflict }
+        if let report {
+            return report.isSettled ? .settled(named.summary, report.json) : .toPay(named, earlier: report.json)
+        }
+        if let effect = order?.order.effect, let earlier = try others(effect).first(like: written.id.text) {
+            throw SignerError(
+                .idConflict,
+                "The journal has the same payment with the similar id \(earlier.quoted). "
+                    + "A spreadsheet changes ids like that.",
+                hint: "restore the id, and format its column as text; if this is another payment, give it a clearly "
+                    + "different id")
+        }
+        return .toPay(named, earlier: nil)
+    }
+
     /// Why the signer takes no new ids.
-    private func obstacle() async -> SignerError? {
+    private func obstacle(hasNewIDs: Bool) async -> SignerError? {
         do {
             try await payments.requireNewIDs(from: account)
             return nil
         } catch {
-            return SignerError(error)
+            let error = SignerError(error)
+            return hasNewIDs || error.isOf(.needsConfirmation) ? error : nil
         }
     }
 
     private static func json(
-        _ transfer: Transfer, _ payment: PaymentReport?, _ outcome: RulesForecast.Outcome?
-    )
-        -> WrittenJSON
-    {
+        _ summary: PaymentSummary, token: EthereumAddress?, _ payment: WrittenJSON?, _ outcome: RulesForecast.Outcome?
+    ) -> WrittenJSON {
         .object([
-            ("to", .text(transfer.receiver.description)), ("name", transfer.name.map(WrittenJSON.text)),
-            ("amount", .text(transfer.asset.text(transfer.amount))),
+            ("to", summary.recipient.map(WrittenJSON.text)), ("name", summary.name.map(WrittenJSON.text)),
+            ("amount", summary.amount.map(WrittenJSON.text)), ("token", token.map { .text($0.description) }),
             ("forecast", outcome.map { .text($0.reason?.rawValue ?? "permitted") }),
-            ("explanation", outcome?.explanation.map(WrittenJSON.text)), ("payment", payment?.json),
+            ("explanation", outcome?.explanation.map(WrittenJSON.text)), ("payment", payment),
         ])
     }
 
     // MARK: The rules
 
-    private func use(of transfer: Transfer, like sample: EthereumTransaction?, walletID: [UInt8]?) throws -> WalletUse {
-        let costs: WrittenJSON.Members = [
-            ("gas", .quantity(sample?.gas ?? .zero)), ("gasPrice", .quantity(sample?.price ?? .zero)),
-        ]
-        let request = SigningRequest(
-            .transaction, try fields(of: transfer, costs), on: Accounts.network, path: account.path)
+    private func use(
+        of transfer: NamedTransfer, like sample: EthereumTransaction?, walletID: [UInt8]?
+    ) throws -> WalletUse {
+        var transaction = try transfer.transfer(on: chainID).template.with(
+            Prices(most: sample?.price ?? .zero, tip: .zero))
+        transaction.gas = sample?.gas ?? .zero
+        let request = try SigningRequest(.transaction, transaction.content, on: Accounts.network, path: account.path)
         var use = WalletUse(origin: account.wallet.origin, walletID: walletID, .sign(try request.read().intent))
         use.isImported = account.wallet.isImportedKey
         use.hasPassphrase = use.origin != nil && account.wallet.passphrase != nil
         return use
     }
 
-    private func fields(of transfer: Transfer, _ more: WrittenJSON.Members = []) throws -> JSONNode {
-        let call = transfer.call
-        let members: WrittenJSON.Members = [
-            ("chainId", .quantity(chainID)), ("nonce", .quantity(.zero)), ("to", .data(call.to.bytes)),
-            ("value", .quantity(call.value)), ("data", .data(call.data)),
-        ]
-        return try WrittenJSON.object(members + more).node(named: "transaction")
-    }
-
     // MARK: The node
 
-    private func costs(of transfer: Transfer) async throws -> Costs {
-        func filled(_ more: WrittenJSON.Members) async throws -> EthereumTransaction {
-            let given = try TransactionFields(fields(of: transfer, more))
-            return try await payments.node.fillingCosts(of: given, from: account.address).transaction()
-        }
-        do {
-            return Costs(sample: try await filled([]), isEstimated: true)
-        } catch let error as SignerError where error.isOfNode {
-            return Costs(sample: try await filled([("gas", .quantity(Node.gasOfPayment))]), isEstimated: false)
+    private func costs(of named: NamedTransfer) async throws -> Costs {
+        let transfer = try named.transfer(on: chainID)
+        return try await payments.nodes.withFailover { node throws(SignerError) in
+            let market = try await node.market(at: node.header(of: .latest), forType: transfer.template.type)
+            var estimate: Amount?
+            do throws(SignerError) {
+                estimate = try await node.estimateGas(of: transfer.template, from: account.address)
+            } catch {
+                guard error.isOfNode, error.isOfExecution || error.lacksFunds else { throw error }
+            }
+            let sample = transfer.transaction(nonce: 0, estimate: estimate ?? Gas.ofPlainTransfer, market: market)
+            return Costs(sample: sample, isEstimated: estimate != nil)
         }
     }
 
-    private func totals(of transfers: [Transfer]) async throws -> WrittenJSON {
+    private func totals(of transfers: [NamedTransfer]) async throws -> WrittenJSON {
+        var sums: [Currency: Amount] = [:]
+        for transfer in transfers { sums[transfer.asset] = sums[transfer.asset, default: .zero] + transfer.amount }
         var totals: [WrittenJSON] = []
-        for (asset, group) in Dictionary(grouping: transfers, by: \.asset).sorted(by: { $0.key.symbol < $1.key.symbol })
-        {
-            let (sum, balance) = (group.map(\.amount).reduce(.zero, +), try await balance(of: asset))
-            totals.append(Self.comparison(sum, with: balance, of: asset))
+        for (asset, sum) in sums.sorted(by: { $0.key.symbol < $1.key.symbol }) {
+            totals.append(Self.comparison(sum, with: try await balance(of: asset), of: asset))
         }
         return .list(totals)
     }
 
     /// The highest fees, against the coins that the payments leave; nil without an estimate.
-    private func fees(of transfers: [Transfer], _ costs: [Currency: Costs]) async throws -> WrittenJSON? {
+    private func fees(of transfers: [NamedTransfer], _ costs: [Currency: Costs]) async throws -> WrittenJSON? {
         guard !costs.isEmpty, costs.values.allSatisfy(\.isEstimated) else { return nil }
         let each = costs.mapValues { $0.sample.highestFee }
         let fees = transfers.compactMap { each[$0.asset] }.reduce(.zero, +)
-        let paid = transfers.map(\.call.value).reduce(.zero, +)
+        let paid = transfers.filter { $0.asset.contract == nil }.map(\.amount).reduce(.zero, +)
         return Self.comparison(fees, with: try await balance(of: names.coin).reduced(by: paid), of: names.coin)
     }
 
@@ -185,17 +215,15 @@ struct ListCheck {
     }
 
     private func balance(of asset: Currency) async throws -> Amount {
-        guard let token = asset.contract else { return try await payments.node.balance(of: account.address) }
-        let call = WrittenJSON.object([
-            ("from", .text(account.address.description)), ("to", .text(token.description)),
-            ("data", .data(Transfer.balanceSelector + Amount(bytes: account.address.bytes).word)),
-        ])
-        let result = try await payments.node.call("eth_call", .list([call, .text("latest")]))
-        guard let word = try? result?.hex(count: 32) else {
+        let balance = try await payments.nodes.withFailover { node throws(SignerError) -> Amount? in
+            guard let token = asset.contract else { return try await node.balance(of: account.address, at: .latest) }
+            return try await node.balance(of: account.address, in: token, at: .latest)
+        }
+        guard let balance else {
             throw SignerError(
                 .nodeUnavailable, "The contract of \(asset.symbol) tells no balance on chain \(chainID).",
                 hint: "compare its \"contract\" and \"chain_id\" in the rules with the node's chain")
         }
-        return Amount(bytes: word)
+        return balance
     }
 }

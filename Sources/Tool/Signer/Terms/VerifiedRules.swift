@@ -3,6 +3,8 @@
 
 import Contract
 import GatewayAccess
+import Intent
+import Protocol
 import Quorum
 import Rules
 import Session
@@ -26,6 +28,7 @@ final class VerifiedRules: Sendable {
     /// Keeps the highest version across restarts; nil if the signer has no place for its journal.
     private let directory: String?
     private let last = Mutex<Sight?>(nil)
+    private let lastNames = Mutex<(mark: RulesMark, names: ChainNames)?>(nil)
 
     init(client: WalletClient, directory: String?) {
         self.client = client
@@ -37,6 +40,40 @@ final class VerifiedRules: Sendable {
         guard let sight = last.withLock({ $0 }), .now < sight.time + Self.longestReuse else { return try await fresh() }
         try sight.rules.requireValid(at: Moment.now.milliseconds)
         return sight.rules
+    }
+
+    /// The names of ``recent()``.
+    ///
+    /// - Parameter acceptsLast: whether the last rules that the signer has verified will do while the enclave is locked
+    ///   or away. A payment that they resolve must be checked against newer ones before it is signed.
+    func names(on chainID: Amount, acceptsLast: Bool = false) async throws -> ChainNames {
+        let rules: SigningRules
+        do {
+            rules = try await recent()
+        } catch {
+            guard acceptsLast, SignerError(error).setback == .outage, let known = last.withLock({ $0?.rules }) else {
+                throw error
+            }
+            try known.requireValid(at: Moment.now.milliseconds)
+            rules = known
+        }
+        return try lastNames.withLock { last in
+            if let last, last.mark == rules.mark { return last.names }
+            let names = try ChainNames(rules.names, chainID: chainID)
+            last = (rules.mark, names)
+            return names
+        }
+    }
+
+    /// Why the signer can't verify the gateway's rules, if only an operator can end that.
+    func lastingFlaw() async -> SignerError? {
+        do {
+            _ = try await recent()
+            return nil
+        } catch {
+            let error = SignerError(error)
+            return error.isOf(.forgedAnswer) || error.reason == Reason.olderRules.rawValue ? error : nil
+        }
     }
 
     /// The rules that the gateway has now.

@@ -5,6 +5,12 @@
 @notice A token with six decimals, permits (EIP-2612) and transfers with authorization (EIP-3009).
 """
 
+event Transfer:
+    sender: indexed(address)
+    receiver: indexed(address)
+    amount: uint256
+
+
 balanceOf: public(HashMap[address, uint256])
 allowance: public(HashMap[address, HashMap[address, uint256]])
 nonces: public(HashMap[address, uint256])
@@ -20,6 +26,7 @@ def mint(to: address, amount: uint256):
 def move(owner: address, to: address, amount: uint256):
     self.balanceOf[owner] -= amount
     self.balanceOf[to] += amount
+    log Transfer(sender=owner, receiver=to, amount=amount)
 
 
 @external

@@ -96,11 +96,22 @@ struct DailyLimitOptions: ParsableArguments {
         }
     }
 
+    /// In many countries, `20.000` is twenty thousand.
+    private static func requireOneReading(of amount: String, in option: String) throws(CommandFailure) {
+        let parts = amount.split(separator: ".")
+        guard parts.count == 2, (1...3).contains(parts[0].count), !parts[0].hasPrefix("0"), parts[1].count == 3,
+            parts.joined().allSatisfy(\.isNumber)
+        else { return }
+        throw .misuse("\(option) \(amount) can be read in two ways.", hint: "Write \(parts.joined()), or \(amount)0.")
+    }
+
     /// nil without `--daily`.
     ///
     /// - Parameter names: those of the document, in which `--wallet` can be a name.
     func terms(among names: Names, in session: CommandSession) throws -> DailyRules.Terms? {
         guard let daily else { return nil }
+        try Self.requireOneReading(of: daily, in: "--daily")
+        if let dailyFees { try Self.requireOneReading(of: dailyFees, in: "--daily-fees") }
         let mainChain: ChainID? = network.family.hasManyCoins ? .number(Amount(1)) : nil
         var terms = try DailyRules.Terms(daily: daily, on: network, chainID: namedChainID() ?? mainChain)
         terms.token = token

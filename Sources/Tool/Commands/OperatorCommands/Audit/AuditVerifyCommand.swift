@@ -8,6 +8,7 @@ import AuditReader
 import CommandKit
 import Contract
 import GatewayAccess
+import Operations
 import Protocol
 import Quorum
 import Rules
@@ -40,7 +41,12 @@ struct AuditVerifyCommand: ToolCommand {
         var expected = try receipt.map {
             try Self.receipt(in: $0.hasPrefix("{") ? Array($0.utf8) : MemberFiles.read($0, "receipt", in: session))
         }
-        if head { expected.append(try await freshHead(in: session)) }
+        if head {
+            expected.append(
+                try await GatewayClient.withClient(of: gateway.address(in: session), in: session) {
+                    try await $0.auditHead()
+                })
+        }
         var counts: [AuditEvent.Kind: Int] = [:]
         let check = try await log.read(expecting: expected, in: session) { line in
             if let flaw = line.flaw { throw flaw }
@@ -75,16 +81,5 @@ struct AuditVerifyCommand: ToolCommand {
             throw .failed("This is not a receipt.", hint: "Use an answer of the gateway that has \"receipt\".")
         }
         return receipt
-    }
-
-    private func freshHead(in session: CommandSession) async throws -> Receipt {
-        let (nonce, address) = (try AttestationNonce.fresh(), try gateway.address(in: session))
-        let answer = try await GatewayClient.withClient(of: address, in: session) {
-            try await $0.call(RulesCalls.head, option: true, value: Hex.encode(nonce))
-        }
-        guard answer.status == 200 else { throw answer.refusal(from: address) }
-        let head = try Self.receipt(in: answer.body)
-        guard head.nonce == nonce else { throw CommandFailure.forged }
-        return head
     }
 }

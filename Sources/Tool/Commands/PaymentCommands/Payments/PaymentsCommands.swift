@@ -14,7 +14,7 @@ struct PaymentsListCommand: ToolCommand {
         examples: ["renclave payments list --limit 10", "renclave payments list --only mined --json"])
 
     @Option(help: ArgumentHelp("List only the payments in this state.", valueName: "state"))
-    var only: PaymentState?
+    var only: StateName?
 
     @Option(help: ArgumentHelp("List only the payments below this number.", valueName: "number"))
     var before: Int64?
@@ -52,7 +52,7 @@ struct PaymentsListCommand: ToolCommand {
     }
 }
 
-extension PaymentState: ExpressibleByArgument {}
+extension StateName: ExpressibleByArgument {}
 
 /// `renclave payments show`
 struct PaymentsShowCommand: ToolCommand {

@@ -23,7 +23,11 @@ struct Payout {
     /// The pauses before a call is repeated, which its id makes safe.
     private static let retryPauses: [Duration] = [.milliseconds(250), .seconds(1), .seconds(4)]
     private static let longestPause = Duration.seconds(2)
+    /// The most payments of others that one page reads between two of ours.
+    private static let longestGap: Int64 = 20
     private static let timeBetweenCounts = Duration.seconds(5)
+    /// How many rows may wait for their turn at the signer. It pays these even after Ctrl-C.
+    private static let mostQueued = 32
 
     private let plan: PayoutPlan
     private let client: SignerClient
@@ -32,6 +36,12 @@ struct Payout {
     /// For each item of the plan.
     private var progress: [Progress]
     private var lastCount = (text: "", time: ContinuousClock.now)
+    /// The places of the open payments, and of those among them that only wait for their turn.
+    private var open: Set<Int> = []
+    private var queued: Set<Int> = []
+    /// The causes that hold up many rows alike, and were told once for all.
+    private var toldCauses: Set<String> = []
+    private var estimate = TimeEstimate()
 
     init(_ plan: PayoutPlan, client: SignerClient, access: SignerAccessOptions, output: CommandOutput) {
         self.plan = plan
@@ -44,49 +54,68 @@ struct Payout {
         }
     }
 
-    /// The signer answers once a payment is sent or waits, so one that waits holds up no other.
-    mutating func pay() async throws {
+    /// Requests each payment, and waits until none is open or the time is over. The signer responds once a payment is
+    /// sent or waits, so a row that waits for approvals holds up no other.
+    ///
+    /// - Parameter limit: how long to wait in all. The time in which rows are paid doesn't count.
+    mutating func run(for limit: Duration) async throws {
+        var timeLeft = limit
+        estimate.begin(done: minedCount)
         for (place, item) in plan.items.enumerated() {
             guard item.isDue else {
-                if let payment = progress[place].payment { tell(payment, of: item) }
+                guard let payment = progress[place].payment else { continue }
+                track(payment, at: place)
+                tell(payment, of: item)
                 continue
             }
+            guard try await wait(&timeLeft, while: { $0.queued.count >= Self.mostQueued }) else { return }
             do {
                 let sender = plan.checked.from
                 record(try await patiently { try await client.pay(item.request, from: sender) }, at: place)
             } catch let refusal as SignerRefusal where refusal.isOfOnePayment {
                 progress[place] = .refused(refusal)
             }
-            remarkNowAndThen("Payment \(place + 1) of \(plan.items.count) is asked for.")
+            guard isTimeForProgress else { continue }
+            try await refresh()
+            showProgress()
         }
+        _ = try await wait(&timeLeft) { !$0.open.isEmpty }
     }
 
-    /// Waits until no payment is open, or the time is over.
-    mutating func follow(for limit: Duration) async throws {
-        let deadline = ContinuousClock.now + limit
+    /// - Returns: false if the time is over.
+    private mutating func wait(_ timeLeft: inout Duration, while isWaiting: (Payout) -> Bool) async throws -> Bool {
         var pause = Duration.milliseconds(100)
-        while progress.contains(where: { $0.payment?.isOpen == true }) {
-            guard .now < deadline else {
-                return output.remark("The time of --timeout is over. To wait on, run the same command again.")
+        while isWaiting(self) {
+            guard timeLeft > .zero else {
+                output.remark("Timed out. To keep waiting, run the same command again.")
+                return false
             }
-            try await Task.sleep(until: min(.now + pause, deadline))
+            let (start, before) = (ContinuousClock.now, queued.count)
+            try await Task.sleep(for: min(pause, timeLeft))
             pause = min(pause * 2, Self.longestPause)
             try await refresh()
-            remarkNowAndThen(counts)
+            if queued.count >= before { timeLeft -= .now - start }
+            if isTimeForProgress { showProgress() }
         }
+        return true
     }
 
-    /// Reads the journal in pages that each begin at an open payment, so 10,000 of them take ten calls.
+    /// Reads the journal in pages that each begin at an open payment, until it has seen them all.
     private mutating func refresh() async throws {
         var open: [Int64: Int] = [:]
-        for (place, each) in progress.enumerated() {
-            if let payment = each.payment, payment.isOpen { open[payment.number] = place }
+        for place in self.open {
+            if let payment = progress[place].payment { open[payment.number] = place }
         }
         while let newest = open.keys.max(), let oldest = open.keys.min() {
-            let limit = Int(min(newest - oldest, Int64(SignerClient.longestPage - 1))) + 1
+            // Rows that wait for people can lie far behind the others, with only paid ones between.
+            var first = newest
+            while first > oldest, (1...Self.longestGap).contains(where: { open[first - $0] != nil }) { first -= 1 }
+            let limit = Int(min(newest - first, Int64(SignerClient.longestPage - 1))) + 1
             let before = newest < .max ? newest + 1 : nil
             for payment in try await patiently({ try await client.list(before: before, limit: limit) }) {
-                guard let place = open[payment.number], payment.json.text("id") == plan.items[place].row.id else {
+                guard let place = open[payment.number],
+                    payment.json.text("id").map({ PaymentID($0).text }) == PaymentID(plan.items[place].row.id).text
+                else {
                     continue
                 }
                 open[payment.number] = nil
@@ -115,28 +144,56 @@ struct Payout {
     private mutating func record(_ payment: ReportedPayment, at place: Int) {
         let before = progress[place].payment
         progress[place] = .recorded(payment)
+        track(payment, at: place)
         let isNews = before?.state != payment.state || before?.inboxRequest != payment.inboxRequest
-        // The explanation counts the approvals.
+        // The explanation counts the approvals, and tells of a freeze.
         let hasProgress =
-            payment.state == .waiting && before?.json.text("explanation") != payment.json.text("explanation")
+            payment.state != .stuck && payment.explanation != nil && before?.explanation != payment.explanation
         if isNews || hasProgress { return tell(payment, of: plan.items[place]) }
         if !plan.isList, let bump = payment.transaction, bump != before?.transaction {
             output.remark("Its price is raised. The transaction \(bump) takes the place of the one before.")
         }
     }
 
-    /// Of a list, only the rows that need a person are told.
-    private func tell(_ payment: ReportedPayment, of item: PayoutPlan.Item) {
-        guard payment.isOpen, !plan.isList || payment.state != .sent else { return }
-        output.remark("\(subject(item)) \(payment.words)")
-        if let advice = payment.advice(access) { output.remark("  \(advice)") }
+    private mutating func track(_ payment: ReportedPayment, at place: Int) {
+        if payment.isOpen { open.insert(place) } else { open.remove(place) }
+        if payment.isQueued { queued.insert(place) } else { queued.remove(place) }
     }
 
-    private mutating func remarkNowAndThen(_ text: String) {
-        guard plan.isList, .now > lastCount.time + Self.timeBetweenCounts else { return }
-        if text != lastCount.text { output.remark(text) }
+    /// A list gets one line for each row that needs a person, and one for each cause that holds up all rows.
+    private mutating func tell(_ payment: ReportedPayment, of item: PayoutPlan.Item) {
+        guard payment.isOpen else { return }
+        guard plan.isList else {
+            output.remark("\(subject(item)) \(payment.words)")
+            if let advice = payment.advice(access) { output.remark("  \(advice)") }
+            return
+        }
+        guard payment.isQueued || payment.state == .sent else { return output.remark(line(for: payment, of: item)) }
+        guard let cause = payment.explanation, payment.json.text("reason") != "nonce_pending",
+            toldCauses.insert(cause).inserted
+        else { return }
+        output.remark("\(subject(item)) \(payment.words) Other rows may be held up by the same.")
+    }
+
+    private func line(for payment: ReportedPayment, of item: PayoutPlan.Item) -> String {
+        ["\(subject(item)) \(payment.words)", payment.advice(access)].compactMap(\.self).joined(separator: " ")
+    }
+
+    private var isTimeForProgress: Bool { plan.isList && .now > lastCount.time + Self.timeBetweenCounts }
+
+    private mutating func showProgress() {
+        let moving = progress.count { each in
+            guard let payment = each.payment else { return if case .notAsked = each { true } else { false } }
+            return payment.isQueued || payment.state == .sent
+        }
+        let text = counts
+        if text != lastCount.text {
+            output.remark(text + (estimate.words(done: minedCount, left: moving).map { " \($0)" } ?? ""))
+        }
         lastCount = (text, .now)
     }
+
+    private var minedCount: Int { progress.count { $0.payment?.state == .mined } }
 
     private var counts: String {
         let states = Dictionary(grouping: progress) { each -> String in
@@ -146,9 +203,9 @@ struct Payout {
             case .recorded(let payment): payment.state.rawValue
             }
         }
-        let others = states.filter { $0.key != PaymentState.mined.rawValue }.map { "; \($0.value.count) \($0.key)" }
+        let others = states.filter { $0.key != StateName.mined.rawValue }.map { "; \($0.value.count) \($0.key)" }
         return
-            "\(states[PaymentState.mined.rawValue]?.count ?? 0) of \(progress.count) mined\(others.sorted().joined())."
+            "\(states[StateName.mined.rawValue]?.count ?? 0) of \(progress.count) mined\(others.sorted().joined())."
     }
 
     private func subject(_ item: PayoutPlan.Item) -> String {
@@ -165,10 +222,17 @@ struct Payout {
             switch each {
             case .notAsked: continue
             case .refused(let refusal):
-                lines.append("\(subject(item)) is refused (\(refusal.reason)). \(refusal.sentence)")
-                if let hint = refusal.hint { lines.append("  hint: \(hint)") }
+                let line = "\(subject(item)) is refused (\(refusal.reason)). \(refusal.sentence)"
+                switch refusal.hint {
+                case let hint? where plan.isList: lines.append("\(line) Hint: \(hint)")
+                case let hint?: lines += [line, "  hint: \(hint)"]
+                case nil: lines.append(line)
+                }
+            case .recorded(let payment) where plan.isList:
+                if ![.mined, .sent].contains(payment.state), !payment.isQueued {
+                    lines.append(line(for: payment, of: item))
+                }
             case .recorded(let payment):
-                guard !plan.isList || ![.mined, .sent].contains(payment.state) else { continue }
                 lines.append("\(subject(item)) \(payment.words)")
                 if let advice = payment.advice(access) { lines.append("  \(advice)") }
             }
@@ -188,5 +252,22 @@ struct Payout {
             }
         }
         return plan.isList ? .fields(["payments": .array(payments)]) : payments[0]
+    }
+}
+
+/// Estimates the time that a list still takes, from the pace of this run.
+private struct TimeEstimate {
+    private var start = (time: ContinuousClock.now, done: 0)
+
+    mutating func begin(done: Int) { start = (.now, done) }
+
+    /// nil until a row is mined, and when only rows are left that wait for people.
+    func words(done: Int, left: Int) -> String? {
+        guard done > start.done, left > 0 else { return nil }
+        let seconds = max(1, Int(((.now - start.time) * left / (done - start.done)).components.seconds))
+        let (count, unit) =
+            seconds < 90
+            ? (seconds, "second") : seconds < 5400 ? ((seconds + 30) / 60, "minute") : ((seconds + 1800) / 3600, "hour")
+        return "About \(count) \(unit)\(count == 1 ? "" : "s") left."
     }
 }

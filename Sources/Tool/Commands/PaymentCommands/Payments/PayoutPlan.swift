@@ -3,6 +3,7 @@
 
 import CommandKit
 import Contract
+import Networks
 import Session
 import Signer
 import TextFormats
@@ -45,7 +46,9 @@ struct PayoutPlan {
                 faults.append(PaymentList.Fault(row: row.number, Self.sentence(refusal, about: row)))
             case .success(let entry):
                 let item = Item(row: row, entry: entry)
-                if item.isDue, entry.forecast == Reason.notPermitted.rawValue {
+                if let contradiction = Self.contradiction(in: item, checked) {
+                    faults.append(PaymentList.Fault(row: row.number, contradiction))
+                } else if item.isDue, entry.forecast == Reason.notPermitted.rawValue {
                     faults.append(PaymentList.Fault(row: row.number, entry.explanation ?? "No rule permits this."))
                 } else {
                     items.append(item)
@@ -53,6 +56,25 @@ struct PayoutPlan {
             }
         }
         faults.sort { $0.row < $1.row }
+    }
+
+    /// What a row says about its chain, its sender and its token must be what the signer would do.
+    private static func contradiction(in item: Item, _ checked: CheckedList) -> String? {
+        let chainID = checked.json.text("chain_id") ?? "?"
+        let chain = EVMChain.all.first { "\($0.identifier)" == chainID }
+        func plain(_ text: String) -> String { text.lowercased().filter { $0.isLetter || $0.isNumber } }
+        let names = [chainID, "eip155:\(chainID)", chain?.word, chain?.name, chain.map { "\($0.word) mainnet" }]
+        if let network = item.row.network, !names.contains(where: { $0.map(plain) == plain(network) }) {
+            return "It names the network \(network.shown), but the signer is on \(chain?.name ?? "chain \(chainID)")."
+        }
+        if let sender = item.row.sender, sender.lowercased() != checked.from.lowercased() {
+            return "It names the sender \(sender.shown), but \(checked.from) would pay. Choose the sender with --from."
+        }
+        guard item.entry.forecast != nil, let token = item.row.token,
+            token.lowercased() != item.entry.token?.lowercased() ?? ""
+        else { return nil }
+        return "It names \(token.isEmpty ? "no token" : "the token \(token.shown)"), but in the rules "
+            + "\(item.entry.amount.shown) is \(item.entry.token.map { "of the token \($0)" } ?? "of the chain's coin")."
     }
 
     /// The signer's errors repeat no value, so the value takes the place of the field's name here.
@@ -153,7 +175,7 @@ struct PayoutPlan {
             let numbers = group.prefix(Self.mostRowsNamed).map { "\($0.row.number)" }.joined(separator: ", ")
             let more = group.count > Self.mostRowsNamed ? " and \(group.count - Self.mostRowsNamed) more" : ""
             let rows = isList ? "\(group.count == 1 ? "row" : "rows") \(numbers)\(more): " : ""
-            let waits = group[0].entry.forecast == Reason.approvalRequired.rawValue
+            let waits = [Reason.approvalRequired.rawValue, Reason.noGrant.rawValue].contains(group[0].entry.forecast)
             page.add(waits ? "Will wait" : "WILL BE REFUSED", rows + explanation)
         }
     }

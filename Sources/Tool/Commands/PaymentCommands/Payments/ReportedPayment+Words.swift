@@ -10,6 +10,12 @@ import TextFormats
 extension ReportedPayment {
     var transaction: String? { json.text("transaction_id") }
     var inboxRequest: String? { json.text("request") }
+    var explanation: String? { json.text("explanation") }
+    /// Whether it only waits for its turn, or for the end of an outage that holds up all payments.
+    var isQueued: Bool {
+        let ownReasons = [Reason.approvalRequired.rawValue, Reason.noGrant.rawValue, "insufficient_funds"]
+        return goesOn && inboxRequest == nil && !ownReasons.contains(json.text("reason") ?? "")
+    }
     private var isCancelling: Bool { json.member("cancelling") == .bool(true) }
 
     /// Its id, or the hash of one that has none.
@@ -73,6 +79,7 @@ extension ReportedPayment {
         add("Nonce", json.integer("nonce").map { "\($0)" })
         add("Transaction", transaction)
         add("Confirmations", state == .mined ? json.integer("confirmations").map { "\($0)" } : nil)
+        add("Final", json.member("final").map { $0 == .bool(true) ? "yes" : "no" })
         add("Next", advice(nil))
         return page.lines
     }

@@ -25,8 +25,8 @@ struct SendCommand: ToolCommand {
             --wallet.
             """,
         examples: [
-            "renclave send 2500 USDC --to Northwind --id invoice-4711",
-            #"renclave send 0.5 ETH --to Northwind --id invoice-4712 --note "May rent""#,
+            "renclave send 2500 USDC --to Northwind --id INV-0007",
+            #"renclave send 0.5 ETH --to Northwind --id INV-0008 --note "May rent""#,
             "renclave send --file payouts.csv --dry-run",
         ])
 
@@ -125,8 +125,7 @@ struct SendCommand: ToolCommand {
         var payout = Payout(plan, client: client, access: signer, output: session.output)
         var interruption: (any Error)?
         do {
-            try await payout.pay()
-            try await payout.follow(for: .seconds(timeout))
+            try await payout.run(for: .seconds(timeout))
         } catch {
             interruption = error
         }
@@ -171,7 +170,7 @@ struct SendCommand: ToolCommand {
         let written = amount.joined(separator: " ")
         do {
             let amount = try TypedAmount(written).text
-            return PaymentList(PaymentList.Row(number: 1, id: id ?? "", to: to ?? "", amount: amount, note: note))
+            return PaymentList(id: id ?? "", to: to ?? "", amount: amount, note: note)
         } catch {
             throw .misuse("The amount \(written.shown) \(error.words).")
         }

@@ -13,8 +13,9 @@ import Wallets
 struct SignerAccessOptions: ParsableArguments {
     /// What a person vouches for with `payments confirm`.
     static let doubt =
-        "If the journal is lost, restored or another one, ids that were paid could be paid again. Compare "
-        + "renclave payments with the ids in renclave audit show --payments, and do not send again what is paid."
+        "If the journal is lost, restored or another one, ids that were paid could be paid again. renclave payments "
+        + "recover finds them in the audit log. Confirm only if none of the ids that you will send was paid "
+        + "without this journal."
 
     @OptionGroup var running: SignerURLOptions
 
@@ -36,7 +37,7 @@ struct SignerAccessOptions: ParsableArguments {
 
     /// Whether an option is given that only a signer inside the command could obey.
     private var isForOwnSigner: Bool {
-        let texts = [node.node, path, journal.state, journal.maxFee, access.caller.caller]
+        let texts = [node.node.first, path, journal.state, journal.maxFee, access.caller.caller]
         return namesWallet || node.chainId != nil || texts.contains { $0 != nil }
     }
 
@@ -74,16 +75,18 @@ struct SignerAccessOptions: ParsableArguments {
 
     func failure(_ refusal: SignerRefusal) -> CommandFailure {
         guard refusal.needsConfirmation else { return refusal.failure }
-        return .failed("\(refusal.sentence) \(Self.doubt)", hint: "Then run: renclave payments confirm\(repeated)")
+        return .failed(
+            "\(refusal.sentence) \(Self.doubt)",
+            hint: "Run renclave payments recover\(repeated). Or, to confirm, run: renclave payments confirm\(repeated)")
     }
 
     /// The options with which another command reaches the same signer. URLs hold secrets, so `URL` stands for them.
     var repeated: String {
         let given: [(name: String, value: String?)] = [
-            ("signer", running.signer.map { _ in "URL" }), ("node", node.node.map { _ in "URL" }),
+            ("signer", running.signer.map { _ in "URL" }), ("node", node.node.first.map { _ in "URL" }),
             ("wallet", wallet), ("type", derived.seedTypes.first), ("data", derived.seedData.first),
             ("strength", derived.strength.map { "\($0.rawValue)" }), ("passphrase-file", derived.passphraseFile),
-            ("node-header-file", node.nodeHeaderFile), ("path", path), ("state", journal.state),
+            ("node-header-file", node.nodeHeaderFile.first), ("path", path), ("state", journal.state),
             ("max-fee", journal.maxFee),
             ("caller", access.caller.caller), ("quorum", access.own.quorum), ("url", access.gateway.url),
         ]
@@ -102,7 +105,7 @@ struct SignerAccessOptions: ParsableArguments {
         options.path = try CommandFailure.explaining { try path.map { try DerivationPath($0) } }
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, in: session)
-        guard options.node != nil else { throw missing }
+        guard !options.nodes.isEmpty else { throw missing }
         try journal.apply(to: &options, in: session)
         return options
     }

@@ -36,13 +36,16 @@ struct JournalOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Report a payment as stuck after this time.", valueName: "seconds"))
     var stuckAfter = UInt32(defaults.stuckAfter.components.seconds)
 
-    @Option(help: ArgumentHelp("Watch a transaction until it is this many blocks deep.", valueName: "number"))
-    var confirmations = UInt32(defaults.confirmations)
+    @Option(
+        help: ArgumentHelp(
+            "Treat a transaction as final at this depth. (default: when the node calls its block finalized)",
+            valueName: "number"))
+    var confirmations: UInt32?
 
     func validate() throws {
         guard maxFee.map({ FeeCap($0) != nil }) ?? true else { throw ValidationError("--max-fee \(FeeCap.rule).") }
         guard !bump || maxFee != nil else { throw ValidationError("--bump needs --max-fee, which limits it.") }
-        guard confirmations > 0 else { throw ValidationError("--confirmations must be at least 1.") }
+        guard confirmations != 0 else { throw ValidationError("--confirmations must be at least 1.") }
         guard state != "" else { throw ValidationError("--state must name a folder, or be none.") }
     }
 
@@ -57,13 +60,13 @@ struct JournalOptions: ParsableArguments {
 
     /// Call it after ``NodeOptions/apply(to:in:)``.
     func apply(to options: inout SignerOptions, in session: CommandSession) throws(CommandFailure) {
-        guard maxFee == nil || options.node != nil else { throw .misuse("--max-fee needs --node.") }
+        guard maxFee == nil || !options.nodes.isEmpty else { throw .misuse("--max-fee needs --node.") }
         options.maxFee = maxFee.flatMap(FeeCap.init)
         options.sending.state = Self.directory(named: state, in: session)
         options.sending.bumps = bump
         options.sending.resendAfter = .seconds(resendAfter)
         options.sending.bumpAfter = .seconds(bumpAfter)
         options.sending.stuckAfter = .seconds(stuckAfter)
-        options.sending.confirmations = Int64(confirmations)
+        options.sending.confirmations = confirmations.map(Int64.init)
     }
 }

@@ -55,6 +55,9 @@ struct SignerCommand: ToolCommand {
     @Option(help: ArgumentHelp("If people must approve a call: how long it waits for them.", valueName: "seconds"))
     var wait: UInt32 = 0
 
+    @Flag(help: "Refuse eth_sendTransaction without a payment_id. ethers and viem drop that field silently.")
+    var requireId = false
+
     @OptionGroup var journal: JournalOptions
     @OptionGroup var access: WalletClientOptions
 
@@ -93,10 +96,11 @@ struct SignerCommand: ToolCommand {
         options.caller = access.caller.name(in: session)
         try node.apply(to: &options, in: session)
         try journal.apply(to: &options, in: session)
-        if wait > 0, options.node != nil, options.maxFee == nil {
+        if wait > 0, !options.nodes.isEmpty, options.maxFee == nil {
             session.output.remark(
                 "Warning: Without --max-fee, a payment that waits loses its approvals to the next one.")
         }
+        options.sending.requiresID = requireId
         options.result = result
         options.wait = .seconds(wait)
         return options

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import ArgumentParser
+import AuditLog
+import AuditReader
+import CommandKit
+import Contract
+import GatewayAccess
+import Members
+import Operations
+import Protocol
+import Quorum
+import Session
+import Signer
+import TextFormats
+
+/// `renclave payments recover`
+struct PaymentsRecoverCommand: ToolCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "recover", abstract: "Rebuild a lost or outdated journal from the audit log.",
+        discussion: """
+            It verifies the log, asks the node about each signed transaction, and lists what it cannot settle. It \
+            sends nothing. Without files, it fetches the logs from the gateway, which needs a member's token.
+            """,
+        examples: ["renclave payments recover", "renclave payments recover audit.jsonl.1 audit.jsonl"])
+
+    /// A survey that still finds news after so many is only following new blocks.
+    private static let mostSurveys = 1000
+
+    @Argument(
+        help: ArgumentHelp("Copies of the gateways' AUDIT_FILE, earlier files first.", valueName: "file"),
+        completion: .file())
+    var files: [String] = []
+
+    @Flag(help: "Print one JSON object: signatures, unsettled, conflicts, obstacles.")
+    var json = false
+
+    @OptionGroup var signer: SignerAccessOptions
+
+    func run(in session: CommandSession) async throws -> CommandStatus {
+        try await signer.withClient(in: session) { client in
+            let accounts = try await client.recover([])
+            var log = LoggedPayments(chainID: accounts.text("chain_id") ?? "", addresses: accounts.texts("addresses"))
+            var obstacles = try await readLogs(into: &log, in: session)
+            var conflicts: Set<String> = []
+            for page in log.pages(of: SignerClient.recoveryPage) + [[]] {
+                var answer = try await client.recover(page)
+                conflicts.formUnion(answer.texts("conflicts"))
+                for _ in 0..<Self.mostSurveys where answer.member("up_to_date") != .bool(true) {
+                    answer = try await client.recover([])
+                }
+            }
+            obstacles += conflicts.sorted().map {
+                "The audit log has the id \($0.shown) for another payment than the journal."
+            }
+            if obstacles.isEmpty {
+                obstacles = try await client.recover([], isComplete: true).list("obstacles").map { obstacle in
+                    (obstacle.text("error") ?? "") + (obstacle.text("hint").map { " Hint: \($0)." } ?? "")
+                }
+            }
+            let unsettled = try await unsettled(at: client, among: log.addresses)
+            try report(log, unsettled: unsettled, conflicts: conflicts.sorted(), obstacles: obstacles, in: session)
+            return obstacles.isEmpty && !unsettled.contains { $0.state == .outcomeUnknown } ? .done : .failed
+        }
+    }
+
+    // MARK: The log
+
+    /// - Returns: why the logs may lack signatures.
+    private func readLogs(into log: inout LoggedPayments, in session: CommandSession) async throws -> [String] {
+        let access = signer.access
+        let manifests = try access.own.manifests(in: session)
+        guard let manifest = manifests.last else { throw QuorumOptions.missing }
+        let attestation = try RunAttestation(under: manifests, access.accepted, in: session)
+        return try await GatewayClient.withClients(of: [access.gateway.address(in: session)], in: session) { clients in
+            let gateway = clients[0]
+            // Whatever was signed before this moment is in a log that has the head.
+            let head = try? await gateway.auditHead()
+            var reader = AuditLogReader(attestation, expecting: head.map { [$0] } ?? [])
+            var gaps: [String] = []
+            func take(_ line: AuditLine) throws {
+                if let flaw = line.flaw { throw flaw }
+                if let entry = line.entry { log.add(entry) }
+            }
+            if files.isEmpty {
+                gaps = try await reader.read(from: gateway, take)
+            } else {
+                for path in files { try await reader.read(file: path, take) }
+                if (try? await gateway.runs(of: manifest.quorumKey).count) != 1 {
+                    gaps.append("Copies can't show that the logs of a fleet are complete. Run this without files.")
+                }
+            }
+            if head == nil || !reader.check.missing.isEmpty {
+                let end = log.lastTime.map { "end at \(Moment(milliseconds: $0).text)" } ?? "are empty"
+                let cause = head == nil ? "the enclave did not tell its last entry" : "the enclave has later entries"
+                gaps.append("The logs \(end), and \(cause).")
+            }
+            return gaps
+        }
+    }
+
+    // MARK: The result
+
+    /// The payments with an id that are neither paid nor ended.
+    private func unsettled(at client: SignerClient, among addresses: [String]) async throws -> [ReportedPayment] {
+        var found: [ReportedPayment] = []
+        for state in [StateName.outcomeUnknown, .stuck, .sent, .waiting] {
+            var before: Int64?
+            repeat {
+                let page = try await client.list(state: state.rawValue, before: before, limit: SignerClient.longestPage)
+                found += page.filter { addresses.contains($0.json.text("from") ?? "") && $0.json.text("id") != nil }
+                before = page.count == SignerClient.longestPage ? page.last?.number : nil
+            } while before != nil
+        }
+        return found
+    }
+
+    private func report(
+        _ log: LoggedPayments, unsettled: [ReportedPayment], conflicts: [String], obstacles: [String],
+        in session: CommandSession
+    ) throws {
+        guard !json else {
+            let result = JSONValue.fields([
+                "signatures": .number(log.count), "unsettled": .array(unsettled.map(\.json)),
+                "conflicts": .array(conflicts.map(JSONValue.string)),
+                "obstacles": .array(obstacles.map(JSONValue.string)),
+            ])
+            return try session.output.json(result.line)
+        }
+        let signed = "\(log.count) signed \(log.count == 1 ? "transaction" : "transactions")"
+        var lines = ["The audit log has \(signed) of this signer's addresses. Nothing was sent."]
+        if !unsettled.isEmpty {
+            lines.append("Not settled:")
+            lines += unsettled.map { "  \(($0.handle ?? "").quoted) \($0.words)" }
+        }
+        if obstacles.isEmpty {
+            lines.append("The journal is complete. Send your lists again: only the ids that are not paid will be paid.")
+        } else {
+            lines += ["The journal may still be incomplete."] + obstacles.map { "  \($0)" }
+            lines.append(
+                "Run this again with complete logs. If you are sure that it lacks no paid id, run: "
+                    + "renclave payments confirm\(signer.repeated)")
+        }
+        try session.output.lines(lines)
+    }
+}
+
+extension JSONValue {
+    fileprivate func texts(_ name: String) -> [String] {
+        list(name).compactMap { if case .string(let text) = $0 { text } else { nil } }
+    }
+}

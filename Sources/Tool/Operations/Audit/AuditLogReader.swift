@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+package import AuditLog
+package import AuditReader
+import Contract
+package import GatewayAccess
+package import Members
+package import Protocol
+import Quorum
+package import Session
+import TextFormats
+
+/// Checks each line of audit logs, and passes it on. The logs can be larger than the memory.
+package struct AuditLogReader {
+    private static let nameEarlier =
+        "Name the earlier files of this instance first. If a line is damaged, use a copy that has it."
+    private static let awaitBatch =
+        "If the gateway runs, try again. After a crash, its next start removes these lines. Otherwise the file was cut."
+    private static let useNewestFile =
+        "After an upgrade or a change of machines, use the members' newest quorum file. If you have it, keep this log "
+        + "as it is, and compare it with your copies."
+    private static let compare = "Keep the file as it is, and compare it with your copies."
+
+    /// The state of the check after all lines so far.
+    package private(set) var check: AuditCheck
+    private let attestation: RunAttestation
+    private var period: PeriodSelection?
+
+    /// - Parameter period: leaves out the lines that it does not select.
+    package init(_ attestation: RunAttestation, expecting receipts: [Receipt] = [], period: PeriodSelection? = nil) {
+        self.attestation = attestation
+        self.period = period
+        check = AuditCheck(expecting: receipts)
+    }
+
+    /// - Parameter follows: whether to wait for more at the end of the file, and to follow its name.
+    package mutating func read(
+        file path: String, follows: Bool = false, _ take: (AuditLine) throws -> Void
+    ) async throws {
+        let file = try AuditFileLines(path, follows: follows)
+        while let lines = try await file.next(isInBatch: check.isInBatch) {
+            // Another file may have got the name.
+            if lines.first?.number == 1 { try await endFile(path, take) }
+            try await verify(period?.select(lines) ?? lines, of: path, take)
+        }
+        try await endFile(path, take)
+    }
+
+    /// Reads all that a gateway and its peers have.
+    ///
+    /// - Returns: a sentence for each instance whose log is missing.
+    package mutating func read(from client: GatewayClient, _ take: (AuditLine) throws -> Void) async throws -> [String]
+    {
+        var logs = try await GatewayLogs(since: 0, at: client)
+        for part in logs.parts {
+            var buffer = LineBuffer()
+            try await logs.fetch(part) { page in
+                buffer.append(page[...])
+                try await verify(buffer.takeWholeLines(), of: part.source, take)
+            }
+            try await endFile(part.source, take)
+        }
+        return logs.missing
+    }
+
+    private mutating func verify(_ lines: [LogLine], of path: String, _ take: (AuditLine) throws -> Void) async throws {
+        for line in await ParsedLine.all(lines, for: check) {
+            var key: QuorumPublicKey?
+            if let entry = line.entry, entry.event.document != nil { key = await attestation.liveKey(in: entry) }
+            for finding in check.take(line, attested: key) { try take(Self.line(finding, of: path)) }
+        }
+    }
+
+    private mutating func endFile(_ path: String, _ take: (AuditLine) throws -> Void) async throws {
+        try await verify(period?.endFile() ?? [], of: path, take)
+        for finding in check.endFile() { try take(Self.line(finding, of: path)) }
+    }
+
+    private static func line(_ finding: AuditCheck.Finding, of path: String) -> AuditLine {
+        guard let flaw = finding.flaw else { return AuditLine(entry: finding.entry, flaw: nil) }
+        let (first, last) = (finding.lines.lowerBound, finding.lines.upperBound)
+        let wayOut: String? =
+            switch flaw {
+            case .noStart: nameEarlier
+            case .gap where first == 1: nameEarlier
+            case .unfinishedBatch: awaitBatch
+            case .foreign: useNewestFile
+            default: nil
+            }
+        let others = last > first ? " The same holds up to line \(last)." : ""
+        let failure = CommandFailure.failed(
+            "Line \(first) of \(path) \(flaw.rawValue).\(others)", hint: wayOut ?? compare)
+        return AuditLine(entry: finding.entry, flaw: failure, hint: wayOut)
+    }
+}
+
+/// A line of an audit log, after its check.
+package struct AuditLine {
+    /// nil unless the signature of an enclave of this quorum covers it.
+    package let entry: AuditEntry?
+    package let flaw: CommandFailure?
+    /// The way out, if the flaw may be harmless.
+    package var hint: String?
+}
+
+extension GatewayClient {
+    /// The enclave's fresh word about the last entry of its log. ``AuditCheck`` verifies its signature.
+    package func auditHead() async throws -> Receipt {
+        let nonce = try AttestationNonce.fresh()
+        let answer = try await call(RulesCalls.head, option: true, value: Hex.encode(nonce))
+        guard answer.status == 200 else { throw answer.refusal(from: address) }
+        guard let head = (try? JSONValue(parsing: answer.body)).flatMap({ Receipt($0) }), head.nonce == nonce else {
+            throw CommandFailure.forged
+        }
+        return head
+    }
+}

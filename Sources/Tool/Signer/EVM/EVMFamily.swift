@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Chains
+import Intent
+import TextFormats
+
+/// One address on an EVM chain. A slot is a nonce: two transactions with one nonce conflict, and an attempt is dead
+/// once another transaction of the journal has its nonce in a finalized block.
+struct EVMFamily: ChainFamily {
+    typealias Transfer = EVMTransfer
+    typealias Transaction = EVMTransaction
+
+    struct Settings: Sendable {
+        /// The origins of the signer's nodes.
+        var nodes: [String]
+        /// How many blocks make a transaction final, its own included; nil if the node's `finalized` decides.
+        var confirmations: Int64?
+        var stuckAfter = Duration.seconds(600)
+        /// nil if the approvals of `eth_sendTransaction` cover the exact bytes.
+        var maxFee: FeeCap?
+    }
+
+    /// The payments of a burst share one reading of the account for this long. Safety never rests on its age, because
+    /// any node can lag.
+    private static let readingLifetime = Duration.seconds(1)
+    /// So many payments must follow each other closely before they count as a burst.
+    private static let shortestBurst = 8
+
+    let address: EthereumAddress
+    let chainID: Amount
+    let settings: Settings
+    var stored: NonceLedger
+    /// Whether this process has seen the journal explain all that the node counts.
+    var hasAgreed = false
+    /// Whether the last reading showed a pending transaction that the journal doesn't have.
+    var hasUnknownInPool = false
+    /// Since when the chain counts a nonce, although none of its transactions has a receipt.
+    var absences: [Slot: Absence] = [:]
+    /// When to look again for the transactions of an unexplained nonce.
+    var nextLookups: [Slot: (due: Moment, pause: Duration)] = [:]
+    /// The last survey that was complete.
+    var lastSurvey: SurveyMark?
+    /// Since when the node's chain has ended below a block that it had shown.
+    var shorterSince: Moment?
+    private var lastReading: AccountReading?
+    private var hasAskedForGenesis = false
+    private var burst: (length: Int, last: Moment)?
+
+    init(address: EthereumAddress, chainID: Amount, settings: Settings, stored: NonceLedger) {
+        self.address = address
+        self.chainID = chainID
+        self.settings = settings
+        self.stored = stored
+    }
+
+    var accountDescription: String { "\(address) on chain \(chainID)" }
+
+    static func slot(namedIn transfer: EVMTransfer) -> Slot? { transfer.nonce }
+
+    func isCancellation(_ transfer: EVMTransfer) -> Bool { transfer.template.cancels(for: address) }
+
+    mutating func forgetChain() {
+        absences = [:]
+        nextLookups = [:]
+        lastSurvey = nil
+        shorterSince = nil
+        lastReading = nil
+    }
+
+    // MARK: Quotes
+
+    mutating func quoteRequest(for goal: Goal<Self>?, in book: Book<Self>, at now: Moment) -> EVMQuoteRequest {
+        var request = EVMQuoteRequest(
+            address: address, time: now,
+            expectedCount: firstFreeNonce(from: max(stored.explainedCount, stored.minedCount), in: book),
+            minedCount: stored.minedCount, finalCount: stored.finalCount)
+        request.wantsGenesis = goal == nil || !isOnKnownNode || stored.genesis == nil && !hasAskedForGenesis
+        var mayShare = false
+        switch goal {
+        case .pay(let order, let earlier, _):
+            request.price(order.transfer)
+            if order.id != nil {
+                request.assets = [nil] + (order.transfer.template.tokenTransfer.map { [$0.token] } ?? [])
+            }
+            mayShare = order.transfer.nonce == nil && earlier?.permittedSlots ?? .any == .any
+        case .replace(let order, _):
+            request.price(order.transfer)
+        case .bump(_, let slot):
+            request.pricing = sentTransactions(in: slot, book).last
+            // A rollup's data fee is part of the gas, and can have risen.
+            request.estimate = .optional
+            mayShare = true
+        case .cancel:
+            request.pricing = cancellation?.template
+            request.estimate = .required
+        case nil: break
+        }
+        if isInBurst(at: now), mayShare, let reading = lastReading, reading.serves(request),
+            !now.hasReached(reading.time.adding(Self.readingLifetime))
+        {
+            request.sharedReading = reading
+        }
+        return request
+    }
+
+    mutating func record(quote: EVMQuote, in book: Book<Self>) -> [Finding] {
+        let reading = quote.reading
+        hasAskedForGenesis = true
+        if let genesis = reading.genesis {
+            let abandoned = record(genesis: genesis, in: book)
+            guard abandoned.isEmpty else { return abandoned }
+        }
+        compare(
+            pendingCount: reading.pendingCount, minedCount: reading.minedCount, finalCount: reading.finalCountBefore,
+            in: book)
+        lastReading = stored.needsConfirmation || hasUnknownInPool ? nil : reading
+        // Without a transaction ID there is nothing to look up, so a used nonce is unexplained at once.
+        return book.undecided.filter {
+            $0 < reading.minedCount && book.occupants(of: $0).isEmpty && !book.isUnexplained($0)
+        }
+        .sorted().map { Finding(slot: $0, status: .unexplained) }
+    }
+
+    private mutating func isInBurst(at now: Moment) -> Bool {
+        let continues = burst.map { !now.hasReached($0.last.adding(Self.readingLifetime)) } ?? false
+        let length = continues ? (burst?.length ?? 0) + 1 : 1
+        burst = (length, now)
+        return length > Self.shortestBurst
+    }
+
+    /// A transaction that pays nothing to the sender itself.
+    var cancellation: EVMTransfer? { try? EVMTransfer(chainID: chainID, paying: .zero, of: nil, to: address) }
+
+    /// The newest is last.
+    func sentTransactions(in slot: Slot, _ book: Book<Self>) -> [EthereumTransaction] {
+        book.occupants(of: slot).filter(\.attempt.isSent).compactMap(\.attempt.transaction?.unsigned)
+    }
+
+    // MARK: The node's reply
+
+    mutating func classify(_ reply: BroadcastReply, in slot: Slot, isNewPayment: Bool) -> Delivery {
+        guard let error = reply.error else { return reply.nodeHasIt ? .alreadyKnown : .accepted }
+        if reply.nodeHasIt { return .alreadyKnown }
+        guard let rejection = error.nodeRejection else { return .unclear(error) }
+        if rejection == .alreadyKnown { return .alreadyKnown }
+        if rejection == .nonceTooLow {
+            // A forwarder may have repeated our own broadcast. Then its receipt clears the suspicion.
+            if isNewPayment, slot >= max(stored.confirmedCount, stored.minedCount) { stored.suspects.insert(slot) }
+            lastSurvey = nil
+            return .slotUsed(error)
+        }
+        guard !reply.mayHaveSpread else { return .unclear(error) }
+        if rejection == .poolFull { return .poolFull(error) }
+        return .refused(error, higherFeeHelps: rejection == .underpriced || rejection == .gasTooLow)
+    }
+}
+
+/// The value of `--max-fee`.
+package struct FeeCap: Sendable {
+    package static let rule = "must be an amount such as \"0.02 ETH\", or digits in wei"
+    /// Of the coin of every EVM chain.
+    private static let decimals = 18
+
+    /// As it was written. Only the enclave knows the symbol of the chain's coin.
+    let text: String
+    let wei: Amount
+
+    /// nil if the text breaks ``rule``.
+    package init?(_ text: String) {
+        let words = text.split(separator: " ")
+        guard let number = words.first, words.count <= 2,
+            let wei = Amount(String(number), decimals: words.count == 2 ? Self.decimals : 0)
+        else { return nil }
+        self.text = text
+        self.wei = wei
+    }
+}
+
+extension SignerError {
+    var nodeRejection: NodeRejection? { nodeMessage.flatMap(NodeRejection.init(message:)) }
+
+    /// Whether the signer or the node has found a balance too low.
+    var lacksFunds: Bool { isOf(.insufficientFunds) || nodeRejection == .insufficientFunds }
+
+    /// Whether the node expects the transaction to fail.
+    var isOfExecution: Bool {
+        let message = (nodeMessage ?? "").lowercased()
+        return ["revert", "execution", "out of gas", "invalid opcode", "gas required"].contains { message.contains($0) }
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+/// A place on the chain that at most one transaction can take. On EVM chains, it is a nonce. On a chain whose
+/// transactions expire instead, each attempt has a slot of its own.
+typealias Slot = Int64
+
+/// The ID of a signed transaction on its chain.
+typealias TransactionID = [UInt8]
+
+/// Where a transaction was mined, and what it did.
+struct Receipt: Equatable, Sendable {
+    enum Result: String, Sendable {
+        case paid
+        case reverted
+        /// The token reported no transfer, and the recipient's balance did not rise.
+        case movedNothing = "moved_nothing"
+        /// The token reported no transfer, but balances do not rule one out.
+        case unverified
+        case cancellation
+    }
+
+    let transaction: TransactionID
+    let block: Int64
+    let blockHash: [UInt8]
+    var result: Result
+}
+
+/// What the chain has done with a slot.
+enum SlotStatus: Equatable, Sendable {
+    case open
+    /// The slot is used, but the node shows none of the journal's transactions in it. This proves nothing, because
+    /// nodes lag and prune.
+    case unexplained
+    /// A transaction of the journal is mined in it. A reorg can still undo that.
+    case mined(Receipt)
+    /// The same, in a finalized block.
+    case final(Receipt)
+    /// Finalized blocks prove that the slot stayed empty until its transactions expired.
+    case expired
+    /// The signer no longer follows it, so its outcome stays unknown.
+    case abandoned
+
+    var receipt: Receipt? {
+        switch self {
+        case .mined(let receipt), .final(let receipt): receipt
+        case .open, .unexplained, .expired, .abandoned: nil
+        }
+    }
+
+    /// Whether the chain can still change it.
+    var isWatched: Bool {
+        switch self {
+        case .open, .unexplained, .mined: true
+        case .final, .expired, .abandoned: false
+        }
+    }
+}
+
+/// One transaction for a payment. It counts from the moment its signature is requested: a refusal proves nothing,
+/// because a gateway can keep the signature and broadcast it later.
+struct Attempt<Chain: ChainTypes>: Sendable {
+    enum Signature: Equatable, Sendable {
+        /// The signer doesn't have it, but the gateway may.
+        case requested
+        /// The audit log shows it. The log doesn't have the signed bytes.
+        case logged(TransactionID)
+        /// The signer broadcasts it. The bytes are dropped once the slot is final.
+        case sent(TransactionID, bytes: [UInt8]?)
+    }
+
+    let slot: Slot
+    /// nil if it was recovered from the audit log.
+    let transaction: Chain.Transaction?
+    /// Whether it pays nothing, and only takes the slot away from the payment.
+    let isCancellation: Bool
+    var signature = Signature.requested
+    /// Orders the sent attempts in a slot, across payments. A higher one replaces a lower one in the node's pool.
+    var rank: Int64 = 0
+    var status = SlotStatus.open
+
+    var id: TransactionID? {
+        switch signature {
+        case .requested: nil
+        case .logged(let id), .sent(let id, _): id
+        }
+    }
+
+    var isSent: Bool {
+        if case .sent = signature { true } else { false }
+    }
+
+    /// nil unless this very transaction is mined.
+    var receipt: Receipt? {
+        guard let receipt = status.receipt, receipt.transaction == id else { return nil }
+        return receipt
+    }
+}

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import TextFormats
+
+// From an order to the request for its first signature, and what becomes of an order that is not signed.
+
+extension Engine {
+    /// As long as approvals last. Later, no one expects the payment.
+    private static var longestWait: Duration { .seconds(3 * 24 * 3600) }
+    /// How long after a lost response an equal request without an id still gets the first transaction.
+    private static var timeForRepeat: Duration { .seconds(600) }
+
+    mutating func submit(
+        _ order: Order<Family>, after earlier: Payment<Family>?, _ retry: EngineRequest<Family>.Retry, from call: CallID
+    ) {
+        if let earlier { book.adopt(earlier) }
+        let earlier = earlier.flatMap { book[$0.key] }
+        if let earlier, let result = result(ofRepeating: earlier, with: order) { return reply(result, to: call) }
+        enqueue(.pay(order, retry), from: call)
+        // A quote takes time, so that of a plain new payment is fetched while earlier jobs run.
+        let isPlain =
+            order.id == nil
+            ? book.paymentsWithoutID(effect: order.effect).allSatisfy { $0.firstTransaction != nil } : earlier == nil
+        guard isPlain, Family.slot(namedIn: order.transfer) == nil, !mustQueue(order, from: call) else { return }
+        requestQuote(for: .pay(order, earlier: nil, age: retry.age), at: jobs.count - 1)
+    }
+
+    mutating func enqueueOwnJob() {
+        if let slot = schedule.nextBump() {
+            if let newest = book.occupants(of: slot).last { enqueue(.bump(newest.key, slot), from: nil) }
+            return
+        }
+        while let key = schedule.next(hasRoom: hasRoom, at: now) {
+            guard let payment = book[key], payment.continues(as: settings.caller), let transfer = payment.transfer
+            else { continue }
+            let order = Order<Family>(
+                id: payment.id, note: payment.note, transfer: transfer, effect: payment.effect,
+                summary: payment.summary, continues: true)
+            return enqueue(.pay(order, .init(awaitsApprovals: true)), from: nil)
+        }
+    }
+
+    // MARK: The job
+
+    mutating func pay(_ order: Order<Family>, _ retry: EngineRequest<Family>.Retry) throws(SignerError) {
+        guard !jobs[0].hasClientLeft else { throw .clientLeft }
+        if order.id == nil, Family.slot(namedIn: order.transfer) == nil, handleRepeat(of: order) { return }
+        guard !endsEarly(order) else { return }
+        try requireCompleteJournal()
+        if let replaced = try paymentReplaced(by: order) { return try replace(replaced, as: order) }
+        guard order.id != nil || !settings.requiresID else { throw .idRequired }
+        var earlier = jobs[0].key.flatMap { book[$0] }
+        if retry.awaitsApprovals, let earlier, startPoll(of: earlier) { return }
+        if let earlier { try requireFreeSlot(for: earlier, order) }
+        if earlier?.permittedSlots ?? .any == .any, mustQueue(order, from: jobs[0].call) { return queue(order) }
+        guard let quote = try quote(for: .pay(order, earlier: earlier, age: retry.age)) else { return }
+        // The quote can show that an earlier attempt may have been mined.
+        if order.id == nil, earlier != nil, handleRepeat(of: order) { return }
+        guard !endsEarly(order) else { return }
+        earlier = jobs[0].key.flatMap { book[$0] }
+        try family.requireMatchingChain(forID: order.id != nil)
+        guard let draft = try family.build(.pay(order, earlier: earlier, age: retry.age), from: quote, in: book) else {
+            return giveUp(earlier)
+        }
+        if retry.awaitsApprovals, jobs[0].call != nil, let earlier, earlier.maxFee == nil {
+            guard earlier.attempts.last?.slot == draft.slot else { throw .approvalsOvertaken }
+        }
+        try requestFirstSignature(of: draft, for: order, after: earlier)
+    }
+
+    /// Finds the order's earlier payment, and ends the job if nothing is left to sign.
+    private mutating func endsEarly(_ order: Order<Family>) -> Bool {
+        guard let earlier = order.id == nil ? unsignedPayment(like: order) : order.id.flatMap(book.payment(withID:))
+        else {
+            jobs[0].key = nil
+            return false
+        }
+        jobs[0].key = earlier.key
+        if jobs[0].call == nil {
+            if earlier.continues(as: settings.caller) { return false }
+            finish(.success(.recorded))
+            return true
+        }
+        guard let result = result(ofRepeating: earlier, with: order) else { return false }
+        finish(result)
+        return true
+    }
+
+    /// nil if the payment may be signed for this order.
+    private func result(ofRepeating payment: Payment<Family>, with order: Order<Family>) -> Result<Reply, SignerError>?
+    {
+        guard payment.effect == order.effect else {
+            return .failure(.conflict(with: payment, of: family.accountDescription))
+        }
+        if let first = payment.firstTransaction { return .success(.transaction(first)) }
+        switch payment.state {
+        case .waiting where order.continues && payment.continues(as: settings.caller): return .success(.recorded)
+        case .waiting, .rejected: return nil
+        case .outcomeUnknown: return .failure(.mayBePaid(payment))
+        case .sent, .mined, .failed, .replaced, .cancelled, .withdrawn:
+            return order.continues ? .success(.recorded) : .failure(.cancelled)
+        }
+    }
+
+    /// A dry run can't be signed, so it is no attempt.
+    private mutating func startPoll(of payment: Payment<Family>) -> Bool {
+        guard !jobs[0].hasPolled, payment.refusal?.request != nil, let last = payment.attempts.last,
+            let transaction = last.transaction
+        else { return false }
+        // Approvals of exact bytes are of no use once another payment has their slot.
+        guard payment.maxFee != nil || last.status == .open && !book.isTaken(last.slot) else { return false }
+        poll(transaction, of: payment, maxFee: payment.maxFee)
+        return true
+    }
+
+    /// Spares the node a quote while the payment can't make an attempt anyway.
+    private func requireFreeSlot(for payment: Payment<Family>, _ order: Order<Family>) throws(SignerError) {
+        switch payment.permittedSlots {
+        case .any: return
+        case .only(let slot) where !book.isTaken(slot) || Family.slot(namedIn: order.transfer) == slot: return
+        case .only, .none: throw .mustWait(for: payment, "belongs to another payment that is not final yet")
+        }
+    }
+
+    private mutating func requestFirstSignature(
+        of draft: Draft<Family>, for order: Order<Family>, after earlier: Payment<Family>?
+    ) throws(SignerError) {
+        var payment = earlier ?? newPayment(for: order)
+        // If the signer crashes now, a first `POST payments` has had no response, so it is not continued.
+        payment.wait(
+            for: order, payment.refusal, continues: payment.continues(as: settings.caller), as: settings.caller, at: now
+        )
+        payment.maxFee = draft.maxFee
+        try requestSignature(Job.Signing(key: payment.key, draft: draft, phaseBefore: payment.phase), of: payment)
+    }
+
+    private mutating func newPayment(for order: Order<Family>) -> Payment<Family> {
+        let key = book.newKey()
+        jobs[0].key = key
+        return Payment(
+            key: key, id: order.id, effect: order.effect, created: now, summary: order.summary,
+            phase: .waiting(nil, continues: false), since: now)
+    }
+
+    // MARK: The limit of unmined payments
+
+    var hasRoom: Bool { book.unmined.count < settings.mostUnmined && !broadcaster.isPoolFull(among: book.unmined) }
+
+    private func mustQueue(_ order: Order<Family>, from call: CallID?) -> Bool {
+        // A client that numbers its transactions also decides how many are unmined.
+        guard Family.slot(namedIn: order.transfer) == nil else { return false }
+        guard order.continues else { return book.unmined.count >= settings.mostUnmined }
+        return !hasRoom || call != nil && isStarted && schedule.hasBacklog
+    }
+
+    private mutating func queue(_ order: Order<Family>) {
+        guard order.continues else { return hold(order, after: .queued) }
+        let key = record(.queued, for: order, continues: true)
+        schedule.enqueue(key)
+        finish(.success(.recorded))
+    }
+
+    // MARK: Orders that are not signed
+
+    /// Ends the job of an order whose payment has no signature.
+    mutating func hold(_ order: Order<Family>, after error: SignerError) {
+        let earlier = jobs[0].key.flatMap { book[$0] }
+        let isInInbox = earlier?.refusal?.request != nil && earlier?.state.name == .waiting
+        let setback = error.setback
+        if setback.rejects(isInInbox: isInInbox, hasID: order.id != nil) {
+            if let earlier { book.update(earlier.key) { $0.phase = .rejected(Refusal(error, after: nil)) } }
+            return finish(.failure(error))
+        }
+        let isAccepted = order.continues && (setback.passesByItself || isInInbox)
+        let continues = isAccepted || earlier?.continues(as: settings.caller) == true
+        // An order that failed before its first attempt leaves its id unused.
+        guard earlier != nil || continues else { return finish(.failure(error)) }
+        let key = record(error, for: order, continues: continues)
+        if continues { schedule.retry(key, after: setback, at: now) }
+        finish(order.continues && continues ? .success(.recorded) : .failure(error))
+    }
+
+    private mutating func record(_ error: SignerError, for order: Order<Family>, continues: Bool) -> PaymentKey {
+        let earlier = jobs[0].key.flatMap { book[$0] }
+        var payment = earlier ?? newPayment(for: order)
+        payment.wait(
+            for: order, Refusal(error, after: payment.refusal), continues: continues, as: settings.caller, at: now)
+        // Most retries end as the one before, and need no write.
+        if payment.phase != earlier?.phase || jobs[0].call != nil { book.save(payment) }
+        return payment.key
+    }
+
+    /// For a payment without an id whose earlier attempt would never be decided.
+    private mutating func giveUp(_ payment: Payment<Family>?) {
+        guard var payment else { return finish(.failure(SignerError(.failed, .internal, "Nothing was built."))) }
+        for place in payment.attempts.indices where payment.attempts[place].status.isWatched {
+            payment.attempts[place].status = .abandoned
+        }
+        payment.repeatMark = .unknown
+        book.save(payment)
+        finish(.failure(.mayBePaid(payment)), delivering: payment.key)
+    }
+
+    mutating func rejectOldPayments() {
+        guard schedule.isTimeToExpire(at: now) else { return }
+        for payment in book.payments.values where now.hasReached(payment.since.adding(Self.longestWait)) {
+            guard payment.state.name == .waiting, !jobs.contains(where: { $0.concerns(payment) }) else { continue }
+            let refusal = Refusal(explanation: "It waited for three days. Send it again to pay it.")
+            book.update(payment.key) { $0.phase = .rejected(refusal) }
+        }
+    }
+
+    // MARK: Without an id
+
+    // A repeat then looks like a second, equal payment. It counts as a repeat only if its client has a reason to
+    // repeat: the client has missed the response, or the node has dropped the transaction.
+
+    /// - Returns: false if the order is a payment of its own.
+    private mutating func handleRepeat(of order: Order<Family>) -> Bool {
+        let equal = book.paymentsWithoutID(effect: order.effect)
+        let beingDelivered = Set(deliveries.values)
+        guard let twin = equal.first(where: { $0.repeatMark != nil && !beingDelivered.contains($0.key) }) else {
+            return startDetectingDrops(among: equal)
+        }
+        guard let first = twin.firstTransaction else {
+            finish(.failure(.mayBePaid(twin)), delivering: twin.key)
+            return true
+        }
+        let isFresh = twin.repeatMark == .undelivered && !now.hasReached(twin.since.adding(Self.timeForRepeat))
+        let result: Result<Reply, SignerError> =
+            isFresh && twin.canAnswerRepeat ? .success(.transaction(first)) : .failure(.mayBeRepeat(of: twin, first))
+        finish(result, delivering: twin.key)
+        return true
+    }
+
+    /// The client may have missed its transaction at the node before the signer has.
+    private mutating func startDetectingDrops(among equal: [Payment<Family>]) -> Bool {
+        guard !jobs[0].hasDetectedDrops, !isRestored, (try? family.requireMatchingChain(forID: false)) != nil else {
+            return false
+        }
+        jobs[0].hasDetectedDrops = true
+        let slots = equal.filter(\.warnsOfDrop).compactMap(\.attempts.last?.slot).filter(book.unmined.contains)
+        guard let oldest = slots.min(), let newest = slots.max() else { return false }
+        jobs[0].stage = .detectingDrops
+        rebroadcast(Set([oldest, newest]).sorted(), onlyIfDropped: true)
+        return true
+    }
+
+    /// The oldest that was requested before, so that a retry finds its slot and its approvals.
+    private func unsignedPayment(like order: Order<Family>) -> Payment<Family>? {
+        let named = Family.slot(namedIn: order.transfer)
+        return book.paymentsWithoutID(effect: order.effect).first { payment in
+            [.waiting, .rejected].contains(payment.state.name) && (named == nil || payment.attempts.last?.slot == named)
+        }
+    }
+}
+
+extension Payment {
+    /// Takes the terms of an order for it.
+    fileprivate mutating func wait(
+        for order: Order<Chain>, _ refusal: Refusal?, continues: Bool, as caller: String, at now: Moment
+    ) {
+        if state.name != .waiting { since = now }
+        // Another note would put a second request beside the one that waits.
+        if self.refusal?.request == nil { note = order.note }
+        if order.continues { summary = order.summary }
+        transfer = order.transfer
+        self.caller = caller
+        phase = .waiting(refusal, continues: continues)
+    }
+
+    /// A transaction that can never be mined must not pass for success.
+    fileprivate var canAnswerRepeat: Bool {
+        switch state {
+        case .mined, .failed: true
+        case .sent: !wasDropped
+        case .waiting, .rejected, .replaced, .cancelled, .withdrawn, .outcomeUnknown: false
+        }
+    }
+}
+
+extension Payment where Chain: ChainFamily {
+    /// A client that names its slot can repeat safely, as can one with an id.
+    var isProtectedByRepeatMark: Bool { id == nil && transfer.flatMap(Chain.slot(namedIn:)) == nil }
+
+    var warnsOfDrop: Bool { isProtectedByRepeatMark && repeatMark == nil && !wasDropped }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// A payment as the audit log shows it.
+struct RecoveredPayment<Chain: ChainTypes>: Sendable {
+    let id: String?
+    let note: String?
+    /// nil if the log doesn't show all of its content.
+    let order: Order<Chain>?
+    let summary: PaymentSummary
+    let created: Moment
+    /// Those that the journal doesn't have, in the order of the log.
+    var attempts: [Attempt<Chain>]
+    /// The journal's present row for its id.
+    var earlier: Payment<Chain>?
+}
+
+// A journal that was lost or restored may lack payments, so it signs nothing until the audit log or an operator has
+// vouched for it.
+
+extension Engine {
+    private static var restoredSentence: String {
+        "The journal is a backup or is being recovered, so it may lack payments that were made since."
+    }
+
+    func requireCompleteJournal() throws(SignerError) {
+        guard isRestored else { return }
+        throw SignerError(
+            .needsConfirmation, Self.restoredSentence,
+            hint: "run renclave payments recover, which reads the audit log; without one, renclave payments confirm")
+    }
+
+    mutating func check() throws(SignerError) {
+        try requireCompleteJournal()
+        guard try quote(for: nil) != nil else { return }
+        try family.requireMatchingChain(forID: true)
+        finish(.success(.recorded))
+    }
+
+    mutating func confirm(_ confirmation: Confirmation) throws(SignerError) {
+        guard let quote = try quote(for: nil) else { return }
+        let result = try family.confirm(confirmation, by: quote, in: book)
+        apply(result.findings)
+        if result.stopsWaitingPayments || isRestored { stopWaitingPayments(after: confirmation) }
+        let ended = [isRestored ? Self.restoredSentence : nil, result.ended].compactMap(\.self)
+        isRestored = false
+        watch.noteActivity(at: now)
+        watch.hurry()
+        finish(.success(.confirmed(ended: ended.isEmpty ? nil : ended.joined(separator: " "))))
+    }
+
+    /// An old journal shows as waiting what may have been paid or cancelled since. Only a client may continue that.
+    private mutating func stopWaitingPayments(after confirmation: Confirmation) {
+        let refusal = Refusal(
+            reason: SignerError.Cause.needsConfirmation.rawValue,
+            explanation: "It waited while the journal did not fit the chain. Send it again if it is not paid.")
+        for payment in book.payments.values {
+            guard case .waiting(let own, let continues) = payment.phase else { continue }
+            switch confirmation {
+            case .byOperator where payment.state.name == .waiting:
+                book.update(payment.key) { $0.phase = .rejected(refusal) }
+            case .byOperator, .byAuditLog:
+                if continues { book.update(payment.key) { $0.phase = .waiting(own, continues: false) } }
+            }
+        }
+    }
+
+    /// Adds the logged attempts. Surveys then find their outcomes, like those of any other attempt.
+    mutating func recover(_ payments: [RecoveredPayment<Family>], loggedSlots: Set<Slot>) {
+        isRestored = true
+        for recovered in payments {
+            if let earlier = recovered.earlier { book.adopt(earlier) }
+            var payment = recovered.id.flatMap(book.payment(withID:)) ?? newPayment(recovered)
+            payment.attempts += recovered.attempts
+            let wasCancelled = recovered.attempts.last?.isCancellation == true
+            if wasCancelled, [.waiting, .rejected].contains(payment.state.name) {
+                payment.phase = .cancelled(explanation: "The audit log shows that a cancellation was signed for it.")
+            }
+            book.save(payment)
+        }
+        family.record(loggedSlots: loggedSlots)
+        // A new attempt shares the status of the others in its slot.
+        let minedSlots = loggedSlots.sorted().compactMap { slot in
+            book.mined[slot].map { Finding(slot: slot, status: .mined($0)) }
+        }
+        apply(minedSlots)
+    }
+
+    private mutating func newPayment(_ recovered: RecoveredPayment<Family>) -> Payment<Family> {
+        let refusal = Refusal(explanation: "The audit log shows that it was signed, but it is not mined.")
+        return Payment(
+            key: book.newKey(), id: recovered.id, effect: recovered.order?.effect ?? [], created: recovered.created,
+            note: recovered.note, summary: recovered.summary, transfer: recovered.order?.transfer,
+            phase: recovered.id == nil ? .rejected(refusal) : .waiting(refusal, continues: false), since: now)
+    }
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import TextFormats
+
+// From a draft to the node's first reply. Payments, bumps and cancellations all take this way.
+
+extension Engine {
+    /// The attempt reaches the journal in the same step, so before the request leaves.
+    mutating func requestSignature(_ signing: Job<Family>.Signing, of payment: Payment<Family>) throws(SignerError) {
+        var payment = payment
+        let draft = signing.draft
+        let attempt = Attempt<Family>(
+            slot: draft.slot, transaction: draft.transaction, isCancellation: draft.isCancellation)
+        guard payment.addAttempt(attempt) else { throw .mustWait(for: payment, "is not decided yet") }
+        book.save(payment)
+        jobs[0].stage = .signing(signing)
+        perform(
+            .sign(
+                SignatureOrder(transaction: draft.transaction, id: payment.id, note: payment.note, maxFee: draft.maxFee)
+            ))
+    }
+
+    mutating func poll(_ transaction: Family.Transaction, of payment: Payment<Family>, maxFee: String?) {
+        jobs[0].hasPolled = true
+        jobs[0].stage = .polling(payment.key)
+        perform(.dryRun(SignatureOrder(transaction: transaction, id: payment.id, note: payment.note, maxFee: maxFee)))
+    }
+
+    mutating func dryRunEnded(_ result: Result<DryRun, SignerError>) throws(SignerError) {
+        switch jobs[0].stage {
+        case .polling(let key):
+            // Without its entry, the request must be opened again.
+            guard case .needsApprovals(let entry?) = try result.get(), entry.request == book[key]?.refusal?.request
+            else {
+                jobs[0].stage = .ready
+                return
+            }
+            noteProgress(entry, of: key)
+            finish(.success(.stillAwaitsApprovals))
+        case .checkingApprovals(var signing):
+            // New flexible approvals could pay once more, in another slot. So a replacement is flexible only while
+            // the payment's own approvals still cover it.
+            switch result {
+            case .success(.wouldSign): break
+            case .failure(let error) where error.setback == .outage: throw error
+            case .success(.needsApprovals), .failure: signing.draft.maxFee = nil
+            }
+            guard let payment = book[signing.key] else { throw .tooLate }
+            try requestSignature(signing, of: payment)
+        case .ready, .detectingDrops, .quoting, .signing, .broadcasting: return
+        }
+    }
+
+    private mutating func noteProgress(_ entry: Refusal, of key: PaymentKey) {
+        guard let payment = book[key], case .waiting(let known, let continues) = payment.state else { return }
+        if known != entry { book.update(key) { $0.phase = .waiting(entry, continues: continues) } }
+        if payment.continues(as: settings.caller) { schedule.retry(key, after: .needsApprovals, at: now) }
+    }
+
+    // MARK: The signature
+
+    mutating func signingEnded(_ result: Result<SignedBytes, SignerError>) throws(SignerError) {
+        guard case .signing(var signing) = jobs[0].stage else { return }
+        if case .failure(let error) = result, error.isOfLimit, let cheaper = signing.draft.fallback.take(),
+            let payment = book[signing.key]
+        {
+            signing.draft.transaction = cheaper
+            return try signReplacement(signing.draft, of: payment)
+        }
+        let signed = try result.get()
+        noteFreeze(false)
+        // A client without an id that has left believes that nothing was sent.
+        if jobs[0].hasClientLeft, case .pay(let order, _) = jobs[0].task, order.id == nil { throw .clientLeft }
+        signing.isRepeat = try store(signed, for: signing)
+        jobs[0].stage = .broadcasting(signing, signed)
+        watch.noteActivity(at: now)
+        broadcaster.beginFirstBroadcast(in: signing.draft.slot, at: now, settings)
+        perform(.broadcast(Broadcast(signed: signed, transaction: signing.draft.transaction, mode: .first)))
+    }
+
+    /// - Returns: whether the payment has sent these bytes before.
+    private mutating func store(_ signed: SignedBytes, for signing: Job<Family>.Signing) throws(SignerError) -> Bool {
+        let slot = signing.draft.slot
+        guard var payment = book[signing.key], let place = payment.attempts.lastIndex(where: signing.isUnsigned),
+            [.open, .unexplained].contains(payment.attempts[place].status)
+        else { throw .slotTaken }
+        let occupants = book.occupants(of: slot)
+        let same = occupants.first { $0.attempt.id == signed.id }
+        if let same, same.attempt.isSent {
+            guard same.key == payment.key else { throw .slotTaken }
+            book.update(payment.key) { $0.attempts.remove(at: place) }
+            return true
+        }
+        // Two equal payments can get the same bytes, and these must count for only one of them.
+        if let same, same.key != payment.key { book.update(same.key) { $0.forgetSignature(signed.id) } }
+        payment.attempts[place].signature = .sent(signed.id, bytes: signed.bytes)
+        payment.attempts[place].rank = (occupants.last?.attempt.rank ?? 0) + 1
+        payment.attempts.removeAll { $0.signature == .logged(signed.id) && $0.status.isWatched }
+        if signing.phaseBefore == nil {
+            payment.phase = .sending(Sending(isStuck: payment.sending.isStuck, problem: payment.sending.problem))
+            perform(
+                .notify(
+                    .replacementSigned(id: payment.id, slot, signed.id, isCancellation: signing.draft.isCancellation)))
+        } else {
+            payment.phase = .sending(Sending())
+            payment.since = now
+            payment.repeatMark = payment.isProtectedByRepeatMark ? .undelivered : nil
+            schedule.forget(payment.key)
+        }
+        book.save(payment)
+        return false
+    }
+
+    // MARK: The node's reply
+
+    mutating func broadcastEnded(_ reply: BroadcastReply) throws(SignerError) {
+        guard case .broadcasting(let signing, let signed) = jobs[0].stage else { return }
+        let slot = signing.draft.slot
+        var order: Order<Family>?
+        if case .pay(let given, _) = jobs[0].task { order = given }
+        let isNewPayment = signing.phaseBefore != nil && order.flatMap { Family.slot(namedIn: $0.transfer) } == nil
+        let delivery = family.classify(reply, in: slot, isNewPayment: isNewPayment)
+        broadcaster.record(delivery, in: slot, at: now, settings)
+        if case .slotUsed = delivery { watch.hurry() }
+        if let order, order.id == nil {
+            return try endOrderWithoutID(after: delivery, signing, signed.id, isNewPayment: isNewPayment)
+        }
+        // With an id, no reply of the node fails a payment. The signer keeps sending it, so the client gets its ID.
+        describeDelay(in: slot)
+        finish(.success(order == nil ? .recorded : .transaction(signed.id)))
+    }
+
+    /// Such a client has only the node's reply, so nothing is sent behind its back after a certain refusal.
+    private mutating func endOrderWithoutID(
+        after delivery: Delivery, _ signing: Job<Family>.Signing, _ id: TransactionID, isNewPayment: Bool
+    ) throws(SignerError) {
+        switch delivery {
+        case .accepted, .alreadyKnown:
+            finish(.success(.transaction(id)), delivering: isNewPayment ? signing.key : nil)
+        case .unclear(let error):
+            finish(.failure(.mayBeSent(id, after: error)))
+        case .slotUsed(let error) where isNewPayment:
+            book.update(signing.key) { $0.wasDropped = true }
+            finish(.failure(.mayBeSent(id, after: error)))
+        case .slotUsed(let error), .poolFull(let error), .refused(let error, _):
+            withdraw(id, signing)
+            throw error
+        }
+    }
+
+    /// The attempt stays, like one that the gateway has refused.
+    private mutating func withdraw(_ id: TransactionID, _ signing: Job<Family>.Signing) {
+        guard !signing.isRepeat, book.mined[signing.draft.slot]?.transaction != id else { return }
+        broadcaster.forget(signing.draft.slot)
+        book.update(signing.key) { payment in
+            guard payment.attempts.contains(where: { $0.id == id && $0.status.isWatched }) else { return }
+            payment.forgetSignature(id)
+            guard let phase = signing.phaseBefore else { return }
+            payment.phase = phase
+            payment.repeatMark = nil
+        }
+    }
+
+    // MARK: Failures
+
+    /// Ends the active job.
+    mutating func fail(with error: SignerError) {
+        if error.reason == Reason.frozen.rawValue { noteFreeze(true) }
+        switch (jobs[0].task, jobs[0].stage) {
+        case (_, .signing(let signing)) where signing.phaseBefore == nil:
+            noteRefusal(ofReplacement: signing, error)
+        case (.bump(_, let slot), _) where error.sentence == SignerError.feeLimitReached.sentence:
+            broadcaster.noteFeeLimit(error.sentence, in: slot)
+            describeDelay(in: slot)
+        case (.pay(let order, _), _):
+            guard let payment = jobs[0].key.flatMap({ book[$0] }) else { return hold(order, after: error) }
+            if [.waiting, .rejected].contains(payment.state.name) { return hold(order, after: error) }
+            if let id = order.id, id == payment.id, let first = payment.firstTransaction {
+                return finish(.success(.transaction(first)))
+            }
+        case (.bump, _), (.cancel, _), (.check, _), (.confirm, _): break
+        }
+        finish(.failure(error))
+    }
+}
+
+extension Job.Signing {
+    fileprivate func isUnsigned(_ attempt: Attempt<Family>) -> Bool {
+        attempt.signature == .requested && attempt.slot == draft.slot && attempt.transaction == draft.transaction
+    }
+}
+
+extension Payment {
+    fileprivate mutating func forgetSignature(_ id: TransactionID) {
+        for place in attempts.indices where attempts[place].id == id && attempts[place].status.isWatched {
+            attempts[place].signature = .requested
+        }
+    }
+}

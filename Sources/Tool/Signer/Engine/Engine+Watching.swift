@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// Decides when the engine surveys the chain. The longer nothing has happened, the less often it asks the node.
+struct Watch: Sendable {
+    private static let shortestPause = Duration.milliseconds(250)
+
+    /// The calls that wait for the next survey, and for the one that is running.
+    var nextListeners: [CallID] = []
+    private(set) var listeners: [CallID] = []
+    /// Why the last survey failed.
+    var failure: String?
+    private var isRunning = false
+    /// nil if the next survey is due at once.
+    private var lastEnd: Moment?
+    private var lastActivity: Moment
+
+    init(at now: Moment) {
+        lastActivity = now
+    }
+
+    mutating func noteActivity(at now: Moment) { lastActivity = now }
+
+    mutating func hurry() { lastEnd = nil }
+
+    /// - Returns: whether a survey begins now.
+    mutating func begin(longestPause: Duration?, at now: Moment) -> Bool {
+        guard !isRunning else { return false }
+        if nextListeners.isEmpty {
+            guard let longestPause else { return false }
+            let quiet = Duration.milliseconds((now.milliseconds - lastActivity.milliseconds) / 8)
+            let pause = min(max(quiet, Self.shortestPause), longestPause)
+            if let lastEnd, !now.hasReached(lastEnd.adding(pause)) { return false }
+        }
+        isRunning = true
+        listeners = exchange(&nextListeners, with: [])
+        return true
+    }
+
+    mutating func end(at now: Moment) {
+        isRunning = false
+        lastEnd = now
+    }
+}
+
+// Follows each slot until it is final, and sends again what is not mined.
+
+extension Engine {
+    mutating func surveyIfDue() {
+        guard watch.begin(longestPause: longestPause, at: now) else { return }
+        perform(.survey(family.surveyRequest(in: book, at: now)))
+    }
+
+    /// nil if there is nothing to watch. Providers bill for each call, and finality can take half an hour.
+    private var longestPause: Duration? {
+        if !book.unmined.isEmpty { return .seconds(4) }
+        if !book.mined.isEmpty { return .seconds(30) }
+        return book.hasWatchedSlots ? .seconds(600) : nil
+    }
+
+    mutating func surveyEnded(_ survey: Family.Survey) {
+        let result = family.record(survey, in: book, at: now)
+        watch.end(at: now)
+        apply(result.findings)
+        if result.isPartial, result.failure == nil { watch.hurry() }
+        let hasNewBlock = result.head.map { $0 != head } ?? false
+        head = result.head ?? head
+        if let failure = result.failure?.sentence, failure != watch.failure { perform(.notify(.surveyFailed(failure))) }
+        watch.failure = result.failure?.sentence
+        for call in watch.listeners {
+            let isUpToDate = result.findings.isEmpty && !result.isPartial
+            reply(result.failure.map { .failure($0) } ?? .success(.surveyed(isUpToDate: isUpToDate)), to: call)
+        }
+        let unmined = book.unmined.sorted()
+        for slot in unmined { describeDelay(in: slot) }
+        guard result.failure == nil, isStarted, !isRestored else { return }
+        let sendable = unmined.filter(family.mayBroadcast)
+        if broadcaster.isIdle {
+            rebroadcast(broadcaster.due(among: sendable, hasNewBlock: hasNewBlock, at: now), onlyIfDropped: false)
+        }
+        if settings.bumps { schedule.bump(broadcaster.dueForBump(among: sendable, head: head, at: now, settings)) }
+    }
+
+    // MARK: Findings
+
+    mutating func apply(_ findings: [Finding]) {
+        guard !findings.isEmpty else { return }
+        watch.noteActivity(at: now)
+        for finding in findings {
+            broadcaster.forget(finding.slot)
+            for var payment in book.payments(in: finding.slot) {
+                payment.record(finding, at: now)
+                book.save(payment)
+                if finding.status == .expired, payment.continues(as: settings.caller) { schedule.enqueue(payment.key) }
+            }
+        }
+    }
+
+    /// Says in each payment of an unmined slot why it is not mined, and whether it is stuck.
+    mutating func describeDelay(in slot: Slot) {
+        guard book.unmined.contains(slot) else { return }
+        let trouble = broadcaster.trouble(in: slot)
+        for key in Set(book.occupants(of: slot).map(\.key)).sorted() {
+            guard let payment = book[key], case .sending(let old) = payment.phase else { continue }
+            let isOverdue = now.hasReached(payment.since.adding(settings.stuckAfter))
+            // After a restart, the journal's last word stands until the node has replied again.
+            guard trouble != nil || isOverdue else { continue }
+            var sentences = trouble?.sentences ?? []
+            if isOverdue {
+                let causes = [watch.failure, family.obstacle(before: slot, in: book)].compactMap(\.self)
+                sentences = ["It is not mined after \(settings.stuckAfter.components.seconds) s."] + causes + sentences
+            }
+            let new = Sending(
+                isStuck: isOverdue || trouble?.needsAttention == true,
+                problem: sentences.isEmpty ? nil : sentences.joined(separator: " "), replacement: old.replacement)
+            if new != old { book.update(key) { $0.phase = .sending(new) } }
+        }
+    }
+
+    // MARK: Broadcasting again
+
+    mutating func rebroadcast(_ slots: [Slot], onlyIfDropped: Bool) {
+        guard !slots.isEmpty else { return }
+        let wasIdle = broadcaster.isIdle
+        broadcaster.enqueue(slots.map { Broadcaster.Item(slot: $0, onlyIfDropped: onlyIfDropped) })
+        if wasIdle { rebroadcastNext() }
+    }
+
+    mutating func freezeChecked(_ isFrozen: Bool?) {
+        broadcaster.isCheckingFreeze = false
+        // A gateway that is down must not keep signed payments from the chain, so its last word stands.
+        noteFreeze(isFrozen ?? broadcaster.isFrozen)
+        if broadcaster.isFrozen { broadcaster.skipRest(at: now, settings) { _ in true } }
+        sendNextItem()
+    }
+
+    mutating func noteFreeze(_ isFrozen: Bool) {
+        guard broadcaster.noteFreeze(isFrozen, at: now) else { return }
+        let unmined = book.unmined.sorted()
+        let outstanding = unmined.compactMap { book.occupants(of: $0).last?.attempt.id }
+        perform(.notify(isFrozen ? .frozen(outstanding: outstanding) : .unfrozen))
+        for slot in unmined { describeDelay(in: slot) }
+    }
+
+    private mutating func rebroadcastNext() {
+        guard broadcaster.needsFreezeCheck(at: now) else { return sendNextItem() }
+        broadcaster.isCheckingFreeze = true
+        perform(.checkFreeze)
+    }
+
+    private mutating func sendNextItem() {
+        while let item = broadcaster.nextItem() {
+            guard book.unmined.contains(item.slot), let occupant = occupant(for: item),
+                case .sent(let id, let bytes?) = occupant.attempt.signature
+            else { continue }
+            let detectsDrop = item.fallbacks == 0 && book[occupant.key]?.warnsOfDrop == true
+            let mode: Broadcast<Family>.Mode =
+                item.onlyIfDropped ? .onlyIfDropped : detectsDrop ? .detectingDrop : .again
+            let signed = SignedBytes(id: id, bytes: bytes)
+            return perform(
+                .rebroadcast(Broadcast(signed: signed, transaction: occupant.attempt.transaction, mode: mode)))
+        }
+        if let job = jobs.first, case .detectingDrops = job.stage { jobs[0].stage = .ready }
+    }
+
+    /// The newest transaction in the slot, or an earlier equal one if the node refuses a bump.
+    private func occupant(for item: Broadcaster.Item) -> Book<Family>.Occupant? {
+        let sent = book.occupants(of: item.slot).filter(\.attempt.isSent)
+        guard let newest = sent.last else { return nil }
+        let equal = sent.filter { $0.key == newest.key && $0.attempt.isCancellation == newest.attempt.isCancellation }
+        return equal.dropLast(item.fallbacks).last
+    }
+
+    mutating func rebroadcastEnded(_ reply: BroadcastReply) {
+        guard var item = broadcaster.current else { return }
+        let delivery = family.classify(reply, in: item.slot, isNewPayment: false)
+        if reply.wasDropped, let key = occupant(for: item)?.key, book[key]?.warnsOfDrop == true {
+            book.update(key) {
+                $0.repeatMark = .dropped
+                $0.wasDropped = true
+            }
+        }
+        if case .accepted = delivery { watch.noteActivity(at: now) }
+        item.fallbacks += 1
+        if case .refused = delivery, occupant(for: item) != nil {
+            broadcaster.tryNext(item)
+        } else if book.unmined.contains(item.slot) {
+            broadcaster.recordRebroadcast(delivery, in: item.slot, at: now, settings)
+            describeDelay(in: item.slot)
+        }
+        rebroadcastNext()
+    }
+}
+
+extension Payment {
+    fileprivate mutating func record(_ finding: Finding, at now: Moment) {
+        let wasUnknown = state.name == .outcomeUnknown
+        for place in attempts.indices where attempts[place].slot == finding.slot && attempts[place].status.isWatched {
+            attempts[place].status = finding.status
+            if !finding.status.isWatched, case .sent(let id, _) = attempts[place].signature {
+                attempts[place].signature = .sent(id, bytes: nil)
+            }
+        }
+        switch (phase, finding.status) {
+        case (.sending, .open):
+            phase = .sending(Sending(problem: "A reorg has undone the block that had its nonce."))
+            since = now
+        case (.sending, .mined):
+            phase = .sending(Sending())
+        case (.sending, .expired) where permittedSlots == .any:
+            phase = .waiting(Refusal(explanation: "Its transaction has expired."), continues: true)
+            since = now
+        case (.waiting(let refusal, _), .unexplained), (.waiting(let refusal, _), .abandoned):
+            // People may now pay it under another id, so only a new request may continue it.
+            phase = .waiting(refusal, continues: false)
+        default: break
+        }
+        if id == nil, firstTransaction == nil, !wasUnknown, state.name == .outcomeUnknown { repeatMark = .unknown }
+    }
+}

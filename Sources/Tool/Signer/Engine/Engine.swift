@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import Contract
+import TextFormats
+
+/// The settings that decide what the engine does.
+struct EngineSettings: Sendable {
+    /// The name under which the signer calls the enclave.
+    var caller = ""
+    var requiresID = false
+    /// Whether the fee of a transaction that is not mined is raised.
+    var bumps = false
+    var resendAfter = Duration.seconds(10)
+    var bumpAfter = Duration.seconds(60)
+    var stuckAfter = Duration.seconds(600)
+    /// How far the signer signs ahead of the chain. Besu's pool takes 200 transactions from one sender.
+    var mostUnmined = 128
+}
+
+/// Pays from one account. It is a pure state machine: each event gives changes for the journal, and actions.
+///
+/// Everything that leads to a signature is a ``Job``, and jobs run one at a time in their order. Beside them, surveys
+/// follow the chain, and the ``Broadcaster`` sends again what is not mined. `AtMostOnce.swift` has the safety argument.
+struct Engine<Family: ChainFamily>: Sendable {
+    let settings: EngineSettings
+    var family: Family
+    var book: Book<Family>
+    var head: Int64
+    var isRestored: Bool
+    /// The first is the active one.
+    var jobs: [Job<Family>] = []
+    var schedule = Schedule()
+    var broadcaster = Broadcaster()
+    var watch: Watch
+    /// The payments without an id whose client is about to get its response.
+    var deliveries: [CallID: PaymentKey] = [:]
+    private(set) var isStarted = false
+    private(set) var now: Moment
+    private var saved: AccountState<Family.Stored>
+    private var actions: [EngineAction<Family>] = []
+    private var lastJob = 0
+
+    /// Continues from the journal. Whatever was under way before is forgotten, as after a crash.
+    init(
+        _ settings: EngineSettings, family: Family, account: AccountState<Family.Stored>, book: Book<Family>,
+        at now: Moment
+    ) {
+        self.settings = settings
+        self.family = family
+        self.book = book
+        self.now = now
+        head = account.head
+        isRestored = account.isRestored
+        saved = account
+        watch = Watch(at: now)
+        for payment in book.payments.values where payment.continues(as: settings.caller) {
+            schedule.resume(payment.key, awaitsApprovals: payment.refusal?.request != nil, at: now)
+        }
+    }
+
+    /// Whether the passing of time alone can lead to an action.
+    var needsTicks: Bool { !book.payments.isEmpty }
+
+    mutating func step(_ event: Event<Family>, at now: Moment) -> Step<Family> {
+        self.now = now
+        handle(event)
+        runJobs()
+        surveyIfDue()
+        let account = AccountState(head: head, isRestored: isRestored, family: family.stored)
+        let changes = book.takeChanges { [jobs] payment in jobs.contains { $0.concerns(payment) } }
+        defer {
+            saved = account
+            actions = []
+        }
+        return Step(account: account == saved ? nil : account, payments: changes, actions: actions)
+    }
+
+    private mutating func handle(_ event: Event<Family>) {
+        switch event {
+        case .request(let call, let request): accept(request, from: call)
+        case .clientLeft(let call):
+            deliveries[call] = nil
+            for place in jobs.indices where jobs[place].call == call { jobs[place].hasClientLeft = true }
+        case .delivered(let call):
+            if let key = deliveries.removeValue(forKey: call) { book.update(key) { $0.repeatMark = nil } }
+        case .quoted(let number, let quote):
+            guard let place = jobs.firstIndex(where: { $0.number == number }) else { return }
+            jobs[place].quote = .received(quote)
+            if case .quoting = jobs[place].stage { jobs[place].stage = .ready }
+        case .dryRunEnded(let result): continueJob { engine throws(SignerError) in try engine.dryRunEnded(result) }
+        case .signed(let result): continueJob { engine throws(SignerError) in try engine.signingEnded(result) }
+        case .broadcastEnded(let reply): continueJob { engine throws(SignerError) in try engine.broadcastEnded(reply) }
+        case .rebroadcastEnded(let reply): rebroadcastEnded(reply)
+        case .surveyed(let survey): surveyEnded(survey)
+        case .freezeChecked(let isFrozen): freezeChecked(isFrozen)
+        case .started: isStarted = true
+        case .tick: rejectOldPayments()
+        }
+    }
+
+    private mutating func accept(_ request: EngineRequest<Family>, from call: CallID) {
+        switch request {
+        case .pay(let order, let earlier, let retry): submit(order, after: earlier, retry, from: call)
+        case .cancel(let payment):
+            book.adopt(payment)
+            enqueue(.cancel(payment.key), from: call)
+        case .check: enqueue(.check, from: call)
+        case .confirm(let confirmation): enqueue(.confirm(confirmation), from: call)
+        case .recover(let payments, let slots):
+            recover(payments, loggedSlots: slots)
+            reply(.success(.recorded), to: call)
+        case .survey: watch.nextListeners.append(call)
+        }
+    }
+
+    // MARK: Jobs
+
+    mutating func enqueue(_ task: Job<Family>.Task, from call: CallID?) {
+        lastJob += 1
+        jobs.append(Job(number: lastJob, task: task, call: call))
+    }
+
+    private mutating func runJobs() {
+        while true {
+            if isStarted, !jobs.contains(where: { $0.call == nil }) { enqueueOwnJob() }
+            guard let job = jobs.first, case .ready = job.stage else { return }
+            continueJob { engine throws(SignerError) in
+                switch job.task {
+                case .pay(let order, let retry): try engine.pay(order, retry)
+                case .bump(let key, let slot): try engine.bump(key, in: slot)
+                case .cancel(let key): try engine.cancel(key)
+                case .check: try engine.check()
+                case .confirm(let confirmation): try engine.confirm(confirmation)
+                }
+            }
+        }
+    }
+
+    /// Does the active job's next piece of work, which either ends the job or makes it wait for an event.
+    private mutating func continueJob(_ work: (inout Self) throws(SignerError) -> Void) {
+        guard !jobs.isEmpty else { return }
+        do {
+            try work(&self)
+        } catch {
+            fail(with: error)
+        }
+    }
+
+    /// Ends the active job.
+    ///
+    /// - Parameter delivering: a payment without an id whose repeat mark ends once the client has this reply.
+    mutating func finish(_ result: Result<Reply, SignerError>, delivering key: PaymentKey? = nil) {
+        let job = jobs.removeFirst()
+        guard let call = job.call else { return }
+        let awaitsDelivery = key != nil && !job.hasClientLeft
+        if awaitsDelivery { deliveries[call] = key }
+        perform(.reply(call, result, awaitsDelivery: awaitsDelivery))
+    }
+
+    /// The active job's quote, after the family has compared it with the journal.
+    ///
+    /// - Returns: nil if the job must wait for it.
+    mutating func quote(for goal: Goal<Family>?) throws(SignerError) -> Family.Quote? {
+        guard case .received(let result) = jobs[0].quote else {
+            requestQuote(for: goal, at: 0)
+            jobs[0].stage = .quoting
+            return nil
+        }
+        let quote = try result.get()
+        apply(family.record(quote: quote, in: book))
+        return quote
+    }
+
+    mutating func requestQuote(for goal: Goal<Family>?, at place: Int) {
+        guard case .missing = jobs[place].quote else { return }
+        jobs[place].quote = .requested
+        var accepted: Order<Family>?
+        if case .pay(let order, let earlier?, _) = goal, jobs[place].call == nil, earlier.attempts.isEmpty {
+            accepted = order
+        }
+        perform(.quote(job: jobs[place].number, family.quoteRequest(for: goal, in: book, at: now), accepted: accepted))
+    }
+
+    mutating func reply(_ result: Result<Reply, SignerError>, to call: CallID) {
+        perform(.reply(call, result, awaitsDelivery: false))
+    }
+
+    mutating func perform(_ action: EngineAction<Family>) { actions.append(action) }
+}
+
+/// One piece of work that may lead to a signature.
+struct Job<Family: ChainFamily>: Sendable {
+    enum Task: Sendable {
+        case pay(Order<Family>, EngineRequest<Family>.Retry)
+        case bump(PaymentKey, Slot)
+        case cancel(PaymentKey)
+        case check
+        case confirm(Confirmation)
+    }
+
+    /// What the job waits for.
+    enum Stage: Sendable {
+        case ready
+        /// For the broadcaster, which finds out whether the node has dropped an equal payment.
+        case detectingDrops
+        /// For a dry run of a transaction that is in the inbox.
+        case polling(PaymentKey)
+        case quoting
+        /// For a dry run that shows whether the payment's flexible approvals cover this replacement.
+        case checkingApprovals(Signing)
+        case signing(Signing)
+        case broadcasting(Signing, SignedBytes)
+    }
+
+    enum PendingQuote: Sendable {
+        case missing
+        case requested
+        case received(Result<Family.Quote, SignerError>)
+    }
+
+    /// A draft on its way to the chain.
+    struct Signing: Sendable {
+        let key: PaymentKey
+        var draft: Draft<Family>
+        /// The phase to return to if the node refuses the first transaction; nil for a replacement.
+        let phaseBefore: PaymentPhase?
+        /// Whether the signer has sent these very bytes before.
+        var isRepeat = false
+    }
+
+    let number: Int
+    let task: Task
+    /// nil if the engine has started the job by itself.
+    let call: CallID?
+    var stage = Stage.ready
+    var quote = PendingQuote.missing
+    /// The earlier or new payment of an order.
+    var key: PaymentKey?
+    var hasClientLeft = false
+    var hasDetectedDrops = false
+    var hasPolled = false
+
+    func concerns(_ payment: Payment<Family>) -> Bool {
+        switch task {
+        case .pay(let order, _): key == payment.key || order.id != nil && order.id == payment.id
+        case .bump(let key, _), .cancel(let key): key == payment.key
+        case .check, .confirm: false
+        }
+    }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// Names a client's request until the engine has replied to it.
+typealias CallID = Int
+
+/// Everything that can happen to an account.
+enum Event<Family: ChainFamily>: Sendable {
+    case request(CallID, EngineRequest<Family>)
+    /// The client has gone without its response.
+    case clientLeft(CallID)
+    /// The client has its response, for a reply with `awaitsDelivery`.
+    case delivered(CallID)
+    case quoted(job: Int, Result<Family.Quote, SignerError>)
+    case dryRunEnded(Result<DryRun, SignerError>)
+    case signed(Result<SignedBytes, SignerError>)
+    case broadcastEnded(BroadcastReply)
+    case rebroadcastEnded(BroadcastReply)
+    case surveyed(Family.Survey)
+    /// nil if the gateway could not tell.
+    case freezeChecked(isFrozen: Bool?)
+    /// From now on, the engine also works on payments that no client has just requested.
+    case started
+    /// Time has passed.
+    case tick
+}
+
+/// What a client wants. A payment in it is the journal's present row, because the engine forgets those that have ended.
+enum EngineRequest<Family: ChainFamily>: Sendable {
+    /// - Parameter earlier: the payment with its id. Without an id, the equal one that is final in the slot it names.
+    case pay(Order<Family>, earlier: Payment<Family>?, Retry)
+    case cancel(Payment<Family>)
+    /// Fails with the error that a new id would get.
+    case check
+    case confirm(Confirmation)
+    case recover([RecoveredPayment<Family>], loggedSlots: Set<Slot>)
+    /// Replies after the next survey.
+    case survey
+
+    /// Where a request stands among those of one client call.
+    struct Retry: Sendable {
+        /// How long the call has lasted.
+        var age = Duration.zero
+        /// Whether the call has already been told that approvals are missing.
+        var awaitsApprovals = false
+    }
+}
+
+/// The I/O that the engine wants done. Each action but a reply and a notice ends with one event.
+enum EngineAction<Family: ChainFamily>: Sendable {
+    /// - Parameter awaitsDelivery: whether the engine needs `delivered` or `clientLeft` afterwards.
+    case reply(CallID, Result<Reply, SignerError>, awaitsDelivery: Bool)
+    /// - Parameter accepted: set if the payment was accepted earlier, under rules that may have changed since.
+    case quote(job: Int, Family.QuoteRequest, accepted: Order<Family>?)
+    case dryRun(SignatureOrder<Family>)
+    case sign(SignatureOrder<Family>)
+    case broadcast(Broadcast<Family>)
+    case rebroadcast(Broadcast<Family>)
+    case survey(Family.SurveyRequest)
+    case checkFreeze
+    case notify(Notice)
+}
+
+/// The successful end of a request.
+enum Reply: Equatable, Sendable {
+    /// The payment is signed.
+    case transaction(TransactionID)
+    /// The journal shows the result.
+    case recorded
+    /// The payment's entry in the inbox is unchanged.
+    case stillAwaitsApprovals
+    /// - Parameter ended: the discrepancy that has ended; nil if there was none.
+    case confirmed(ended: String?)
+    /// - Parameter isUpToDate: whether another survey would find nothing new.
+    case surveyed(isUpToDate: Bool)
+}
+
+/// What operators should read in the log, apart from changes of state.
+enum Notice: Equatable, Sendable {
+    case replacementSigned(id: String?, Slot, TransactionID, isCancellation: Bool)
+    /// - Parameter outstanding: the signed transactions that can still be mined.
+    case frozen(outstanding: [TransactionID])
+    case unfrozen
+    case surveyFailed(String)
+}
+
+/// A transaction, with what the enclave is told beside it.
+struct SignatureOrder<Chain: ChainTypes>: Sendable {
+    let transaction: Chain.Transaction
+    let id: String?
+    let note: String?
+    /// Makes the approvals flexible.
+    let maxFee: String?
+}
+
+/// What the enclave would do with a transaction, by the gateway's word.
+enum DryRun: Equatable, Sendable {
+    case wouldSign
+    /// - Parameter entry: nil if the inbox has no open entry for it.
+    case needsApprovals(entry: Refusal?)
+}
+
+/// A signed transaction.
+struct SignedBytes: Equatable, Sendable {
+    let id: TransactionID
+    /// As a node takes them.
+    let bytes: [UInt8]
+}
+
+/// Signed bytes on their way to a node.
+struct Broadcast<Chain: ChainTypes>: Sendable {
+    enum Mode: Sendable {
+        /// If the node doesn't accept them, ask whether it has them all the same.
+        case first
+        case again
+        /// Also find out whether the node had dropped them.
+        case detectingDrop
+        /// The same, but send nothing if the node has them.
+        case onlyIfDropped
+    }
+
+    let signed: SignedBytes
+    let transaction: Chain.Transaction?
+    let mode: Mode
+}
+
+/// What the journal keeps of an account.
+struct AccountState<Stored: Equatable & Sendable>: Equatable, Sendable {
+    /// The newest block at the last survey.
+    var head: Int64 = 0
+    /// Whether the journal is a backup or is being rebuilt, so that it may lack payments.
+    var isRestored = false
+    var family: Stored
+}
+
+/// The result of one event. The shell must commit the changes before it performs any of the actions.
+struct Step<Family: ChainFamily>: Sendable {
+    /// nil if it is unchanged.
+    let account: AccountState<Family.Stored>?
+    let payments: [Book<Family>.Change]
+    let actions: [EngineAction<Family>]
+
+    var hasChanges: Bool { account != nil || !payments.isEmpty }
+}
+
+extension Moment {
+    /// A later moment, or an earlier one for a negative time.
+    func adding(_ time: Duration) -> Moment {
+        let (seconds, attoseconds) = time.components
+        return Moment(milliseconds: milliseconds + seconds * 1000 + attoseconds / 1_000_000_000_000_000)
+    }
+
+    func hasReached(_ other: Moment) -> Bool { milliseconds >= other.milliseconds }
+
+    func time(since earlier: Moment) -> Duration { .milliseconds(milliseconds - earlier.milliseconds) }
+}

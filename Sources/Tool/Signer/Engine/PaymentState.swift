@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// A payment's state as the API names it. `docs/reference/signer.md` explains each.
+package enum StateName: String, CaseIterable, Sendable {
+    case waiting
+    case rejected
+    case sent
+    case stuck
+    case mined
+    case failed
+    case replaced
+    case cancelled
+    case outcomeUnknown = "outcome_unknown"
+
+    /// Those whose end is still to come.
+    static let open: [StateName] = [.waiting, .sent, .stuck]
+}
+
+/// What the signer reports about a payment. It is never stored as such, but follows from the phase and the attempts.
+enum PaymentState: Equatable, Sendable {
+    case waiting(Refusal?, continues: Bool)
+    case rejected(Refusal)
+    case sent(Sending)
+    case mined(Receipt)
+    case failed(Receipt)
+    /// - Parameter by: the transaction of another payment.
+    case replaced(by: Receipt)
+    case cancelled(by: Receipt)
+    /// Cancelled while the signer had no signature.
+    case withdrawn(explanation: String)
+    case outcomeUnknown(explanation: String)
+
+    var name: StateName {
+        switch self {
+        case .waiting: .waiting
+        case .rejected: .rejected
+        case .sent(let sending): sending.isStuck ? .stuck : .sent
+        case .mined: .mined
+        case .failed: .failed
+        case .replaced: .replaced
+        case .cancelled, .withdrawn: .cancelled
+        case .outcomeUnknown: .outcomeUnknown
+        }
+    }
+
+    var explanation: String? {
+        switch self {
+        case .waiting(let refusal, _): return refusal?.explanation
+        case .rejected(let refusal): return refusal.explanation
+        case .sent(let sending):
+            let sentences = [sending.problem, sending.replacement?.explanation].compactMap(\.self)
+            return sentences.isEmpty ? nil : sentences.joined(separator: " ")
+        case .mined: return nil
+        case .failed(let receipt) where receipt.result == .movedNothing:
+            return "It was mined, but the token transferred nothing. Only its fee was paid."
+        case .failed: return "It was mined, but reverted. Only its fee was paid."
+        case .replaced(let receipt):
+            return "The transaction 0x\(Hex.encode(receipt.transaction)) of another payment was mined in its place."
+        case .cancelled(let receipt):
+            return "The cancellation 0x\(Hex.encode(receipt.transaction)) was mined in its place."
+        case .withdrawn(let explanation), .outcomeUnknown(let explanation): return explanation
+        }
+    }
+}
+
+extension Payment {
+    /// `mined` is reported from the first block. Bad news waits for finality, because it leads people to pay again.
+    var state: PaymentState {
+        var own: Receipt?
+        for attempt in attempts {
+            guard let receipt = attempt.receipt else { continue }
+            if receipt.result == .paid { return .mined(receipt) }
+            own = receipt
+        }
+        if let explanation = uncertainty { return .outcomeUnknown(explanation: explanation) }
+        let isSettled = !attempts.contains { $0.status.isWatched }
+        if let own { return isSettled ? Self.state(afterOwn: own) : .sent(sending) }
+        switch phase {
+        case .waiting(let refusal, let continues): return .waiting(refusal, continues: continues)
+        case .rejected(let refusal): return .rejected(refusal)
+        case .cancelled(let explanation): return .withdrawn(explanation: explanation)
+        case .sending(let sending):
+            guard isSettled, let other = attempts.last(where: \.isSent)?.status.receipt else { return .sent(sending) }
+            return other.result == .cancellation ? .cancelled(by: other) : .replaced(by: other)
+        }
+    }
+
+    /// Whether the state can no longer change. A rejected payment can be requested again.
+    var isFinal: Bool {
+        switch state {
+        case .waiting, .rejected, .sent, .outcomeUnknown: false
+        case .mined(let receipt): attempts.contains { $0.status == .final(receipt) }
+        case .failed, .replaced, .cancelled, .withdrawn: !attempts.contains { $0.status.isWatched }
+        }
+    }
+
+    /// Empty unless the payment is being broadcast.
+    var sending: Sending {
+        if case .sending(let sending) = phase { sending } else { Sending() }
+    }
+
+    private var uncertainty: String? {
+        if attempts.contains(where: { $0.status == .abandoned }) {
+            return "The signer no longer follows its transaction, for example because the chain was reset."
+        }
+        guard attempts.contains(where: { $0.status == .unexplained }) else { return nil }
+        return "Its nonce is used, but the node shows no transaction of the journal with it. The signer keeps looking."
+    }
+
+    private static func state(afterOwn receipt: Receipt) -> PaymentState {
+        switch receipt.result {
+        case .paid: .mined(receipt)
+        case .reverted, .movedNothing: .failed(receipt)
+        case .cancellation: .cancelled(by: receipt)
+        case .unverified:
+            .outcomeUnknown(
+                explanation: "It was mined, but the token reported no transfer. Check the recipient's balance.")
+        }
+    }
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// A payment with its place in the journal.
+struct JournalEntry<Chain: StoredChain>: Sendable {
+    /// Counts the payments of all accounts.
+    let number: Int64
+    let account: Int64
+    let payment: Payment<Chain>
+}
+
+extension Records {
+    private static let upsert = """
+        INSERT INTO payments (id, account, key, effect, created_ms, note, recipient, name, amount, caller, transfer,
+            max_fee, phase, continues, is_stuck, problem, reason, explanation, request, since_ms, repeat_mark,
+            was_dropped, state, is_open)
+        VALUES (?, ?, ?, ?, ?, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, ?18, ?19, ?20, ?21, ?22,
+            ?23, ?24)
+        ON CONFLICT (account, key) DO UPDATE SET note = ?6, recipient = ?7, name = ?8, amount = ?9, caller = ?10,
+            transfer = ?11, max_fee = ?12, phase = ?13, continues = ?14, is_stuck = ?15, problem = ?16, reason = ?17,
+            explanation = ?18, request = ?19, since_ms = ?20, repeat_mark = ?21, was_dropped = ?22, state = ?23,
+            is_open = ?24
+        RETURNING number
+        """
+
+    /// - Throws: ``IDTaken`` if another account, or another signer, has just taken the id of a new payment.
+    func save<Chain: StoredChain>(_ payment: Payment<Chain>, of account: Int64) throws {
+        let phase = PhaseColumns(payment.phase)
+        let summary = payment.summary
+        let rows: [Row]
+        do {
+            rows = try database.run(
+                Self.upsert,
+                [
+                    payment.id, account, payment.key, payment.effect, payment.created, payment.note, summary.recipient,
+                    summary.name, summary.amount, payment.caller, payment.transfer, payment.maxFee, phase.name,
+                    phase.continues, payment.sending.isStuck, payment.sending.problem, phase.refusal?.reason,
+                    phase.refusal?.explanation, phase.refusal?.request, payment.since, payment.repeatMark,
+                    payment.wasDropped, payment.state.name, payment.isOpen,
+                ])
+        } catch .constraint {
+            throw IDTaken()
+        }
+        guard let number: Int64 = try rows.first?["number"] else {
+            throw JournalFault.damaged("a payment has no number")
+        }
+        try database.run("DELETE FROM attempts WHERE payment = ?", [number])
+        for (position, attempt) in payment.attempts.enumerated() {
+            var raw: [UInt8]?
+            if case .sent(_, let bytes) = attempt.signature { raw = bytes }
+            let receipt = attempt.status.receipt
+            try database.run(
+                "INSERT INTO attempts VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                [
+                    number, Int64(position), account, attempt.slot, attempt.transaction, attempt.isCancellation,
+                    attempt.id, attempt.isSent, raw, attempt.rank, attempt.status.name, receipt?.transaction,
+                    receipt?.block, receipt?.blockHash, receipt?.result,
+                ])
+        }
+    }
+
+    /// - Parameter condition: all that follows the table's name.
+    func entries<Chain: StoredChain>(_ condition: String, _ values: any ColumnValue...) throws -> [JournalEntry<Chain>]
+    {
+        try database.run("SELECT * FROM payments \(condition)", values).map { row in
+            let number: Int64 = try row["number"]
+            let attempts = try database.run("SELECT * FROM attempts WHERE payment = ? ORDER BY position", [number])
+            return JournalEntry(
+                number: number, account: try row["account"], payment: try Payment(row, attempts: attempts))
+        }
+    }
+
+    func openPayments<Chain: StoredChain>(of account: Int64) throws -> [Payment<Chain>] {
+        try entries("INDEXED BY open_payments WHERE account = ? AND is_open", account).map(\.payment)
+    }
+
+    func hasOpenPayments(_ account: Int64) throws -> Bool {
+        try !database.run(
+            "SELECT 1 FROM payments INDEXED BY open_payments WHERE account = ? AND is_open LIMIT 1", [account]
+        ).isEmpty
+    }
+
+    func entry<Chain: StoredChain>(withID id: PaymentID) throws -> JournalEntry<Chain>? {
+        for spelling in id.spellings {
+            let found: [JournalEntry<Chain>] = try entries("WHERE id = ?", spelling)
+            if let entry = found.first { return entry }
+        }
+        return nil
+    }
+
+    /// On a chain that was reset, the same bytes can be signed again. Then it is the newest payment.
+    func entry<Chain: StoredChain>(withTransaction id: TransactionID) throws -> JournalEntry<Chain>? {
+        let found: [JournalEntry<Chain>] = try entries(
+            "WHERE number = (SELECT max(payment) FROM attempts WHERE hash = ?)", id)
+        return found.first
+    }
+
+    /// The payment whose transaction is final in a slot.
+    func entry<Chain: StoredChain>(finalIn slot: Slot, of account: Int64) throws -> JournalEntry<Chain>? {
+        let found: [JournalEntry<Chain>] = try entries(
+            """
+            WHERE number = (SELECT max(payment) FROM attempts INDEXED BY final_attempts
+                WHERE account = ? AND slot = ? AND status = 'final' AND hash = mined_hash)
+            """, account, slot)
+        return found.first
+    }
+
+    /// The ids of the payments that move the same, and are paid or still can be.
+    func idsOfPayments(withEffect effect: [UInt8]) throws -> [String] {
+        let sql = """
+            SELECT id FROM payments INDEXED BY payments_by_effect WHERE effect = ? AND id IS NOT NULL
+            AND state NOT IN ('rejected', 'failed', 'replaced', 'cancelled')
+            """
+        return try database.run(sql, [effect]).map { try $0["id"] }
+    }
+
+    func countOfPayments(in state: StateName, of account: Int64) throws -> Int64 {
+        let sql = "SELECT count(*) AS count FROM payments INDEXED BY payments_in_state WHERE state = ? AND account = ?"
+        return try database.run(sql, [state, account]).first?["count"] ?? 0
+    }
+
+    /// For a journal in memory, which has no ids: forgets what has ended and is older than the newest payments.
+    func forgetEnded(keeping count: Int64) throws {
+        let ended = "SELECT number FROM payments WHERE NOT is_open AND number <= (SELECT max(number) FROM payments) - ?"
+        try database.run("DELETE FROM attempts WHERE payment IN (\(ended))", [count])
+        try database.run("DELETE FROM payments WHERE number IN (\(ended))", [count])
+    }
+}
+
+/// Two accounts have tried to take one new id at the same moment.
+struct IDTaken: Error {}
+
+private struct PhaseColumns {
+    let name: String
+    var continues = false
+    let refusal: Refusal?
+
+    init(_ phase: PaymentPhase) {
+        switch phase {
+        case .waiting(let own, let continues):
+            (name, refusal) = ("waiting", own)
+            self.continues = continues
+        case .rejected(let own): (name, refusal) = ("rejected", own)
+        case .cancelled(let explanation): (name, refusal) = ("cancelled", Refusal(explanation: explanation))
+        case .sending(let sending): (name, refusal) = ("sending", sending.replacement)
+        }
+    }
+}
+
+extension PaymentPhase {
+    fileprivate init(_ row: Row) throws {
+        let refusal = try Refusal(reason: row["reason"], explanation: row["explanation"], request: row["request"])
+        let given = refusal == Refusal() ? nil : refusal
+        switch try row["phase"] as String {
+        case "waiting": self = .waiting(given, continues: try row["continues"])
+        case "rejected": self = .rejected(refusal)
+        case "cancelled": self = .cancelled(explanation: refusal.explanation ?? "")
+        case "sending":
+            self = .sending(try Sending(isStuck: row["is_stuck"], problem: row["problem"], replacement: given))
+        default: throw JournalFault.damaged("the column phase has an invalid value")
+        }
+    }
+}
+
+extension Payment where Chain: StoredChain {
+    fileprivate init(_ row: Row, attempts: [Row]) throws {
+        try self.init(
+            key: row["key"], id: row["id"], effect: row["effect"], created: row["created_ms"], note: row["note"],
+            summary: PaymentSummary(recipient: row["recipient"], name: row["name"], amount: row["amount"]),
+            caller: row["caller"], transfer: row["transfer"], maxFee: row["max_fee"], phase: PaymentPhase(row),
+            since: row["since_ms"], attempts: attempts.map(Attempt.init), repeatMark: row["repeat_mark"],
+            wasDropped: row["was_dropped"])
+    }
+}
+
+extension Attempt where Chain: StoredChain {
+    fileprivate init(_ row: Row) throws {
+        var signature = Signature.requested
+        if try row["is_sent"] {
+            signature = try .sent(row["hash"], bytes: row["raw"])
+        } else if let id: TransactionID = try row["hash"] as TransactionID? {
+            signature = .logged(id)
+        }
+        try self.init(
+            slot: row["slot"], transaction: row["unsigned"], isCancellation: row["is_cancellation"],
+            signature: signature,
+            rank: row["rank"], status: SlotStatus(row))
+    }
+}
+
+extension SlotStatus {
+    fileprivate init(_ row: Row) throws {
+        func receipt() throws -> Receipt {
+            try Receipt(
+                transaction: row["mined_hash"], block: row["block"], blockHash: row["block_hash"], result: row["result"]
+            )
+        }
+        switch try row["status"] as String {
+        case "open": self = .open
+        case "unexplained": self = .unexplained
+        case "mined": self = .mined(try receipt())
+        case "final": self = .final(try receipt())
+        case "expired": self = .expired
+        case "abandoned": self = .abandoned
+        default: throw JournalFault.damaged("the column status has an invalid value")
+        }
+    }
+
+    fileprivate var name: String {
+        switch self {
+        case .open: "open"
+        case .unexplained: "unexplained"
+        case .mined: "mined"
+        case .final: "final"
+        case .expired: "expired"
+        case .abandoned: "abandoned"
+        }
+    }
+}
+
+extension StateName: ColumnValue {}
+extension RepeatMark: ColumnValue {}
+extension Receipt.Result: ColumnValue {}

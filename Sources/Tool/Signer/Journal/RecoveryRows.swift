@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+/// A signature of one account, as the audit log shows it.
+struct LoggedSignature<Chain: ChainTypes>: Sendable {
+    let id: String?
+    let note: String?
+    let time: Moment
+    let slot: Slot
+    let transaction: TransactionID
+    let isCancellation: Bool
+    /// nil if the log doesn't show all of its content, and for a cancellation.
+    let order: Order<Chain>?
+    let summary: PaymentSummary
+}
+
+/// What the audit log adds to the journal.
+struct RecoveryPlan<Chain: StoredChain>: Sendable {
+    var payments: [RecoveredPayment<Chain>] = []
+    /// The ids that the log and the journal give to different payments.
+    var conflicts: [String] = []
+}
+
+extension Records {
+    /// - Parameters:
+    ///   - signatures: in the order of the log. They include all of each of their slots.
+    ///   - finalCount: the account's. Higher slots can be final in the journal only from before a reset of the chain.
+    func plan<Chain: StoredChain>(
+        recovering signatures: [LoggedSignature<Chain>], into account: Int64, finalCount: Int64
+    ) throws -> RecoveryPlan<Chain> {
+        var plan = RecoveryPlan<Chain>()
+        var places: [String: Int] = [:]
+        // Two equal payments can get the same bytes. These count for the last id that they were signed for.
+        var owners: [TransactionID: String] = [:]
+        for signature in signatures { owners[signature.transaction] = signature.id ?? owners[signature.transaction] }
+        var taken: Set<TransactionID> = []
+        for signature in signatures {
+            let holder: JournalEntry<UnreadChain>? = try entry(withTransaction: signature.transaction)
+            let isOwner =
+                holder == nil && owners[signature.transaction] == signature.id
+                && taken.insert(signature.transaction).inserted
+            var attempt = Attempt<Chain>(
+                slot: signature.slot, transaction: nil, isCancellation: signature.isCancellation)
+            if isOwner { attempt.signature = .logged(signature.transaction) }
+            if signature.slot < finalCount {
+                attempt.status = try finalStatus(of: signature.slot, in: account) ?? .open
+            }
+            guard let id = signature.id else {
+                if isOwner, attempt.status == .open {
+                    plan.payments.append(RecoveredPayment(signature, [attempt], nil))
+                }
+                continue
+            }
+            if places[PaymentID(id).text] == nil {
+                let earlier: JournalEntry<Chain>? = try entry(withID: PaymentID(id))
+                guard earlier == nil || earlier?.account == account else {
+                    plan.conflicts.append(id)
+                    continue
+                }
+                places[PaymentID(id).text] = plan.payments.count
+                plan.payments.append(RecoveredPayment(signature, [], earlier?.payment))
+            }
+            guard let place = places[PaymentID(id).text] else { continue }
+            guard plan.payments[place].agrees(with: signature) else {
+                plan.conflicts.append(id)
+                continue
+            }
+            let known = (plan.payments[place].earlier?.attempts ?? []) + plan.payments[place].attempts
+            if isOwner || !known.contains(where: { $0.slot == attempt.slot }) {
+                plan.payments[place].attempts.append(attempt)
+            }
+        }
+        plan.payments.removeAll { $0.attempts.isEmpty }
+        return plan
+    }
+
+    private func finalStatus(of slot: Slot, in account: Int64) throws -> SlotStatus? {
+        let winner: JournalEntry<UnreadChain>? = try entry(finalIn: slot, of: account)
+        return winner?.payment.attempts.first { $0.slot == slot && $0.receipt != nil }?.status
+    }
+}
+
+extension RecoveredPayment {
+    fileprivate init(_ signature: LoggedSignature<Chain>, _ attempts: [Attempt<Chain>], _ earlier: Payment<Chain>?) {
+        self.init(
+            id: earlier?.id ?? signature.id, note: signature.note, order: signature.order, summary: signature.summary,
+            created: signature.time, attempts: attempts, earlier: earlier)
+    }
+
+    /// False if the signature has this id, but pays something else.
+    fileprivate func agrees(with signature: LoggedSignature<Chain>) -> Bool {
+        guard let logged = signature.order?.effect, let known = earlier?.effect ?? order?.effect else { return true }
+        return known.isEmpty || known == logged
+    }
+}

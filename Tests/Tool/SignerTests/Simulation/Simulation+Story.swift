@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: MIT
+// Copyright (c) the renclave authors
+
+import TextFormats
+
+@testable import Signer
+
+// What the client, the operator, the chain and the faults do, tick by tick.
+
+extension Simulation {
+    /// An hour. Without faults, every payment must have settled long before.
+    private static let mostCalmTicks = 7200
+    private static let operatorName = "operator"
+
+    func run() async throws {
+        writeInvoices()
+        try startSigner()
+        node.beforeCall = { [unowned self] in if dice.chance(1) { mine() } }
+        var requested = 0
+        for tick in 0..<dice.number(120...400) {
+            if tick % 20 == 0 { changeFaults() }
+            try causeFaults()
+            requested = min(requested + dice.number(0...3), Self.paymentCount)
+            try await passTick(tick, requesting: requested, isCalm: false)
+        }
+        endFaults()
+        for tick in 0..<Self.mostCalmTicks {
+            try await passTick(tick, requesting: invoices.ids.count, isCalm: true)
+            guard tick % 20 == 19 else { continue }
+            if unsettled.isEmpty { return try invoices.checkTotals(on: chain) }
+            // A cancelled payment is final only once some later payment has used its nonce.
+            if unsettled.allSatisfy({ invoices.reported[$0] == .cancelled }),
+                invoices.ids.count < Invoices.transfers.count
+            {
+                invoices.add(amount: UInt64(invoices.ids.count + 1), continues: true)
+            }
+        }
+        let states = try unsettled.prefix(3).map {
+            "\($0): \(String(describing: try signer.payment(withID: $0)?.state))"
+        }
+        throw Violation(description: "\(unsettled.count) payments never settle, such as \(states)")
+    }
+
+    private var unsettled: [String] {
+        invoices.ids.filter { id in
+            if case .rejected = gateway.rulings[id] {
+                return ![.rejected, .cancelled].contains(invoices.reported[id]) && invoices.settled[id] == nil
+            }
+            return invoices.settled[id] == nil
+        }
+    }
+
+    private func writeInvoices() {
+        for number in 1...Self.paymentCount {
+            let isTwin = number > 1 && dice.chance(3)
+            let amount = UInt64(isTwin ? number - 1 : number)
+            let id = invoices.add(amount: amount, continues: dice.chance(80))
+            if dice.chance(3) {
+                gateway.results[amount] = amount % 3 == 0 && dice.chance(60) ? .movedNothing : .reverted
+            }
+            if dice.chance(5) {
+                gateway.rulings[id] =
+                    dice.chance(20) ? .rejected : .approved(at: now.adding(.seconds(dice.number(5...150))))
+            }
+        }
+    }
+
+    private func passTick(_ tick: Int, requesting count: Int, isCalm: Bool) async throws {
+        if signer.engine == nil, isCalm || dice.chance(40) { try startSigner() }
+        if tick % 4 == 0 { mine() }
+        // Finality comes in steps, and much later than twelve blocks.
+        if tick % 16 == 0 { chain.finalize(chain.head.number - (isCalm ? 2 : 18)) }
+        try checkChain()
+        if tick % 20 == 10 { try recoverIfNeeded(isCalm: isCalm) }
+        if !awaitsRecovery { try requestPayments(count, repeats: tick % 20 == 0) }
+        try await advance()
+    }
+
+    private func mine() {
+        gateway.kept.removeAll { $0.nonce < chain.blocks[Int(chain.finalized)].count }
+        chain.mine(atMost: dice.number(0...24), direct: gateway.kept.filter { _ in dice.chance(30) })
+    }
+
+    // MARK: The client and the operator
+
+    /// - Parameter repeats: whether to send the whole list again, as a person does after an error.
+    private func requestPayments(_ count: Int, repeats: Bool) throws {
+        guard signer.engine != nil else { return }
+        for id in invoices.ids.prefix(count).dropFirst(repeats ? 0 : requestedCount) where invoices.settled[id] == nil {
+            let state = invoices.reported[id]
+            // Also a payment that is under way is repeated now and then.
+            let mustRepeat = state == nil || state == .waiting || state == .rejected
+            guard mustRepeat || dice.chance(5), !cancelledIDs.contains(id) || state == nil,
+                let order = invoices.orders[id]
+            else { continue }
+            try request(.pay(order, earlier: signer.payment(withID: id), .init()), for: id)
+        }
+        requestedCount = count
+        for id in cancelledIDs.sorted() where repeats && [.waiting, .rejected].contains(invoices.reported[id]) {
+            try cancel(id)
+        }
+    }
+
+    private func cancel(_ id: String) throws {
+        guard let payment = try signer.payment(withID: id) else { return }
+        cancelledIDs.insert(id)
+        try request(.cancel(payment), for: id)
+    }
+
+    /// Does what `renclave payments recover` does. It confirms at once, without waiting for the outcomes.
+    private func recoverIfNeeded(isCalm: Bool) throws {
+        guard let engine = signer.engine, !inFlight.contains(Self.operatorName) else { return }
+        let isBlocked = awaitsRecovery || engine.isRestored || engine.family.stored.needsConfirmation
+        guard isBlocked || isCalm && invoices.reported.values.contains(.outcomeUnknown) else { return }
+        seen["recovery", default: 0] += 1
+        let generation = signer.generation
+        try request(signer.recoveryRequest(for: gateway.log), for: Self.operatorName)
+        guard generation == signer.generation else { return }
+        awaitsRecovery = false
+        try request(.confirm(.byAuditLog), for: Self.operatorName)
+    }
+
+    // MARK: Faults
+
+    private func changeFaults() {
+        var faults = SimulatedNode.Faults()
+        if dice.chance(40) { faults.limits = Double(dice.number(1...15)) }
+        if dice.chance(40) { faults.lags = Double(dice.number(5...40)) }
+        faults.hidesPool = dice.chance(30)
+        if dice.chance(10) { faults.indexLag = Int64(dice.number(1...60)) }
+        if dice.chance(15) { faults.keptBlocks = Int64(dice.number(0...10)) }
+        if dice.chance(15) { faults.poolSize = dice.number(1...6) }
+        node.faults = faults
+        gateway.keeps = dice.chance(30) ? 6 : 0
+        gateway.isLocked = dice.chance(5)
+        gateway.isFrozen = dice.chance(8)
+        frozenSince = gateway.isFrozen ? frozenSince ?? now : nil
+        if gateway.isFrozen { seen["freeze", default: 0] += 1 }
+        crashes = dice.chance(40) ? 1.5 : 0
+        chain.baseFee = dice.chance(20) ? UInt64(dice.number(25...60)) : UInt64(dice.number(8...14))
+    }
+
+    private func causeFaults() throws {
+        if dice.chance(2) {
+            seen["reorg", default: 0] += 1
+            chain.reorganize(
+                depth: dice.chance(30) ? dice.number(12...31) : dice.number(1...4), returnsToPool: dice.chance(50))
+            for _ in 0..<dice.number(0...3) {
+                mine()
+                try checkChain()
+            }
+        }
+        if dice.chance(2) { chain.pool = chain.pool.filter { $0.key % 3 != 0 } }
+        if dice.chance(4), requestedCount > 0 { try cancel(invoices.ids[max(0, requestedCount - dice.number(1...30))]) }
+        if dice.chance(1) { try signer.takeBackup() }
+        guard dice.chance(0.25) else { return }
+        seen["lost disk", default: 0] += 1
+        crash()
+        hasLostJournal = true
+        invoices.forgetReports()
+        if try !signer.loseDisk(withBackup: dice.chance(60)) { awaitsRecovery = true }
+    }
+
+    private func endFaults() {
+        node.faults = SimulatedNode.Faults()
+        gateway.keeps = 0
+        gateway.isLocked = false
+        gateway.isFrozen = false
+        frozenSince = nil
+        crashes = 0
+        chain.baseFee = 10
+    }
+}
