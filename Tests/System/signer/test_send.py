@@ -120,15 +120,15 @@ def test_the_guide_pays_what_it_says_and_a_second_time_nothing(books):
     run = "renclave wallet address hot.wallet --chain ethereum --caller payouts.pem"
     books.fund(books.trial.run(books.gateway.url, run).stdout.split()[0])
     commands = f"export RENCLAVE_SIGNER={books.signer.url} NODE={books.chain.url}\n"
-    commands += marked_commands("docs/guides/send.md", books.gateway.url)
+    commands += marked_commands("docs/guides/payments.md", books.gateway.url)
     ether, dollars = books.has(NORTHWIND)
     first, second = (books.trial.run(books.gateway.url, commands) for _ in range(2))
     assert books.has(NORTHWIND) == (ether + 3 * ETHER // 4, dollars + 3_700_500_000)
-    assert first.stdout.startswith('"invoice-4711" is mined, as transaction 0x') and "3 of 3 mined." in first.stdout
+    assert first.stdout.startswith('"INV-0007" is mined, as transaction 0x') and "3 of 3 mined." in first.stdout
     assert first.stdout.split("\n")[0] == second.stdout.split("\n")[0]
     assert second.stdout.count("This was paid before. Nothing was paid now.") == 3
     assert '1280.5 USDC, of a balance of ' in first.stderr and "50000 USDC in any 24h; this needs 2500" in first.stderr
-    assert "Nothing was paid" in books.run("send 2501 USDC --to Northwind --id invoice-4711 --yes", 1).stderr
+    assert "Nothing was paid" in books.run("send 2501 USDC --to Northwind --id INV-0007 --yes", 1).stderr
 
 
 def test_a_person_is_asked_and_a_script_is_not_taken_for_one(books):
