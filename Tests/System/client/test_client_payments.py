@@ -10,8 +10,9 @@ from client_trial import Relay, hang_up, marked_code
 from eth_account import Account
 from evm import DOLLAR, FEES
 from evm_chain import CHAIN_ID
+from geth_pool import Refusal
 from instances import PATIENCE
-from payer import ANN, BEN, Payer
+from payer import ANN, BEN, Payer, raising
 from signer_process import run_with_client
 
 
@@ -54,13 +55,14 @@ def test_a_signer_that_dies_while_it_sends_pays_once_after_its_restart(payer, si
     assert len(payer.settle()) == 1
 
 
-def test_a_repeat_that_new_rules_refuse_does_not_look_unpaid(payer, signer, office, stack):
-    signer.pay("1 USDC", to="Northwind", id="a")
+def test_a_repeat_returns_its_payment_after_its_recipient_was_renamed(payer, signer, office, stack):
+    first = signer.pay("1 USDC", to="Northwind", id="a")
     stack.callback(office.load)
     office.load(northwind="Renamed")
     assert signer.check("1 USDC", to=ANN).name == "Renamed"
+    assert signer.pay("1 USDC", to="Northwind", id="a") == first
     with pytest.raises(client.OutcomeUnknown, match="But the payment with this id is sent"):
-        signer.pay("1 USDC", to="Northwind", id="a")
+        signer.pay("2 USDC", to="Northwind", id="a")
     with pytest.raises(client.InvalidRequest) as raised:
         signer.pay("1 USDC", to="Northwind", id="b")
     assert raised.value.field == "to"
@@ -114,6 +116,12 @@ def test_a_check_pays_nothing(payer, signer):
     assert signer.check("1 USDC", to=ANN, id="a").payment == paid
     with pytest.raises(client.IdConflict):
         signer.check("2 USDC", to=ANN, id="a")
+
+
+def test_a_check_without_an_estimate_does_not_call_a_funded_wallet_short(payer, signer):
+    payer.node.faults["eth_estimateGas"] = raising(Refusal("execution reverted: paused", 3))
+    forecast = signer.check("1 USDC", to=ANN)
+    assert (forecast.has_funds, forecast.max_fee, forecast.balance) == (None, None, "1000000 USDC")
 
 
 def test_a_signature_is_that_of_the_address_and_may_need_approval(payer, signer, office):

@@ -6,7 +6,6 @@ import dataclasses
 import functools
 import json
 from collections.abc import Callable
-from decimal import Decimal
 from typing import Annotated, Any
 
 from mcp.server import MCPServer
@@ -109,8 +108,7 @@ def server(signer: Signer) -> MCPServer:
     def check_payment(amount: Amount, to: Receiver, id: Id = "") -> Answer:
         """Try a payment against the rules, the budgets and the balance. It pays nothing."""
         forecast = signer.check(amount, to=to, id=id or None)
-        has_funds = None if _lacks_only_estimate(forecast) else forecast.has_funds
-        return dataclasses.asdict(forecast) | {"has_funds": has_funds, "next_step": _after_forecast(forecast)}
+        return dataclasses.asdict(forecast) | {"next_step": _after_forecast(forecast)}
 
     @_tool(app, ToolAnnotations(read_only_hint=False, destructive_hint=True, idempotent_hint=True))
     def pay(amount: Amount, to: Receiver, id: Id, note: Note = "") -> Answer:
@@ -184,20 +182,13 @@ def _after_forecast(forecast: Forecast) -> str:
         return _after_payment(forecast.payment)
     if forecast.forecast not in ("permitted", "approval_required"):
         return KINDS.get(forecast.forecast or "", RenclaveError).next_step
-    if _lacks_only_estimate(forecast):
+    if forecast.has_funds is None:
         return NO_ESTIMATE_STEP
     if not forecast.has_funds:
         return InsufficientFunds.next_step
     if forecast.forecast == "approval_required":
         return "Nothing is paid yet. If you call pay, the payment waits until a person approves it."
     return "Nothing is paid yet. To pay it, call pay."
-
-
-def _lacks_only_estimate(forecast: Forecast) -> bool:
-    """Whether the balance covers the amount, but the fee is unknown. `has_funds` is also false in that case."""
-    if forecast.max_fee is not None or forecast.balance is None:
-        return False
-    return Decimal(forecast.balance.split()[0]) >= Decimal(forecast.amount.split()[0])
 
 
 def _inert(value: Any) -> Any:

@@ -84,8 +84,8 @@ class Forecast(Result):
 
     to: str
     amount: str
-    has_funds: bool
-    """Whether the balances cover the amount and the fee."""
+    has_funds: bool | None
+    """Whether the balances cover the amount and the fee. None if the amount is covered, but the fee is unknown."""
     name: str | None = None
     forecast: Literal["permitted", "approval_required", "not_permitted", "over_budget", "no_grant"] | None = None
     """None if the payment with this id is already signed or cancelled."""

@@ -102,7 +102,9 @@ class Signer:
             raise refusal(error)
         totals, fees = answer["totals"], answer.get("fees")
         # Without `fees`, the node expects the payment to fail. Without `totals`, nothing is left to pay.
-        has_funds = all(total["enough"] and fees is not None and fees["enough"] for total in totals)
+        has_funds: bool | None = all(total["enough"] for total in totals)
+        if totals and has_funds:
+            has_funds = fees["enough"] if fees else None
         return Forecast.read(row | {
             "has_funds": has_funds,
             "balance": totals[0]["balance"] if totals else None,
