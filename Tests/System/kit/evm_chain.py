@@ -8,6 +8,7 @@ import functools
 import itertools
 from collections.abc import Iterable, Iterator
 
+import rlp
 from eth.abc import ComputationAPI, SignedTransactionAPI, StateAPI
 from eth.constants import BLANK_ROOT_HASH
 from eth.db.atomic import AtomicDB
@@ -48,8 +49,11 @@ class Transaction:
 
 @functools.lru_cache(4096)
 def decoded(raw: str) -> Transaction:
-    signed = PragueVM.get_transaction_builder().decode(unhex(raw))
-    return Transaction(raw, f"0x{keccak(unhex(raw)).hex()}", f"0x{signed.sender.hex()}", signed.nonce,
+    content = unhex(raw)
+    if content[0] == 3 and isinstance(fields := rlp.decode(content[1:])[0], list):
+        content = b"\3" + rlp.encode(fields)  # without its blobs
+    signed = PragueVM.get_transaction_builder().decode(content)
+    return Transaction(raw, f"0x{keccak(content).hex()}", f"0x{signed.sender.hex()}", signed.nonce,
                        f"0x{signed.to.hex()}" if signed.to else None, signed.value, signed.data, signed.gas,
                        signed.max_fee_per_gas, signed.max_priority_fee_per_gas, signed)
 
@@ -75,10 +79,10 @@ class Block:
 
 
 class EVMChain:
-    """`base_fee` is that of the next block. Only one thread at a time may use it."""
+    """`base_fee` is that of the next block, and `finality` is as FINALITY. Only one thread at a time may use it."""
 
     def __init__(self) -> None:
-        self._database, self.base_fee, self.finalized = AtomicDB(), GWEI, 0
+        self._database, self.base_fee, self.finality, self.finalized = AtomicDB(), GWEI, FINALITY, 0
         self.blocks = [Block(0, self._new_hash(), self.base_fee, BLANK_ROOT_HASH, [])]
         self.receipts: dict[str, Receipt] = {}
         self._reader = functools.lru_cache(16)(self._state)
@@ -140,7 +144,7 @@ class EVMChain:
             block.root = state.state_root
         self.blocks.append(block)
         self.receipts |= {receipt.transaction.hash: receipt for receipt in block.receipts}
-        self.finalized = max(self.finalized, block.number - FINALITY)
+        self.finalized = max(self.finalized, block.number - self.finality)
         return block
 
     def undo(self) -> list[Transaction]:

@@ -31,15 +31,16 @@ class GethNode(JSONServer):
     """faults[method](parameters) answers in place of `honest`, and may raise Refusal, HTTPFailure or Hangup.
 
     With `hides_pool`, no answer shows a transaction before its block, as behind a rollup's sequencer. Each reading call
-    is answered as by a node that lacks the last `lag()` blocks.
+    is answered as by a node that lacks the last `lag()` blocks. It has no transaction below the block `pruned_below`.
     """
 
     def __init__(self) -> None:
         super().__init__()
-        self.lock, self.tip, self.hides_pool = threading.RLock(), GWEI, False
+        self.lock, self.tip, self.hides_pool, self.pruned_below = threading.RLock(), GWEI, False, 0
         self.lag: Callable[[], int] = lambda: 0
         self.faults: dict[str, Callable[[list], Any]] = {}
         self.calls: list[str] = []
+        self.last_headers: Any = None
         self.offered: list[Transaction] = []  # also those that were refused, or lost to a fault
         self.reset()
 
@@ -48,6 +49,12 @@ class GethNode(JSONServer):
         with self.lock:
             self.chain = EVMChain()
             self.pool = GethPool(self.chain)
+
+    def peer(self) -> "GethNode":
+        """Another node with the same blocks and pool, and with its own faults."""
+        peer = GethNode()
+        peer.lock, peer.chain, peer.pool = self.lock, self.chain, self.pool
+        return peer
 
     def set_balance(self, address: str, wei: int) -> None:
         with self.lock, self.chain.edited() as state:
@@ -99,8 +106,8 @@ class GethNode(JSONServer):
             ended.set()
             thread.join()
 
-    def answer(self, _method: str, _path: str, _headers: Any, body: bytes) -> tuple[int, bytes]:
-        calls = json.loads(body)
+    def answer(self, _method: str, _path: str, headers: Any, body: bytes) -> tuple[int, bytes]:
+        calls, self.last_headers = json.loads(body), headers
         try:
             return 200, json.dumps([*map(self._reply, calls)] if isinstance(calls, list)
                                    else self._reply(calls)).encode()
@@ -161,7 +168,7 @@ class View:
 
     def _receipt(self, name: str) -> Receipt | None:
         receipt = self.chain.receipts.get(name)
-        return receipt if receipt and receipt.block <= self.head.number else None
+        return receipt if receipt and self.node.pruned_below <= receipt.block <= self.head.number else None
 
     def _place(self, receipt: Receipt) -> dict:
         return {"blockNumber": hex(receipt.block), "blockHash": self.chain.blocks[receipt.block].hash,
@@ -189,7 +196,9 @@ class View:
 
     def receipts(self, tag: str) -> list[dict] | None:
         block = self.find(tag)
-        return block and [self.receipt(each.transaction.hash) for each in block.receipts]
+        if not block or block.number < self.node.pruned_below:
+            return None
+        return [self.receipt(each.transaction.hash) for each in block.receipts]
 
     def _run(self, call: dict, tag: str) -> tuple[bytes, int]:
         """The output of a call, and all its gas."""

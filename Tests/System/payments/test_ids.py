@@ -9,7 +9,7 @@ import pytest
 from calls import entries
 from evm import DOLLAR, ETHER
 from evm_chain import FINALITY, GWEI
-from payer import ANN, BEN, FORBIDDEN, LARGE, MAX_FEE, SUBJECTS, TOKEN, transfer
+from payer import ANN, BEN, FORBIDDEN, LARGE, MAX_FEE, SUBJECTS, TOKEN, call_data, transfer
 
 
 def test_the_same_id_gets_the_first_hash_by_field_or_header_also_after_its_block_and_a_restart(payer):
@@ -155,10 +155,36 @@ def test_an_order_that_an_approver_rejects_is_rejected(office, payer):
 
 def test_a_transaction_that_reverts_has_failed_once_it_is_final_and_is_not_sent_again(payer):
     payer.start().mint(10 * DOLLAR)
-    hashes = [payer.pay(name, **transfer(ANN, 6 * DOLLAR)) for name in ("first", "second")]
+    payer.pay("first", **transfer(ANN, 6 * DOLLAR))
+    second = payer.pay("second", **transfer(ANN, 4 * DOLLAR))
+    with payer.node.lock, payer.node.chain.edited() as state:  # a spender takes a dollar before the block
+        payer.node.chain.call(TOKEN, call_data("transfer(address,uint256)", BEN, DOLLAR), payer.address, state=state)
     payer.node.mine()
     payer.reaches("first", "mined")
     assert payer.payment("second")["state"] == "sent"
     payer.node.pass_blocks(FINALITY)
-    assert payer.reaches("second", "failed")["transaction_id"] == hashes[1]
-    assert payer.pay("second", **transfer(ANN, 6 * DOLLAR)) == hashes[1] and len(payer.settle()) == 2
+    assert payer.reaches("second", "failed")["transaction_id"] == second and payer.payment("second")["final"]
+    assert payer.pay("second", **transfer(ANN, 4 * DOLLAR)) == second and len(payer.settle()) == 2
+
+
+def test_with_require_id_a_payment_whose_library_drops_the_id_is_refused(payer):
+    payer.start("--require-id")
+    for error in payer.ask()["error"], payer.ask(nonce="0x0")["error"]:
+        assert (error["code"], error["data"]["reason"]) == (-32602, "missing_field")
+        assert "payment_id" in error["message"]
+    assert not payer.gateway.signed
+    payer.pay("by field", 1)
+    assert "result" in payer.signer.ask("", payer.call(value=2), **{"Idempotency-Key": "by header"})[1]
+    assert payer.paid() == [1, 2]
+
+
+def test_with_require_id_a_payment_can_still_be_cancelled(payer):
+    payer.start("--require-id").pay("invoice")
+    assert payer.cancel("invoice")["cancelling"] and payer.paid() == [0]
+
+
+def test_an_id_is_the_same_whether_its_accents_are_composed_or_not(payer):
+    composed, decomposed = "M\u00fcller", "Mu\u0308ller"
+    first = payer.start().pay(decomposed)
+    assert payer.pay(composed) == payer.payment(composed)["transaction_id"] == first
+    assert payer.refusal(composed, 2)["reason"] == "id_conflict" and payer.paid() == [1]

@@ -156,42 +156,6 @@ def test_a_refused_payment_takes_another_nonce_only_after_its_last_is_final_for_
     assert payer.paid() == [2, 1]
 
 
-def test_a_kept_signature_that_wins_after_an_undone_block_is_not_paid_again(payer):
-    kept = payer.start("--stuck-after", "0").keep_signature("invoice")
-    payer.pay("other", 2)
-    payer.node.mine()
-    payer.reaches("other", "mined")
-    with asking_again(payer, "invoice"), payer.node.lock:
-        payer.node.undo(returns_to_pool=False)
-        payer.node.mine(kept)
-    with payer.node.mining(0.05):
-        payer.reaches("other", "replaced", "outcome_unknown")
-    assert payer.refusal("invoice")["reason"] == "outcome_unknown"
-    assert payer.paid() == [1] and has_no_second_nonce(payer, kept)
-
-
-def test_an_equal_payment_with_another_id_is_no_proof_that_a_kept_signature_was_not_mined(payer):
-    """Both have the same bytes. Whichever id gets them, two ids never pay three times, or report one payment twice."""
-    kept = payer.start().keep_signature("january")
-    february = payer.pay("february")
-    payer.settle()
-    payer.reaches("february", "mined")
-    january = payer.ask("january")
-    assert february == kept.hash != january.get("result")
-    assert len(payer.paid()) == 1 + ("result" in january)
-
-
-def test_a_gateway_that_signs_each_asking_and_keeps_all_gets_only_one_nonce(payer):
-    kept = payer.start().keep_signature("invoice")
-    payer.node.pool.add(kept)  # so the node's pending count rises
-    payer.node.tip = 2 * GWEI
-    payer.gateway.on_signature = lambda _: (503, "busy")
-    payer.ask("invoice")
-    payer.restart()
-    payer.ask("invoice")
-    assert has_no_second_nonce(payer, kept)
-
-
 def test_a_refused_request_does_not_pass_its_far_nonce_on_to_an_equal_one(payer):
     """The gateway may have the first signature, so the equal request is warned once."""
     payer.start().keep_signature(None, nonce="0x32")

@@ -6,7 +6,7 @@ import json
 
 import pytest
 from evm_chain import FINALITY
-from geth_node import GethNode
+from geth_node import GethNode, HTTPFailure
 from payer import FUNDS
 
 
@@ -97,3 +97,22 @@ def test_a_plain_confirm_that_does_not_suffice_names_the_flags_that_do(payer, st
     change_node(payer, stack)
     hint = payer.tool("confirm --yes", 1).stderr
     assert "--resend" in hint and "--reset" in hint
+
+
+def test_a_rate_limit_on_the_first_block_does_not_switch_off_the_check_for_another_chain(payer):
+    def limit(parameters):
+        if parameters[0] in ("0x0", "earliest"):
+            raise HTTPFailure(429)
+        return payer.node.honest("eth_getBlockByNumber", parameters)
+
+    payer.node.pass_blocks()
+    payer.node.faults["eth_getBlockByNumber"] = limit
+    payer.start().ask("rehearsed")
+    payer.node.faults.clear()
+    payer.pay("rehearsed")
+    payer.node.mine()
+    payer.reaches("rehearsed", "mined")
+    with payer.node.lock:
+        payer.node.reset()
+        payer.node.set_balance(payer.address, FUNDS)
+    assert payer.refusal("real", 2)["reason"] == "needs_confirmation" and not payer.paid()

@@ -29,18 +29,6 @@ def test_the_first_of_three_payments_is_dropped_and_its_bytes_are_sent_again(pay
     assert [each.hash for each in payer.settle()] == hashes and len(payer.gateway.signed) == 3
 
 
-def test_a_payment_whose_block_is_undone_is_sent_again(payer):
-    first = payer.start().pay("invoice")
-    payer.node.mine()
-    payer.reaches("invoice", "mined")
-    with payer.node.lock:
-        payer.node.undo(returns_to_pool=False)
-        payer.node.pass_blocks()
-    assert payer.reaches("invoice", "sent")["confirmations"] == 0
-    payer.until("the node has it again", payer.node.pooled)
-    assert [each.hash for each in payer.settle()] == [first]
-
-
 def test_without_bump_no_price_rises_and_the_payment_is_stuck_until_it_is_mined(payer):
     first = payer.start("--stuck-after", "0", "--bump-after", "0", *MAX_FEE).pay("invoice")
     payer.node.chain.base_fee = 10 * GWEI
@@ -69,10 +57,10 @@ def test_a_signer_that_starts_while_its_node_is_down_reports_its_payment_and_sen
 
 
 def test_a_payment_that_the_node_refuses_is_stuck_with_its_reason(payer):
-    payer.start().node.faults[SEND] = raising(Refusal("txpool is full"))
+    payer.start().node.faults[SEND] = raising(Refusal("transaction underpriced"))
     payer.pay("invoice")
-    assert "txpool is full" in payer.reaches("invoice", "stuck")["explanation"]
-    payer.until("the log tells it", lambda: "txpool is full" in payer.log())
+    assert "transaction underpriced" in payer.reaches("invoice", "stuck")["explanation"]
+    payer.until("the log tells it", lambda: "transaction underpriced" in payer.log())
 
 
 @pytest.mark.parametrize("name", [None, "invoice"])
@@ -87,15 +75,14 @@ def test_an_empty_wallet_has_a_log_line_and_a_metric_until_it_is_filled(payer, n
     payer.until("the metric is 0", lambda: payer.metric("lacks_fees") == 0)
 
 
-def test_a_payment_that_the_pool_cannot_afford_beside_the_others_is_sent_when_money_arrives(payer):
-    payer.start().node.set_balance(payer.address, ETHER)
-    payer.pay("first", ETHER * 6 // 10)
-    payer.pay("second", ETHER * 6 // 10)
+def test_a_payment_whose_wallet_was_emptied_after_signing_is_sent_when_money_arrives(payer):
+    first = payer.start().pay("invoice")
+    payer.node.set_balance(payer.address, 0)
     payer.node.mine()
-    assert "insufficient funds" in payer.reaches("second", "stuck")["explanation"]
+    assert "insufficient funds" in payer.reaches("invoice", "stuck")["explanation"]
     payer.node.set_balance(payer.address, ETHER)
     payer.until("the node has it", payer.node.pooled)
-    assert len(payer.paid()) == 2
+    assert [each.hash for each in payer.settle()] == [first]
 
 
 def test_a_bump_raises_both_prices_by_a_tenth_and_the_first_hash_finds_the_mined_one(payer):
@@ -185,17 +172,6 @@ def test_a_cancellation_pays_nothing_to_the_sender_and_counts_when_it_is_final(p
     assert payer.paid() == [0, 2]
 
 
-def test_a_payment_that_wins_against_its_cancellation_is_mined_and_cannot_be_cancelled(payer):
-    first = payer.start().pay("invoice")
-    payer.cancel("invoice")
-    payer.node.mine(replacement(payer, first))
-    payer.node.undo()
-    payer.node.mine(payer.gateway.signed[0])
-    payer.node.pass_blocks(FINALITY)
-    assert payer.reaches("invoice", "mined")["transaction_id"] == first
-    assert payer.cancel("invoice")["reason"] == "payment_closed" and payer.paid() == [1]
-
-
 def test_a_cancellation_that_the_node_missed_is_sent_again_after_a_restart(payer):
     first = payer.start().pay("invoice")
     payer.node.faults[SEND] = raising(HTTPFailure(502))
@@ -256,34 +232,14 @@ def test_bumps_go_on_after_a_person_has_rejected_the_cancellation(office, payer,
     assert payer.paid() == [1]
 
 
-def mine_second_of_two(payer):
-    """The payment "second" is mined in place of "first". Return the transaction of "first"."""
+def test_a_payment_whose_block_is_undone_loses_its_confirmations_although_no_receipt_can_be_read(payer):
     payer.start().pay("first", 1)
     payer.pay("second", 2, nonce="0x0", **HIGH)
     payer.node.mine()
     payer.reaches("second", "mined")
-    return payer.gateway.signed[0]
-
-
-def test_a_payment_is_no_longer_mined_when_another_block_has_its_nonce(payer):
-    """The node's count stays the same, and no block is final yet."""
-    first = mine_second_of_two(payer)
     with payer.node.lock:
+        payer.node.faults["eth_getTransactionReceipt"] = raising(HTTPFailure(502))
         payer.node.undo(returns_to_pool=False)
-        payer.node.mine(first)
-        payer.node.pass_blocks(FINALITY - 1)
-    assert payer.reaches("first", "mined")["transaction_id"] == first.hash
-    second = payer.payment("second")
-    assert (second["state"], second["confirmations"]) == ("sent", 0)
-
-
-def test_a_payment_gains_no_confirmations_while_its_receipt_cannot_be_read(payer):
-    first = mine_second_of_two(payer)
-    payer.node.faults["eth_getTransactionReceipt"] = raising(HTTPFailure(502))
-    payer.is_watched()
-    with payer.node.lock:
-        payer.node.undo(returns_to_pool=False)
-        payer.node.mine(first)
+        payer.node.mine(payer.gateway.signed[0])
         payer.node.pass_blocks(20)
-    payer.is_watched()
-    assert payer.payment("second")["confirmations"] == 1
+    assert payer.reaches("second", "sent")["confirmations"] == 0

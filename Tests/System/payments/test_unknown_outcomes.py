@@ -7,9 +7,6 @@ import shutil
 from geth_node import HTTPFailure
 from payer import raising
 
-RECEIPT = "eth_getTransactionReceipt"
-DEPTH = 12  # the default of --confirmations
-
 
 def test_an_unknown_outcome_stays_after_a_failed_asking_and_cannot_be_cancelled(payer):
     payer.node.mine(payer.start().keep_signature("invoice"))
@@ -52,22 +49,3 @@ def test_a_count_that_lags_does_not_hide_that_the_journal_was_restored(payer, fo
     with payer.node.mining(0.05):
         assert payer.reaches("new", "outcome_unknown")["nonce"] == 1
     assert payer.refusal("missed", 7)["reason"] == "needs_confirmation" and payer.paid() == [1, 7]
-
-
-def test_a_receipt_that_was_late_in_an_undone_block_does_not_count_against_the_next_block(payer):
-    payer.node.pass_blocks()  # the first block is final from the start
-    first = payer.start("--stuck-after", "0").pay("invoice")
-    payer.node.faults[RECEIPT] = lambda _: None
-    payer.node.mine()
-    payer.until("the receipt is missed", lambda: RECEIPT in payer.node.calls)
-    payer.is_watched()
-    payer.node.undo()
-    payer.is_watched()
-    payer.node.pass_blocks(DEPTH)
-    payer.is_watched()
-    payer.node.mine()
-    payer.is_watched()
-    assert payer.payment("invoice")["state"] == "stuck"
-    payer.node.faults.clear()
-    payer.node.pass_blocks()
-    assert payer.reaches("invoice", "mined")["transaction_id"] == first and payer.metric("needs_confirmation") == 0

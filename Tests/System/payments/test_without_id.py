@@ -3,13 +3,14 @@
 """Clients that name no id, time out, and ask again."""
 
 import contextlib
+import json
 import sqlite3
 
 import pytest
-from evm_chain import GWEI
+from evm_chain import GWEI, decoded
 from geth_node import SEND, HTTPFailure
 from geth_pool import Refusal
-from payer import LARGE, MAX_FEE, raising
+from payer import ANN, LARGE, MAX_FEE, raising
 
 
 def age(payer, minutes):
@@ -137,7 +138,7 @@ def test_the_twin_of_the_second_of_two_equal_payments_is_warned_of_its_drop_too(
     first, second = payer.start("--resend-after", "600").pay(), payer.pay()
     with contextlib.closing(sqlite3.connect(payer.journal)) as journal:
         payer.until("both are noted as told", lambda: journal.execute(
-            "SELECT count(twin) FROM payments").fetchall() == [(0,)])
+            "SELECT count(repeat_mark) FROM payments").fetchall() == [(0,)])
     payer.node.drop(payer.node.pooled()[1])
     refusal = payer.refusal()
     assert (refusal["reason"], refusal["transaction_id"]) == ("outcome_unknown", second)
@@ -153,3 +154,18 @@ def test_a_transaction_whose_nonce_was_too_low_never_passes_for_the_payment(paye
         assert (refusal["reason"], refusal["transaction_id"]) == ("outcome_unknown", payer.node.offered[0].hash)
     payer.pay(value=9)
     assert payer.paid() == [2, 9]
+
+
+def test_a_burst_of_payments_skips_the_nonce_of_a_transaction_that_was_mined_just_before(payer, stack):
+    payer.start()
+    payer.pay(value=1)
+    payer.node.pool.add(decoded(payer.signer.result("eth_signTransaction", {
+        "from": payer.address, "to": ANN, "value": "0x2", "nonce": "0x1", "gas": "0x5208", "gasPrice": hex(2 * GWEI)})))
+    payer.node.mine()
+    with payer.node.lock:  # all of them arrive before the node responds
+        calls = [stack.enter_context(contextlib.closing(payer.begin(payer.call(value=value))))
+                 for value in range(3, 33)]
+        payer.signer.ask("metrics")
+    answers = [json.load(each.getresponse()) for each in calls]
+    assert [each["error"]["message"] for each in answers if "error" in each] == []
+    assert sorted(payer.paid()) == [*range(1, 33)]

@@ -78,7 +78,9 @@ def test_100_concurrent_payments_are_all_mined(sender, node, first):
         connection = http.client.HTTPConnection("127.0.0.1", sender.port)  # it waits for the 99 others
         connection.request("POST", sender.path, json.dumps(
             {"jsonrpc": "2.0", "id": 1, "method": "eth_sendTransaction", "params": [payment(sender, **prices)]}))
-        return json.load(connection.getresponse())["result"]
+        answer = json.load(connection.getresponse())
+        assert "result" in answer, answer
+        return answer["result"]
 
     with concurrent.futures.ThreadPoolExecutor(100) as pool:
         hashes = [*pool.map(send, range(100))]
