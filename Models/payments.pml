@@ -32,16 +32,17 @@
 #define DEAD_BEFORE_FINAL (FAULT == 4)
 #define WITHDRAWN_IS_FINAL (FAULT == 5)
 #define SIGNS_REPLACED_PAYMENT (FAULT == 6)
+#define FAILURE_IS_FINAL_AT_ONCE (FAULT == 7)
 // In a family of chains.
-#define MINED_IS_FINAL (FAULT == 7)
-#define UNKNOWN_IS_DEAD (FAULT == 8)
-#define EXPIRES_BY_NEWEST_BLOCK (FAULT == 9)
-#define EXPIRES_ONE_BLOCK_EARLY (FAULT == 10)
-#define EXPIRING_ATTEMPTS_SHARE_SLOT (FAULT == 11)
-#define REPORTS_RECEIPT_OF_UNSIGNED (FAULT == 12)
+#define MINED_IS_FINAL (FAULT == 8)
+#define UNKNOWN_IS_DEAD (FAULT == 9)
+#define EXPIRES_BY_NEWEST_BLOCK (FAULT == 10)
+#define EXPIRES_ONE_BLOCK_EARLY (FAULT == 11)
+#define EXPIRING_ATTEMPTS_SHARE_SLOT (FAULT == 12)
+#define REPORTS_RECEIPT_OF_UNSIGNED (FAULT == 13)
 // In what the model assumes.
-#define HASH_IS_FROM_OTHER_FORK (FAULT == 13)
-#define FINALIZED_BLOCK_IS_UNDONE (FAULT == 14)
+#define HASH_IS_FROM_OTHER_FORK (FAULT == 14)
+#define FINALIZED_BLOCK_IS_UNDONE (FAULT == 15)
 
 // A simulation makes some steps rare, so that payments get far.
 #ifdef TRACE
@@ -85,8 +86,7 @@ typedef Payment {
 
 Attempt attempts[ATTEMPTS];
 Payment payments[PAYMENTS];
-byte attemptCount, paymentCount;
-byte head, finalized;
+byte attemptCount, paymentCount, head, finalized;
 mtype job = idle;            // the signer's only state outside the journal; it concerns the newest attempt
 byte picked, pickedSlot, pickedBlock;
 mtype pickedEffect = pays;
@@ -139,6 +139,7 @@ inline readJournal() {
 
 inline decideState() {
     readJournal();
+    isSettled = isSettled || FAILURE_IS_FINAL_AT_ONCE && own != NONE;
     P.cause = NONE;
     if
     :: paid != NONE -> P.state = mined; P.cause = paid
@@ -176,7 +177,7 @@ inline checkPayment() {
     assert(isUnchanged)
 }
 
-// Ends each step.
+// Ends each step. It prints what the replay compares, and clears the choices so that equal states merge.
 inline settle() {
     for (p : 0 .. paymentCount - 1) {
         stateBefore = (P.isFinal -> P.state : NONE);
@@ -225,23 +226,20 @@ inline pickDraft() {
 #endif
     if
     :: skip
-    :: FAILURES && ONE_IN(3) -> pickedEffect = reverts
+    :: FAILURES && ONE_IN(2) -> pickedEffect = reverts
     :: FAILURES && IS_REPLACEMENT -> pickedEffect = cancels
     fi
 }
 
 inline pick(choice, least, most) {
-    choice = least;
 #ifdef TRACE
     // Counting up would make high numbers too rare.
     if :: luck = luck + 1 :: luck = luck + 2 fi;
     luck = (luck * 75 + 74) % 65537;
-    choice = choice + luck % (most + 1 - choice)
+    choice = least + luck % (most + 1 - least)
 #else
-    do
-    :: choice < most -> choice++
-    :: break
-    od
+    choice = least;
+    do :: choice < most -> choice++ :: break od
 #endif
 }
 
@@ -262,7 +260,7 @@ end:
     :: atomic {
         job == idle && attemptCount < ATTEMPTS ->
         // Payments are interchangeable, so they begin in their order.
-        pick(picked, 0, (paymentCount < PAYMENTS -> paymentCount : PAYMENTS - 1));
+        pick(picked, 0, paymentCount - (paymentCount == PAYMENTS));
         pickDraft();
         d_step {
             if
@@ -298,7 +296,7 @@ end:
     }
     // A person cancels a payment that has no signature. A lagging node can always show its slot as unused.
     :: atomic {
-        job == idle && paymentCount > 0 && ONE_IN(23) ->
+        job == idle && paymentCount > 0 && ONE_IN(11) ->
         pick(picked, 0, paymentCount - 1);
         d_step {
             if
@@ -357,7 +355,7 @@ end:
             :: PICKED.status == mined && ONE_IN(5) -> d_step { record(open, NONE) }
             :: PICKED.status == open && ONE_IN(PICKED.wasMined -> 3 : 41) -> d_step { record(unexplained, NONE) }
             :: EXPIRY && SEEMS_EXPIRED -> d_step { record(expired, NONE) }
-            :: FAILURES && ONE_IN(101) -> d_step { record(abandoned, NONE) }
+            :: FAILURES && ONE_IN(211) -> d_step { record(abandoned, NONE) }
             :: else
             fi
         :: else

@@ -195,7 +195,7 @@ extension Engine {
 }
 
 extension Payment {
-    fileprivate mutating func record(_ finding: Finding, at now: Moment) {
+    mutating func record(_ finding: Finding, at now: Moment) {
         let wasUnknown = state.name == .outcomeUnknown
         for place in attempts.indices where attempts[place].slot == finding.slot && attempts[place].status.isWatched {
             attempts[place].status = finding.status
