@@ -13,8 +13,6 @@ from cryptography.hazmat.primitives import serialization
 from evm_chain import CHAIN_ID, FINALITY, GWEI
 from payer import ANN, FUNDS
 
-DEPTH = 12  # the default of --confirmations. A payment that is less deep is sent again if its block is gone
-
 
 def still_signs(payer):
     return payer.signer.result("eth_signTransaction", {"from": payer.address, "to": ANN, "nonce": "0x63",
@@ -68,7 +66,7 @@ def test_it_is_below_xdg_state_home_with_a_version_for_its_owner_alone_and_witho
     payer.stop()
     file = payer.state / "renclave/signer/payments.sqlite"
     with contextlib.closing(sqlite3.connect(file)) as journal:
-        assert journal.execute("PRAGMA user_version").fetchone() == (2,)
+        assert journal.execute("PRAGMA user_version").fetchone() == (3,)
     assert not file.stat().st_mode & 0o077 or not file.parent.stat().st_mode & 0o077
     key = serialization.load_pem_private_key((office.folder / "payouts.pem").read_bytes(), None)
     secret, content = key.private_numbers().private_value.to_bytes(32), file.read_bytes()
@@ -113,7 +111,7 @@ def overwrite_pages(file):
 
 def make_newer(file):
     with contextlib.closing(sqlite3.connect(file)) as journal:
-        journal.execute("PRAGMA user_version = 3")
+        journal.execute("PRAGMA user_version = 4")
 
 
 @pytest.mark.parametrize("harm", [
@@ -156,9 +154,8 @@ def test_a_full_journal_stops_sending_and_loses_nothing(payer):
 def test_a_chain_that_seems_reset_erases_nothing_and_new_ids_wait_for_an_operator(payer, keeps_genesis):
     first = payer.start().pay("invoice")
     payer.pay("last", 2)
-    payer.node.mine()
-    payer.node.pass_blocks(DEPTH)
-    payer.is_confirmed("last", DEPTH + 1)
+    payer.settle()
+    payer.until("it is final", lambda: payer.payment("last")["final"])
     payer.kill()
     genesis = payer.node.chain.blocks[0].hash
     payer.node.reset()

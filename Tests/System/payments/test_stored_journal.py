@@ -60,15 +60,26 @@ def test_a_journal_of_version_13_opens_whole(payer):
     assert callers == [(9, "payouts")]
 
 
+def test_a_journal_of_version_18_opens_whole(payer):
+    source = ROOT / "Tests/Vectors/files/18/signer"
+    payer.state.mkdir()
+    shutil.copy(source / "payments.sqlite", payer.journal)
+    assert payer.start().signer.ask("payments")[1] == json.loads((source / "payments.json").read_text())
+    assert payer.refusal("mined")["reason"] == "id_conflict"
+    payer.pay("new", 9)
+    assert payer.paid() == [9]
+
+
 def add_ended_payments(file, count):
-    """Copies of the first payment and of its nonce, with other effects and far nonces."""
+    """Copies of the first payment and of its attempt, with other effects, hashes and far nonces."""
+    changes = {"number": "i", "key": "i", "effect": "randomblob(32)", "repeat_mark": "NULL", "is_open": "0",
+               "payment": "i", "slot": "i", "hash": "randomblob(32)"}
     with contextlib.closing(sqlite3.connect(file)) as journal, journal:
-        for table, changes in (("payments", {"number": "i", "effect": "randomblob(32)", "nonce": "i", "twin": "NULL"}),
-                               ("nonces", {"nonce": "i"})):
+        for table, key in ("payments", "number"), ("attempts", "payment"):
             names = [name for _, name, *_ in journal.execute(f"PRAGMA table_info({table})")]
             columns = ", ".join(changes.get(name, name) for name in names)
             journal.execute("WITH RECURSIVE copies(i) AS (SELECT 100 UNION ALL SELECT i + 1 FROM copies LIMIT ?) "
-                            f"INSERT INTO {table} SELECT {columns} FROM copies, {table} WHERE nonce = 0", [count])
+                            f"INSERT INTO {table} SELECT {columns} FROM copies, {table} WHERE {key} = 1", [count])
 
 
 def bytes_read(payer):
@@ -78,9 +89,8 @@ def bytes_read(payer):
 def test_a_payment_reads_little_of_a_long_journal(payer):
     """Each of the two tables is larger than SQLite's cache of 2 MB, so a query that reads it reads the file."""
     first = payer.start().pay()
-    payer.node.mine()
-    payer.node.pass_blocks(12)
-    payer.is_confirmed(first, 13)
+    payer.settle()
+    payer.until("it is final", lambda: payer.payment(first)["final"])
     payer.stop()
     add_ended_payments(payer.journal, 50_000)
     before = bytes_read(payer.start())

@@ -181,12 +181,12 @@ def test_rows_that_wait_hold_up_no_other_and_end_with_their_decision(books):
 
 
 def test_a_payment_that_waits_is_listed_and_cancelled(books):
-    name, note = "a/b ?%2f \u202e", "one two three four five six seven eight nine ten eleven twelve"
-    send = f"send 7000 USDC --to Northwind --id '{name}' --note '{note}' --yes --timeout 0"
+    name, note = "a/b ?%2f", "one two three four five six seven eight nine ten eleven twelve"
+    send = f"send 7000 USDC --to Northwind --id ' {name} \u202e' --note '{note}' --yes --timeout 0"
     assert "renclave inbox approve" in books.run(send, 1).stdout
     for source in "", "--state state/renclave/signer":
         listed = books.run(f"payments --only waiting {source}").stdout
-        assert r'"a/b ?%2f \u{202e}"' in listed and '7000 USDC  "Northwind"' in listed
+        assert f'"{name}"' in listed and '7000 USDC  "Northwind"' in listed
         assert json.loads(books.run(f"payments show '{name}' --json {source}").stdout)["note"] == note
         books.run(f"payments show unknown {source}", 1)
     assert "is cancelled" in books.run(f"payments cancel '{name}' --yes").stdout
@@ -222,7 +222,7 @@ def test_yes_does_not_vouch_for_a_lost_journal_and_the_named_command_does(books)
     command = f"send 1 USDC --to {receiver} --id second --yes {options.replace('--state ', '--state new-')}"
     code, shown = run_at_terminal(["renclave", *command.split()], books.environment(), books.trial.folder)
     assert code == 1 and books.has(receiver)[1] == DOLLAR
-    named = shown.split("Then run: renclave ")[1].strip().replace("URL", books.chain.url)
+    named = shown.split("to confirm, run: renclave ")[1].strip().replace("URL", books.chain.url)
     assert "Confirmed for 0x" in books.run(f"{named} --yes").stdout
     books.run(command)
 

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""`renclave payments backup`, and a signer that starts from such a copy."""
+
+import concurrent.futures
+import json
+import shutil
+import threading
+
+import pytest
+from payer import LARGE
+
+
+def back_up(payer, file, code=0):
+    return payer.office.trial.run("", f"renclave payments backup {file} --state {payer.state}", code)
+
+
+def restore(payer, file):
+    payer.kill()
+    shutil.rmtree(payer.state)
+    payer.state.mkdir()
+    shutil.copy(file, payer.journal)
+    return payer.start()
+
+
+def test_backups_under_load_are_whole_and_hold_up_no_payment(payer, folder):
+    def pay():
+        while not ended.is_set():
+            hashes.append(payer.pay(f"invoice {len(hashes)}", len(hashes)))
+            payer.node.mine()
+
+    hashes, ended = [payer.start().pay("invoice 0", 0)], threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        paying = pool.submit(pay)
+        try:
+            for _ in range(5):
+                last = len(hashes)
+                payer.until("more is paid", lambda last=last: len(hashes) > last or paying.done())
+                assert int(back_up(payer, f"{folder}/backup --force").stdout.split()[1]) >= last
+        finally:
+            ended.set()
+        paying.result()
+    hashes.append(payer.pay(f"invoice {len(hashes)}", len(hashes)))
+    payer.settle()
+    restore(payer, folder / "backup").tool("recover")
+    assert [payer.pay(f"invoice {value}", value) for value in range(len(hashes))] == hashes
+    assert payer.paid() == [*range(len(hashes))]
+
+
+@pytest.mark.parametrize("command", ["recover", "confirm --yes"])
+def test_a_restored_backup_signs_nothing_until_it_is_recovered_or_confirmed(payer, folder, command):
+    """The chain has nothing that the backup lacks, so only its mark stops the signer."""
+    first = payer.start().pay("first", 1)
+    payer.settle()
+    back_up(payer, folder / "backup")
+    payer.pay("first", 1)
+    assert payer.metric("needs_confirmation") == 0
+    restore(payer, folder / "backup").restart()
+    assert [payer.refusal(name, 2)["reason"] for name in ("new", None)] == ["needs_confirmation"] * 2
+    assert payer.order("new")["reason"] == "needs_confirmation" and payer.metric("needs_confirmation") == 1
+    assert payer.pay("first", 1) == first and len(payer.gateway.signed) == 1
+    payer.tool(command)
+    payer.pay("new", 2)
+    assert payer.paid() == [1, 2] and payer.metric("needs_confirmation") == 0
+
+
+def test_a_backup_from_before_the_first_payment_signs_nothing_either(payer, folder):
+    """The node hides its pool, so the chain does not show that the backup is old."""
+    payer.node.hides_pool = True
+    back_up(payer.start(), folder / "backup")
+    payer.pay("first", 1)
+    assert restore(payer, folder / "backup").refusal("second", 2)["reason"] == "needs_confirmation"
+
+
+def test_what_waited_in_a_backup_and_was_paid_or_cancelled_since_is_not_paid_after_a_recovery(office, payer, folder):
+    paid, cancelled = payer.start().order("paid", "2 ETH")["request"], payer.order("cancelled", "3 ETH")["request"]
+    back_up(payer, folder / "backup")
+    office.approve(paid)
+    first = payer.reaches("paid", "sent")["transaction_id"]
+    payer.settle()
+    payer.until("it is final", lambda: payer.payment("paid")["final"])
+    assert payer.cancel("cancelled")["state"] == "cancelled"
+    office.approve(cancelled)
+    unsettled = json.loads(restore(payer, folder / "backup").tool("recover --json").stdout)["unsettled"]
+    assert [(each["id"], each.get("goes_on")) for each in unsettled] == [("cancelled", None)]
+    assert payer.payment("paid")["state"] == "mined" and payer.pay("paid", LARGE) == first
+    payer.pay("new", 1)
+    assert payer.paid() == [LARGE, 1]
+
+
+def test_a_payment_that_was_cancelled_since_the_backup_is_reported_so(payer, folder):
+    payer.start().pay("invoice")
+    back_up(payer, folder / "backup")
+    payer.cancel("invoice")
+    payer.until("the node has the cancellation", lambda: payer.node.pooled()[0].value == 0)
+    payer.settle()
+    restore(payer, folder / "backup").tool("recover")
+    assert payer.payment("invoice")["state"] == "cancelled" and payer.paid() == [0]
+
+
+def test_a_backup_replaces_no_file_unasked_and_leaves_nothing_behind(payer, folder):
+    (copies := folder / "copies").mkdir()
+    assert "There is no journal" in back_up(payer, copies / "backup", 1).stderr
+    payer.start().pay("invoice")
+    (copies / "backup").write_text("something else")
+    assert "Add --force" in back_up(payer, copies / "backup", 1).stderr
+    assert (copies / "backup").read_text() == "something else"
+    assert "No such file or directory" in back_up(payer, copies / "missing/backup", 1).stderr
+    assert "is the journal itself" in back_up(payer, f"{payer.journal} --force", 1).stderr
+    assert "Is a directory" in back_up(payer, f"{copies} --force", 1).stderr
+    assert "Copied 1 payment " in back_up(payer, f"{copies}/backup --force").stdout
+    assert [(each.name, each.stat().st_mode & 0o077) for each in copies.iterdir()] == [("backup", 0)]
+    assert not [*folder.glob("*.partial")]
+    payer.pay("next", 2)
