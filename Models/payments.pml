@@ -352,7 +352,7 @@ end:
             if
             :: PICKED.status != mined && SHOWS_RECEIPT -> d_step { record(mined, picked) }
             :: PICKED.receipt == picked && SEEMS_FINALIZED -> d_step { record(final, picked) }
-            :: PICKED.status == mined && ONE_IN(5) -> d_step { record(open, NONE) }
+            :: PICKED.status != open && ONE_IN(5) -> d_step { record(open, NONE) }
             :: PICKED.status == open && ONE_IN(PICKED.wasMined -> 3 : 41) -> d_step { record(unexplained, NONE) }
             :: EXPIRY && SEEMS_EXPIRED -> d_step { record(expired, NONE) }
             :: FAILURES && ONE_IN(211) -> d_step { record(abandoned, NONE) }

@@ -108,7 +108,7 @@ package enum RulesCalls {
                 Field("nonce", Digits(Limits.headNonceBytes), "From the request."),
                 Field("signature", Digits(64), "By the enclave's live key."),
             ])), reasons: [.outOfRange, .wrongState, .auditUnavailable],
-        roles: [.monitor, .member], needsEntry: false)
+        roles: [.monitor, .seed, .member], needsEntry: false)
 
     /// What `GET /enclave/info` says about the rules.
     package struct Status: FieldSet {

@@ -69,6 +69,8 @@ package struct Signer: Sendable {
         wallets = WalletProxy(client: client, wallets: served, accounts: accounts, chain: chain)
         budgets = BudgetReport(rules: rules, caller: options.caller)
         try await checkNode()
+        // With these, a payment can be accepted while the enclave is locked.
+        if paymentCalls != nil { _ = try? await rules.recent() }
     }
 
     /// A key that the enclave cannot open stops the start, as a wallet with an account does.
@@ -136,8 +138,6 @@ package struct Signer: Sendable {
         guard let payments = paymentCalls?.payments else { return try await serve() }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await payments.run() }
-            // So that a payment can be accepted while the enclave is locked.
-            group.addTask { _ = try? await payments.services.rules.recent() }
             defer { group.cancelAll() }
             try await serve()
         }

@@ -21,7 +21,7 @@ struct PaymentsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "payments", abstract: "List and cancel the payments of a signer, and repair its journal.",
         examples: [
-            "renclave payments", "renclave payments show invoice-4711", "renclave payments cancel invoice-4711",
+            "renclave payments", "renclave payments show INV-0007", "renclave payments cancel INV-0007",
         ],
         subcommands: [
             PaymentsListCommand.self, PaymentsShowCommand.self, PaymentsCancelCommand.self, PaymentsConfirmCommand.self,

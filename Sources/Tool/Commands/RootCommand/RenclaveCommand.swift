@@ -28,7 +28,7 @@ package struct RenclaveCommand: ParsableCommand {
             Exit status: 0 success, 1 refused or failed, 2 wrong usage.
             """,
         examples: [
-            "renclave send 2500 USDC --to Northwind --id invoice-4711", "renclave budget show",
+            "renclave send 2500 USDC --to Northwind --id INV-0007", "renclave budget show",
             "renclave inbox",
             "renclave inbox approve 4b441203", "renclave rules get", "renclave rules budget 30000 USDC",
             "renclave rules propose", "renclave freeze", "renclave demo",

@@ -15,7 +15,8 @@ extension EVMFamily {
     func build(_ goal: Goal<Self>, from quote: EVMQuote, in book: Book<Self>) throws(SignerError) -> Draft<Self>? {
         switch goal {
         case .pay(let order, let earlier, let age):
-            guard let nonce = try nonce(for: order, after: earlier, age: age, quote.reading, book) else { return nil }
+            let counts = newestReading ?? quote.reading
+            guard let nonce = try nonce(for: order, after: earlier, age: age, counts, book) else { return nil }
             return try payment(order, after: earlier, at: nonce, quote, book)
         case .replace(let order, let payment):
             guard let nonce = order.transfer.nonce else { return nil }
@@ -46,7 +47,7 @@ extension EVMFamily {
             return named
         }
         if last > free {
-            if order.id != nil { throw .mustWait(for: earlier, "is not used yet") }
+            if order.id != nil { throw .mustWait(for: earlier, "comes after the unused nonce \(free)") }
             if earlier.transfer?.nonce != nil { return nil }
         }
         // A transaction that the audit log shows may be stuck in the pool, and can be signed again.

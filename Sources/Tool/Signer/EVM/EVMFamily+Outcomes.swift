@@ -85,6 +85,8 @@ extension EVMFamily {
         if view.isFinalizedByNode { stored.hasFinalizedTag = true }
         var findings = findingsOfMinedSlots(survey, view, book, now)
         findings += findingsOfLookups(survey, view, book, now)
+        recountMined(after: findings, in: book)
+        findings += findingsOfFreedSlots(view, book, now)
         if survey.failure == nil {
             let hasLooseEnds = !findings.isEmpty || !absences.isEmpty || survey.isPartial
             lastSurvey = SurveyMark(time: now, head: view.head, count: view.count, hasLooseEnds: hasLooseEnds)
@@ -121,7 +123,6 @@ extension EVMFamily {
                 findings.append(finalize(receipt, in: slot))
             } else if hash != nil && hash != receipt.blockHash || isGone {
                 findings.append(Finding(slot: slot, status: .open))
-                stored.minedCount = min(stored.minedCount, slot)
             }
         }
         return findings.sorted { $0.slot < $1.slot }
@@ -159,6 +160,27 @@ extension EVMFamily {
         return findings
     }
 
+    /// A reorg also frees the lower nonces whose transactions the signer never saw mined.
+    private mutating func recountMined(after findings: [Finding], in book: Book<Self>) {
+        var mined = Set(book.mined.keys)
+        for finding in findings {
+            if finding.status == .open { mined.remove(finding.slot) }
+            if finding.status.receipt != nil { mined.insert(finding.slot) }
+        }
+        stored.minedCount = max(stored.finalCount, mined.max().map { $0 + 1 } ?? 0)
+    }
+
+    /// A reorg can undo the transaction that the signer never identified. Its nonce then holds up all later ones.
+    private mutating func findingsOfFreedSlots(_ view: ChainView, _ book: Book<Self>, _ now: Moment) -> [Finding] {
+        let used = max(view.count, stored.minedCount, stored.finalCount)
+        let freed = book.undecided.filter { $0 >= used && book.isUnexplained($0) }.sorted()
+        unusedSince = Dictionary(uniqueKeysWithValues: freed.map { ($0, unusedSince[$0] ?? now) })
+        return freed.filter { now.hasReached((unusedSince[$0] ?? now).adding(Self.longestLag)) }.map { slot in
+            nextLookups[slot] = nil
+            return Finding(slot: slot, status: .open)
+        }
+    }
+
     private mutating func noteMined(_ slot: Slot) {
         stored.minedCount = max(stored.minedCount, slot + 1)
         stored.suspects.remove(slot)
@@ -194,6 +216,6 @@ extension EVMFamily {
         if count > slot { return "Its nonce is used, but the node has no receipt for it yet." }
         guard count < slot, count >= stored.minedCount, !book.isTaken(count) else { return nil }
         return "It waits behind the nonce \(count), which this journal has not sent. Replace that transaction: call "
-            + "eth_sendTransaction with that nonce, to the wallet's own address."
+            + "eth_sendTransaction with that nonce and a higher fee, to the wallet's own address."
     }
 }

@@ -43,7 +43,10 @@ struct EVMFamily: ChainFamily {
     var lastSurvey: SurveyMark?
     /// Since when the node's chain has ended below a block that it had shown.
     var shorterSince: Moment?
-    private var lastReading: AccountReading?
+    /// Since when every survey has shown an unexplained nonce as unused.
+    var unusedSince: [Slot: Moment] = [:]
+    /// The one that was requested last.
+    private(set) var newestReading: AccountReading?
     private var hasAskedForGenesis = false
     private var burst: (length: Int, last: Moment)?
 
@@ -65,7 +68,8 @@ struct EVMFamily: ChainFamily {
         nextLookups = [:]
         lastSurvey = nil
         shorterSince = nil
-        lastReading = nil
+        unusedSince = [:]
+        newestReading = nil
     }
 
     // MARK: Quotes
@@ -96,7 +100,8 @@ struct EVMFamily: ChainFamily {
             request.estimate = .required
         case nil: break
         }
-        if isInBurst(at: now), mayShare, let reading = lastReading, reading.serves(request),
+        if isInBurst(at: now), mayShare, !stored.needsConfirmation, !hasUnknownInPool,
+            let reading = newestReading, reading.serves(request),
             !now.hasReached(reading.time.adding(Self.readingLifetime))
         {
             request.sharedReading = reading
@@ -106,6 +111,8 @@ struct EVMFamily: ChainFamily {
 
     mutating func record(quote: EVMQuote, in book: Book<Self>) -> [Finding] {
         let reading = quote.reading
+        // A shared reading can be older than those of the jobs that were queued ahead.
+        guard reading.time.hasReached(newestReading?.time ?? reading.time) else { return [] }
         hasAskedForGenesis = true
         if let genesis = reading.genesis {
             let abandoned = record(genesis: genesis, in: book)
@@ -114,7 +121,7 @@ struct EVMFamily: ChainFamily {
         compare(
             pendingCount: reading.pendingCount, minedCount: reading.minedCount, finalCount: reading.finalCountBefore,
             in: book)
-        lastReading = stored.needsConfirmation || hasUnknownInPool ? nil : reading
+        newestReading = reading
         // Without a transaction ID there is nothing to look up, so a used nonce is unexplained at once.
         return book.undecided.filter {
             $0 < reading.minedCount && book.occupants(of: $0).isEmpty && !book.isUnexplained($0)

@@ -13,7 +13,8 @@
 // So all attempts that are mined, or still can be, share one slot, and at most one of them is executed.
 //
 // The argument assumes that the journal is kept, that no finalized block is undone, and that nodes don't lie about
-// finalized blocks. Each family decides in `ChainFamily.record(_:in:at:)` when a slot is final or has expired.
+// finalized blocks. A node that still serves an abandoned fork at a height that is final counts as lying. Each family
+// decides in `ChainFamily.record(_:in:at:)` when a slot is final or has expired.
 
 /// The slots in which a payment may make its next attempt.
 enum PermittedSlots: Equatable {

@@ -50,7 +50,10 @@ extension Engine {
         guard !endsEarly(order) else { return }
         try requireCompleteJournal()
         if let replaced = try paymentReplaced(by: order) { return try replace(replaced, as: order) }
-        guard order.id != nil || !settings.requiresID else { throw .idRequired }
+        // A cancellation pays nothing, and is the way to clear a slot that blocks others.
+        guard order.id != nil || !settings.requiresID || family.isCancellation(order.transfer) else {
+            throw .idRequired
+        }
         var earlier = jobs[0].key.flatMap { book[$0] }
         if retry.awaitsApprovals, let earlier, startPoll(of: earlier) { return }
         if let earlier { try requireFreeSlot(for: earlier, order) }
@@ -157,8 +160,7 @@ extension Engine {
 
     private mutating func queue(_ order: Order<Family>) {
         guard order.continues else { return hold(order, after: .queued) }
-        let key = record(.queued, for: order, continues: true)
-        schedule.enqueue(key)
+        schedule.enqueue(record(.queued, for: order, continues: true).key)
         finish(.success(.recorded))
     }
 
@@ -177,19 +179,19 @@ extension Engine {
         let continues = isAccepted || earlier?.continues(as: settings.caller) == true
         // An order that failed before its first attempt leaves its id unused.
         guard earlier != nil || continues else { return finish(.failure(error)) }
-        let key = record(error, for: order, continues: continues)
-        if continues { schedule.retry(key, after: setback, at: now) }
+        let payment = record(error, for: order, continues: continues)
+        if continues { schedule.retry(payment, after: setback, at: now) }
         finish(order.continues && continues ? .success(.recorded) : .failure(error))
     }
 
-    private mutating func record(_ error: SignerError, for order: Order<Family>, continues: Bool) -> PaymentKey {
+    private mutating func record(_ error: SignerError, for order: Order<Family>, continues: Bool) -> Payment<Family> {
         let earlier = jobs[0].key.flatMap { book[$0] }
         var payment = earlier ?? newPayment(for: order)
         payment.wait(
             for: order, Refusal(error, after: payment.refusal), continues: continues, as: settings.caller, at: now)
         // Most retries end as the one before, and need no write.
         if payment.phase != earlier?.phase || jobs[0].call != nil { book.save(payment) }
-        return payment.key
+        return payment
     }
 
     /// For a payment without an id whose earlier attempt would never be decided.

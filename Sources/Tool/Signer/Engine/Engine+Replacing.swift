@@ -53,6 +53,7 @@ extension Engine {
         case .waiting, .rejected:
             try withdraw(key)
         case .sent:
+            if case .cancelled = payment.phase { return finish(.success(.recorded)) }
             guard let slot = payment.attempts.last(where: \.isSent)?.slot, book.unmined.contains(slot) else {
                 throw .cannotCancel("A transaction with its nonce is mined")
             }

@@ -56,7 +56,7 @@ extension Engine {
     private mutating func noteProgress(_ entry: Refusal, of key: PaymentKey) {
         guard let payment = book[key], case .waiting(let known, let continues) = payment.state else { return }
         if known != entry { book.update(key) { $0.phase = .waiting(entry, continues: continues) } }
-        if payment.continues(as: settings.caller) { schedule.retry(key, after: .needsApprovals, at: now) }
+        if payment.continues(as: settings.caller) { schedule.retry(payment, after: .needsApprovals, at: now) }
     }
 
     // MARK: The signature

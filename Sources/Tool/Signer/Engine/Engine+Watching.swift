@@ -91,9 +91,10 @@ extension Engine {
         for finding in findings {
             broadcaster.forget(finding.slot)
             for var payment in book.payments(in: finding.slot) {
+                let continuedBefore = payment.continues(as: settings.caller)
                 payment.record(finding, at: now)
                 book.save(payment)
-                if finding.status == .expired, payment.continues(as: settings.caller) { schedule.enqueue(payment.key) }
+                if !continuedBefore, payment.continues(as: settings.caller) { schedule.resume(payment, at: now) }
             }
         }
     }

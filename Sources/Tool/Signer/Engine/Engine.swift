@@ -55,7 +55,7 @@ struct Engine<Family: ChainFamily>: Sendable {
         saved = account
         watch = Watch(at: now)
         for payment in book.payments.values where payment.continues(as: settings.caller) {
-            schedule.resume(payment.key, awaitsApprovals: payment.refusal?.request != nil, at: now)
+            schedule.resume(payment, at: now)
         }
     }
 

@@ -81,7 +81,9 @@ extension Payment {
         switch phase {
         case .waiting(let refusal, let continues): return .waiting(refusal, continues: continues)
         case .rejected(let refusal): return .rejected(refusal)
-        case .cancelled(let explanation): return .withdrawn(explanation: explanation)
+        case .cancelled(let explanation):
+            let isSigned = attempts.contains { $0.id != nil && $0.status.isWatched }
+            return isSigned ? .sent(Self.cancellingAfterRecovery) : .withdrawn(explanation: explanation)
         case .sending(let sending):
             guard isSettled, let other = attempts.last(where: \.isSent)?.status.receipt else { return .sent(sending) }
             return other.result == .cancellation ? .cancelled(by: other) : .replaced(by: other)
@@ -100,6 +102,19 @@ extension Payment {
     /// Empty unless the payment is being broadcast.
     var sending: Sending {
         if case .sending(let sending) = phase { sending } else { Sending() }
+    }
+
+    /// The audit log shows a signature, but the signer has no bytes to send or to outbid.
+    private static var cancellingAfterRecovery: Sending {
+        Sending(
+            isStuck: true,
+            problem: "It can be mined until another transaction with its nonce is final, such as the next new payment.")
+    }
+
+    /// Whether a person has cancelled it, or the last transaction that was sent for it is a cancellation.
+    var isCancelRequested: Bool {
+        if case .cancelled = phase { return true }
+        return attempts.last(where: \.isSent)?.isCancellation == true
     }
 
     private var uncertainty: String? {

@@ -30,20 +30,22 @@ struct Schedule: Sendable {
 
     var hasBacklog: Bool { !backlog.isEmpty }
 
-    /// For a payment that waited before the engine started.
-    mutating func resume(_ key: PaymentKey, awaitsApprovals: Bool, at now: Moment) {
-        retries[key] = Retry(due: now, isPaced: awaitsApprovals)
+    /// For a payment that has no retry, because the engine has just started or the chain has changed its state.
+    mutating func resume(_ payment: Payment<some ChainTypes>, at now: Moment) {
+        retries[payment.key] = Retry(due: now, isPaced: payment.refusal?.request != nil || payment.isBoundToSlot)
     }
 
     mutating func enqueue(_ key: PaymentKey) {
         retries[key] = nil
-        backlog.insert(key, at: backlog.lastIndex { $0 < key }.map { $0 + 1 } ?? 0)
+        let before = backlog.lastIndex { $0 <= key }
+        if before.map({ backlog[$0] }) != key { backlog.insert(key, at: before.map { $0 + 1 } ?? 0) }
     }
 
-    mutating func retry(_ key: PaymentKey, after setback: Setback, at now: Moment) {
+    mutating func retry(_ payment: Payment<some ChainTypes>, after setback: Setback, at now: Moment) {
+        let key = payment.key
         let pause = pauses[key].map { min($0 * 3 / 2, Self.longestPause) } ?? Self.firstPause
         pauses[key] = pause
-        retries[key] = Retry(due: now.adding(pause), isPaced: setback != .outage)
+        retries[key] = Retry(due: now.adding(pause), isPaced: setback != .outage || payment.isBoundToSlot)
         if setback == .outage {
             outageEnd = now.adding(min(pause, Self.longestCommonPause))
         } else {
@@ -58,7 +60,7 @@ struct Schedule: Sendable {
         if pauses.removeValue(forKey: key) != nil { nextScan = Moment(milliseconds: 0) }
     }
 
-    /// - Parameter hasRoom: whether another payment may be signed. A poll for approvals needs no room.
+    /// - Parameter hasRoom: whether another payment may be signed. Paced retries need no room.
     mutating func next(hasRoom: Bool, at now: Moment) -> PaymentKey? {
         guard now.hasReached(outageEnd) else { return nil }
         if !retries.isEmpty, now.hasReached(nextScan) {
@@ -86,4 +88,9 @@ struct Schedule: Sendable {
         nextExpiry = now.adding(.seconds(60))
         return true
     }
+}
+
+extension Payment {
+    /// Such a payment must not wait for room, because the unmined ones can be waiting for its slot.
+    fileprivate var isBoundToSlot: Bool { permittedSlots != .any }
 }

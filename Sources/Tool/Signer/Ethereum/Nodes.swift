@@ -73,7 +73,9 @@ final class Nodes: Sendable {
                 guard !hasBegun || error.isOf(.nodeUnavailable) else { throw error }
                 passOver(place)
                 offset += 1
-                guard offset < all.count, repeats || !hasBegun else { throw error }
+                if offset < all.count, repeats || !hasBegun { continue }
+                // A fallback on another chain says nothing about the call, so it must not reject a payment.
+                throw hasBegun || knownChainID == nil ? error : SignerError(.nodeUnavailable, error.sentence)
             }
         }
     }

@@ -36,7 +36,7 @@ enum JournalFault: Error, Equatable {
     var hint: String {
         switch self {
         case .damaged:
-            "stop the signer and restore a backup; see \"Recover the journal\" in docs/guides/payment-problems.md"
+            "stop the signer, and see \"Recover the journal\" in docs/guides/payment-problems.md"
         case .newer: "run the release that wrote it"
         case .full: "make room on that disk, and ask again"
         case .constraint, .unreachable: "check its disk and its permissions, and ask again"

@@ -46,8 +46,10 @@ struct PaymentReport: Sendable {
         let signed = payment.attempts.last { $0.id != nil && !$0.isCancellation }
         let attempt = mined ?? signed ?? (state.name == .outcomeUnknown ? payment.attempts.last : nil)
         let isOpen = [.waiting, .rejected, .sent, .stuck].contains(state.name)
-        let isCancelling = isOpen && payment.attempts.last(where: \.isSent)?.isCancellation == true
+        let isCancelling = isOpen && payment.isCancelRequested
         let refusal = isOpen ? payment.refusal : nil
+        let mayBePaid = state.name == .outcomeUnknown && payment.firstTransaction == nil
+        let reason = mayBePaid ? SignerError.Cause.outcomeUnknown.rawValue : refusal?.reason
         return .object([
             ("number", number(self.number)), ("id", payment.id.map(WrittenJSON.text)),
             ("note", payment.note.map(WrittenJSON.text)), ("state", .text(state.name.rawValue)),
@@ -58,7 +60,7 @@ struct PaymentReport: Sendable {
             ("transaction_id", (receipt?.transaction ?? signed?.id).map(WrittenJSON.data)),
             ("confirmations", number(receipt.map { max(head, $0.block) - $0.block + 1 } ?? 0)),
             ("cancelling", flag(isCancelling)), ("goes_on", flag(continues)),
-            ("request", refusal?.request.map(WrittenJSON.text)), ("reason", refusal?.reason.map(WrittenJSON.text)),
+            ("request", refusal?.request.map(WrittenJSON.text)), ("reason", reason.map(WrittenJSON.text)),
             ("explanation", state.explanation.map(WrittenJSON.text)), ("created", .text(payment.created.rfc3339)),
         ])
     }

@@ -40,8 +40,9 @@ extension Records {
                     phase.refusal?.explanation, phase.refusal?.request, payment.since, payment.repeatMark,
                     payment.wasDropped, payment.state.name, payment.isOpen,
                 ])
-        } catch .constraint {
-            throw IDTaken()
+        } catch {
+            if case .constraint = error { throw IDTaken() }
+            throw error
         }
         guard let number: Int64 = try rows.first?["number"] else {
             throw JournalFault.damaged("a payment has no number")

@@ -55,9 +55,10 @@ extension Records {
     func account(_ address: [UInt8], on chainID: String, startingWith family: some ColumnValue) throws -> AccountRow {
         let sql = "SELECT * FROM accounts WHERE chain_id = ? AND address = ?"
         if let row = try database.run(sql, [chainID, address]).first { return try AccountRow(row) }
+        let isBackup = try !database.run("SELECT 1 FROM sqlite_schema WHERE name = 'is_backup'").isEmpty
         let added = try database.run(
-            "INSERT INTO accounts (chain_id, address, head, is_restored, family) VALUES (?, ?, 0, 0, ?) RETURNING *",
-            [chainID, address, family])
+            "INSERT INTO accounts (chain_id, address, head, is_restored, family) VALUES (?, ?, 0, ?, ?) RETURNING *",
+            [chainID, address, isBackup, family])
         guard let row = added.first else { throw JournalFault.damaged("an account cannot be added") }
         return try AccountRow(row)
     }
@@ -78,6 +79,9 @@ extension Records {
         for change in step.payments { try save(change.payment, of: account) }
     }
 
-    /// Makes every signer that opens this journal wait for a recovery or a confirmation.
-    func markAsRestored() throws { try database.run("UPDATE accounts SET is_restored = 1") }
+    /// Makes every signer that opens this journal wait for a recovery or a confirmation. The empty table marks
+    /// the accounts that are added later, because they can have paid since the backup too.
+    func markAsRestored() throws {
+        try database.execute(script: "UPDATE accounts SET is_restored = 1; CREATE TABLE IF NOT EXISTS is_backup (none)")
+    }
 }

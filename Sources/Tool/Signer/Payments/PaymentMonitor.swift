@@ -86,7 +86,9 @@ final class PaymentMonitor: Sendable {
         }
         let isNew = ledger.discrepancy != before.discrepancy || ledger.suspects.isEmpty != before.suspects.isEmpty
         if isNew, isDurable, let cause = family.discrepancySentence {
-            logger.warning("ids are refused until renclave payments confirm", metadata: ["cause": "\(cause)"])
+            logger.warning(
+                "ids are refused until renclave payments confirm",
+                metadata: ["cause": "\(cause)", "hint": "renclave payments recover finds them in the audit log"])
         }
     }
 

@@ -29,7 +29,8 @@ struct Recovery: Sendable {
         var (conflicts, obstacles, isUpToDate) = ([String](), [WrittenJSON](), true)
         for account in payments.accounts.all {
             let own = signatures.filter { $0.from == account.address }.map(\.signature)
-            if !own.isEmpty { conflicts += try await add(own, to: account) }
+            // Also without signatures, because this is what stops the account until its recovery is complete.
+            conflicts += try await add(own, to: account)
             if try await payments.ask(account, { _, _, _ in .survey }) != .surveyed(isUpToDate: true) {
                 isUpToDate = false
             }

@@ -98,7 +98,9 @@ struct ListHeader {
             ? "Add a column payment_id, with an id such as INV-0007 in each row. "
                 + "An id is what keeps a row from being paid twice."
             : "Add it, or rename the column that has it."
-        return .failed("The list has no column for \(names). Its headings are \(found).", hint: hint)
+        let hasTokenID = missing.contains(.id) && headings.contains { Self.plain($0) == "id" }
+        let aside = hasTokenID ? " Beside token_type, \"id\" is the number of an NFT." : ""
+        return .failed("The list has no column for \(names). Its headings are \(found).\(aside)", hint: hint)
     }
 
     private func requireUsable(_ row: SavedTable.Row) throws(CommandFailure) {

@@ -52,12 +52,8 @@ package struct PaymentList: Sendable {
 
     /// A list of one, from the command line.
     package init(id: String, to: String, amount: String, note: String?) {
-        if let flaw = Self.flaw(ofID: id.trimmed) {
-            faults = [Fault(row: 1, flaw)]
-        } else {
-            // The signer trims the id, after it has looked this spelling up: earlier releases stored it as given.
-            rows = [Row(number: 1, id: id, to: to.trimmed, amount: amount, note: note)]
-        }
+        // The signer trims the id, after it has looked this spelling up: earlier releases stored it as given.
+        rows = [Row(number: 1, id: id, to: to.trimmed, amount: amount, note: note)]
     }
 
     /// Reads a file.

@@ -54,9 +54,10 @@ struct SimilarIDs: Sendable {
         return keys.lazy.flatMap { ids[$0] ?? [] }.first { Self.format(of: $0) != Self.format(of: id) }
     }
 
-    /// Without case, leading zeros, and what a number loses at its end.
+    /// Without case, invisible characters, unusual spaces, leading zeros, and what a number loses at its end.
     private static func textKey(of id: String) -> Key {
-        let text = Substring(id.trimmed.lowercased()).drop { "+'".contains($0) }
+        let seen = id.trimmed.unicodeScalars.map { $0.properties.isWhitespace ? " " : $0 }.filter(\.isVisible)
+        let text = Substring(String(String.UnicodeScalarView(seen)).lowercased()).drop { "+'".contains($0) }
         let runs = runs(of: text)
         if runs.count == 3, runs[0].isNumeral, runs[2].isNumeral, runs[1] == "." || runs[1] == "," {
             let fraction = runs[2].dropLast(runs[2].reversed().prefix { $0 == "0" }.count)

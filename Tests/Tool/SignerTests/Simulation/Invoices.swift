@@ -17,7 +17,7 @@ final class Invoices {
     private static let recipient = EthereumAddress(filledWith: 0xB2)
     private static let token = EthereumAddress(filledWith: 0x7C)
     /// Built once, because reading JSON would take most of a simulation's time. Each has its own amount.
-    static let transfers = (1...Simulation.paymentCount + 100).compactMap { amount in
+    static let transfers = (1...Simulation.paymentCount).compactMap { amount in
         try? EVMTransfer(
             chainID: Amount(1), paying: Amount(UInt64(amount)), of: amount % 3 == 0 ? token : nil, to: recipient)
     }
@@ -27,6 +27,8 @@ final class Invoices {
     private(set) var orders: [String: Order<EVMFamily>] = [:]
     /// The last state that a client could read.
     private(set) var reported: [String: StateName] = [:]
+    /// The ids that were last reported to continue by themselves.
+    private(set) var continuing: Set<String> = []
     /// The ids whose state was reported as final.
     private(set) var settled: [String: StateName] = [:]
     private var amounts: [String: UInt64] = [:]
@@ -34,7 +36,6 @@ final class Invoices {
     private var allowances: [UInt64: Int] = [:]
     private var owners: [TransactionID: String] = [:]
 
-    @discardableResult
     func add(amount: UInt64, continues: Bool) -> String {
         let id = "INV-\(ids.count)"
         let place = Int(amount) - 1
@@ -71,6 +72,7 @@ final class Invoices {
         guard let id = payment.id, let amount = amounts[id] else { return }
         let state = payment.state
         reported[id] = state.name
+        if case .waiting(_, continues: true) = state { continuing.insert(id) } else { continuing.remove(id) }
         if case .mined(let receipt) = state,
             gateway.signed[receipt.transaction].map({ $0.amount == amount && $0.result == .paid }) != true
         {

@@ -8,8 +8,8 @@ import TextFormats
 // What the client, the operator, the chain and the faults do, tick by tick.
 
 extension Simulation {
-    /// An hour. Without faults, every payment must have settled long before.
-    private static let mostCalmTicks = 7200
+    /// Twenty minutes. Without faults, every payment must have settled long before.
+    private static let mostCalmTicks = 2400
     private static let operatorName = "operator"
 
     func run() async throws {
@@ -28,17 +28,28 @@ extension Simulation {
             try await passTick(tick, requesting: invoices.ids.count, isCalm: true)
             guard tick % 20 == 19 else { continue }
             if unsettled.isEmpty { return try invoices.checkTotals(on: chain) }
-            // A cancelled payment is final only once some later payment has used its nonce.
-            if unsettled.allSatisfy({ invoices.reported[$0] == .cancelled }),
-                invoices.ids.count < Invoices.transfers.count
-            {
-                invoices.add(amount: UInt64(invoices.ids.count + 1), continues: true)
+            if tick % 60 == 59 { try fillUnwantedNonce() }
+        }
+        throw Violation(description: "\(unsettled.count) payments never settle\n\(try stateOfSigner())")
+    }
+
+    private func stateOfSigner() throws -> String {
+        var lines = ["The chain counts \(chain.head.count), and its pool has \(chain.pool.keys.sorted())."]
+        if let engine = signer.engine {
+            lines.append("\(engine.family.stored), restored: \(engine.isRestored)")
+            lines.append("\(engine.jobs.count) jobs; backlog: \(engine.schedule.hasBacklog)")
+            for payment in engine.book.payments(in: chain.head.count) {
+                lines.append("Next nonce: \(words(for: payment))")
             }
         }
-        let states = try unsettled.prefix(3).map {
-            "\($0): \(String(describing: try signer.payment(withID: $0)?.state))"
+        lines += try unsettled.prefix(3).map {
+            try signer.payment(withID: $0).map(words(for:)) ?? "\($0) is not in the journal"
         }
-        throw Violation(description: "\(unsettled.count) payments never settle, such as \(states)")
+        return lines.joined(separator: "\n")
+    }
+
+    private func words(for payment: Payment<EVMFamily>) -> String {
+        "\(payment.id ?? "no id"): \(payment.state) \(payment.attempts.map { "\($0.slot) \($0.signature) \($0.status)" })"
     }
 
     private var unsettled: [String] {
@@ -89,7 +100,8 @@ extension Simulation {
         for id in invoices.ids.prefix(count).dropFirst(repeats ? 0 : requestedCount) where invoices.settled[id] == nil {
             let state = invoices.reported[id]
             // Also a payment that is under way is repeated now and then.
-            let mustRepeat = state == nil || state == .waiting || state == .rejected
+            let mustRepeat =
+                state == nil || state == .rejected || state == .waiting && !invoices.continuing.contains(id)
             guard mustRepeat || dice.chance(5), !cancelledIDs.contains(id) || state == nil,
                 let order = invoices.orders[id]
             else { continue }
@@ -118,6 +130,22 @@ extension Simulation {
         guard generation == signer.generation else { return }
         awaitsRecovery = false
         try request(.confirm(.byAuditLog), for: Self.operatorName)
+    }
+
+    /// Does what the guide says about a nonce that only cancelled or rejected payments have, and that holds up others.
+    private func fillUnwantedNonce() throws {
+        let nonce = chain.head.count
+        guard let engine = signer.engine, var transfer = engine.family.cancellation, chain.pool[nonce] == nil,
+            !engine.book.isTaken(nonce), engine.book.watchedSlots.contains(where: { $0 >= nonce })
+        else { return }
+        for id in engine.book.payments(in: nonce).compactMap(\.id) where !cancelledIDs.contains(id) {
+            guard case .rejected = gateway.rulings[id] else { return }
+        }
+        transfer.nonce = nonce
+        let order = Order<EVMFamily>(
+            note: nil, transfer: transfer, effect: transfer.template.effect, summary: PaymentSummary(), continues: false
+        )
+        try request(.pay(order, earlier: nil, .init()), for: Self.operatorName)
     }
 
     // MARK: Faults

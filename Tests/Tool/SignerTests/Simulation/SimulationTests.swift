@@ -3,12 +3,11 @@
 
 import Foundation
 import Testing
-import VectorKit
 
-/// `RENCLAVE_PAYMENTS_SEED` replays one seed.
+/// `RENCLAVE_PAYMENTS_SEED` replays one seed. `test_payment_engine.py` runs a million payments, and planted faults.
 @Suite("The simulation of payments")
 struct PaymentSimulationTests {
-    private static let seedCount = RunLength.of(short: 20_000, long: 1_000_000) / Simulation.paymentCount
+    private static let seedCount = 20_000 / Simulation.paymentCount
     private static let shareCount = 4
 
     @Test("no id is mined twice, no final state is false, and every payment settles", arguments: 0..<shareCount)

@@ -58,7 +58,7 @@ extension StateName: ExpressibleByArgument {}
 struct PaymentsShowCommand: ToolCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show one payment.",
-        examples: ["renclave payments show invoice-4711"])
+        examples: ["renclave payments show INV-0007"])
 
     @Argument(help: ArgumentHelp("The payment's id, or the hash of its transaction.", valueName: "id"))
     var id: String
@@ -91,7 +91,7 @@ struct PaymentsCancelCommand: ToolCommand {
             A payment that is signed can only be outbid, by a transaction that pays nothing. That costs a fee, needs \
             "also":["cancel"] in the rules, and can come too late.
             """,
-        examples: ["renclave payments cancel invoice-4711"])
+        examples: ["renclave payments cancel INV-0007"])
 
     @Argument(help: ArgumentHelp("The payment's id, or the hash of its transaction.", valueName: "id"))
     var id: String

@@ -76,25 +76,29 @@ struct PaymentsRecoverCommand: ToolCommand {
         return try await GatewayClient.withClients(of: [access.gateway.address(in: session)], in: session) { clients in
             let gateway = clients[0]
             // Whatever was signed before this moment is in a log that has the head.
-            let head = try? await gateway.auditHead()
-            var reader = AuditLogReader(attestation, expecting: head.map { [$0] } ?? [])
+            var heads: [Receipt] = []
             var gaps: [String] = []
+            do {
+                heads = [try await gateway.auditHead()]
+                if !files.isEmpty, try await gateway.runs(of: manifest.quorumKey).count > 1 {
+                    gaps.append("Copies can't show that the logs of a fleet are complete. Run this without files.")
+                }
+            } catch {
+                gaps.append("The enclave did not tell its last entry. \((error as? CommandFailure)?.sentence ?? "")")
+            }
+            var reader = AuditLogReader(attestation, expecting: heads)
             func take(_ line: AuditLine) throws {
                 if let flaw = line.flaw { throw flaw }
                 if let entry = line.entry { log.add(entry) }
             }
             if files.isEmpty {
-                gaps = try await reader.read(from: gateway, take)
+                gaps += try await reader.read(from: gateway, take)
             } else {
                 for path in files { try await reader.read(file: path, take) }
-                if (try? await gateway.runs(of: manifest.quorumKey).count) != 1 {
-                    gaps.append("Copies can't show that the logs of a fleet are complete. Run this without files.")
-                }
             }
-            if head == nil || !reader.check.missing.isEmpty {
+            if !reader.check.missing.isEmpty {
                 let end = log.lastTime.map { "end at \(Moment(milliseconds: $0).text)" } ?? "are empty"
-                let cause = head == nil ? "the enclave did not tell its last entry" : "the enclave has later entries"
-                gaps.append("The logs \(end), and \(cause).")
+                gaps.append("The logs \(end), and the enclave has later entries.")
             }
             return gaps
         }
@@ -134,7 +138,9 @@ struct PaymentsRecoverCommand: ToolCommand {
             lines.append("Not settled:")
             lines += unsettled.map { "  \(($0.handle ?? "").quoted) \($0.words)" }
         }
-        if obstacles.isEmpty {
+        if obstacles.isEmpty, unsettled.contains(where: { $0.state == .outcomeUnknown }) {
+            lines.append("The journal has every id, but some outcomes are unknown. Those ids won't be paid again.")
+        } else if obstacles.isEmpty {
             lines.append("The journal is complete. Send your lists again: only the ids that are not paid will be paid.")
         } else {
             lines += ["The journal may still be incomplete."] + obstacles.map { "  \($0)" }

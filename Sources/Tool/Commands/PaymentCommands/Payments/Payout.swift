@@ -203,9 +203,9 @@ struct Payout {
             case .recorded(let payment): payment.state.rawValue
             }
         }
-        let others = states.filter { $0.key != StateName.mined.rawValue }.map { "; \($0.value.count) \($0.key)" }
-        return
-            "\(states[StateName.mined.rawValue]?.count ?? 0) of \(progress.count) mined\(others.sorted().joined())."
+        let others = states.filter { $0.key != StateName.mined.rawValue }.sorted { $0.key < $1.key }
+        let rest = others.map { "; \($0.value.count) \($0.key)" }.joined()
+        return "\(minedCount) of \(progress.count) mined\(rest)."
     }
 
     private func subject(_ item: PayoutPlan.Item) -> String {

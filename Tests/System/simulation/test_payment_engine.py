@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""Runs the simulation of Tests/Tool/SignerTests/Simulation with a million payments, and with planted faults.
+
+The debug build is too slow for both. So these tests compile a copy of the signer and the simulation as one optimized
+module, and link it with the debug build's other modules.
+"""
+
+import concurrent.futures
+import json
+import os
+import re
+import shlex
+import subprocess
+
+import pytest
+from instances import ROOT
+from spin_models import IS_LONG
+
+pytestmark = pytest.mark.random
+__test__ = IS_LONG
+
+BUILD = ROOT / ".build/debug"
+PAYMENTS_PER_SEED = 200
+SEEDS_OF_MAKE_TEST = 20_000 // PAYMENTS_PER_SEED
+
+MAIN = """
+import Glibc
+
+let plantedFault = Int(CommandLine.arguments[3]) ?? 0
+
+@main struct Seeds {
+    static func main() async {
+        for seed in (UInt64(CommandLine.arguments[1]) ?? 0)..<(UInt64(CommandLine.arguments[2]) ?? 0) {
+            do { try await Simulation(seed: seed).run() } catch {
+                print("RENCLAVE_PAYMENTS_SEED=\\(seed): \\(error)")
+                exit(3)
+            }
+        }
+    }
+}
+"""
+
+# Each fault replaces one expression in a file of the signer.
+FAULTS = {
+    "a refused attempt counts as dead": (
+        "AtMostOnce", "!isDead(attempt)", "!isDead(attempt) && (attempt.id != nil || attempt.status != .open)"),
+    "an attempt is dead before its rival is final": ("AtMostOnce", "id == nil", "true"),
+    "the journal drops an attempt without a signature": (
+        "PaymentRows", "payment.attempts.enumerated()", "payment.attempts.filter { $0.id != nil }.enumerated()"),
+    "twelve blocks count as final": ("EVMSurvey", "finalized.number", "view.head - 11"),
+    "a block count stands in while a node has no finalized block": ("EVMSurvey", "!request.hasFinalizedTag", "true"),
+    "a receipt becomes final without its block's hash": (
+        "EVMFamily+Outcomes", "survey.blockHashes[receipt.block] == receipt.blockHash", "true"),
+    "a token is paid without a Transfer event": ("TokenEvidence", "wanted.amount != .zero", "false"),
+    "a failure is reported before it is final": (
+        "PaymentState", "isSettled ? Self.state(afterOwn: own) : .sent(sending)", "Self.state(afterOwn: own)"),
+    "a recovery forgets signatures that are not mined": (
+        "Engine+Recovery", "recovered.attempts\n", "recovered.attempts.filter { $0.slot % 2 == 0 }"),
+    "transactions are broadcast during a freeze": ("Engine+Watching", "isFrozen ?? broadcaster.isFrozen", "false"),
+}
+
+
+def sources():
+    files = [*(ROOT / "Sources/Tool/Signer").rglob("*.swift"), *(ROOT / "Tests/Tool/SignerTests/Simulation").iterdir()]
+    texts = {each.stem: each.read_text().replace("@testable import Signer\n", "") for each in files
+             if not each.stem.endswith("Tests")}
+    return texts | {"Seeds": MAIN}
+
+
+def compiled(texts, folder):
+    """Uses the flags and objects with which SwiftPM has built the tests."""
+    commands = json.loads((BUILD / "description.json").read_text())
+    flags = next(each for each in commands["swiftCommands"].values() if each["moduleName"] == "SignerTests")
+    kept = re.findall(r"(-Xcc|-enable-upcoming-feature|-package-name|-swift-version|-module-cache-path)\n(.*)",
+                      "\n".join(flags["otherArguments"]))
+    modules = set(commands["targetDependencyMap"]["Signer"]) | {"VectorKit"}
+    listed = shlex.split((BUILD / "renclavePackageTests.product/Objects.LinkFileList").read_text())
+    objects = [each for each in listed if any(f"/debug/{module}.build/" in each for module in modules)]
+    for name, text in texts.items():
+        (folder / f"{name}.swift").write_text(text)
+    subprocess.run(["swiftc", "-O", "-wmo", "-parse-as-library", "-suppress-warnings", "-module-name", "Simulated",
+                    "-I", flags["importPath"], *sum(kept, ()), *folder.glob("*.swift"), *objects, "-use-ld=lld",
+                    "-lstdc++", "-lsecp256k1", "-lcrypto", "-o", folder / "simulate"], check=True)
+    return folder / "simulate"
+
+
+def violation(program, first, end, fault=0):
+    result = subprocess.run([program, str(first), str(end), str(fault)], capture_output=True, text=True, check=False)
+    assert result.returncode in (0, 3), result.stderr
+    return result.stdout
+
+
+def test_a_million_payments_are_mined_at_most_once_with_true_states_and_settle(folder):
+    program = compiled(sources(), folder)
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        firsts = range(0, 1_000_000 // PAYMENTS_PER_SEED, 50)
+        assert "".join(pool.map(lambda first: violation(program, first, first + 50), firsts)) == ""
+
+
+def test_the_seeds_of_make_test_catch_each_planted_fault(folder, subtests):
+    texts = sources()
+    for number, (name, right, wrong) in enumerate(FAULTS.values(), 1):
+        assert texts[name].count(right) == 1, f"{name}.swift no longer has exactly one {right!r}"
+        texts[name] = texts[name].replace(right, f"(plantedFault == {number} ? ({wrong}) : ({right}))\n")
+    program = compiled(texts, folder)
+    assert violation(program, 0, SEEDS_OF_MAKE_TEST) == ""
+    for number, fault in enumerate(FAULTS, 1):
+        with subtests.test(fault):
+            found = violation(program, 0, SEEDS_OF_MAKE_TEST, number)
+            print(f"{fault}: {found}")
+            assert found.startswith("RENCLAVE_PAYMENTS_SEED=")
