@@ -71,6 +71,9 @@ GOALS = (
     ("the same after batches on all connections, MB", "reported", "memory_after_batches_mb"),
     ("payments a second behind a hidden pool, over the baseline's", "≥ 20", "baseline_payments_ratio"),
     ("time of a payment with ten times the journal", "≤ 1.2", "tenfold_journal_ratio"),
+    ("calls to the node for each payment in a list of 1,000", "≤ 3", "list_node_calls"),
+    ("the signer's CPU for each of them, over the baseline's", "≤ 0.5", "baseline_list_cpu_ratio"),
+    ("the signer's memory while it pays 10,000 rows, MB", "< 100", "list_memory_mb"),
     ("signatures a second with TLS, over without", "≥ 0.75", "tls_ratio"),
     ("latency of a signature through the signer, over a direct call", "≤ 1.5", "signer_ratio"),
     ("genesis 7 of 7, ms", "< 10", "genesis_7of7_ms"),
@@ -86,7 +89,8 @@ GOALS = (
     ("from a listening enclave to the gateway's first answer, ms", "≤ 1000", "machine_found_ms"),
 )
 # A busy host can double p99 in one load and spare the other. The baseline can be another one in each run.
-NOT_RECORDED = {"latency_ratio", "baseline_single_ratio", "baseline_batch_ratio", "baseline_payments_ratio"}
+NOT_RECORDED = {"latency_ratio", "baseline_single_ratio", "baseline_batch_ratio", "baseline_payments_ratio",
+                "baseline_list_cpu_ratio"}
 RELATIONS = {"<": operator.lt, "≤": operator.le, "=": operator.eq, "≥": operator.ge, ">": operator.gt}
 
 

@@ -23,7 +23,7 @@ from instances import ROOT, Failure, wait_until
 from signer_process import Signer, running_signer
 
 BLOCK_SECONDS = 1
-DEPTH = 12  # the default of --confirmations, after which the signer stops watching a payment
+DEPTH = 12  # the blocks until a payment is final: by the node's word, and by a count in earlier releases
 JOURNAL = 10_000  # payments in the smaller journal
 
 
@@ -41,7 +41,7 @@ class Sender:
 
     def __init__(self, payouts: Payouts, node: GethNode, state: pathlib.Path) -> None:
         self.payouts, self.node, self.state, self.hashes = payouts, node, state, []
-        node.hides_pool = True
+        node.hides_pool, node.chain.finality = True, DEPTH
         # The signer then chooses the prices of TRANSACTION, so that the budget can be checked.
         node.chain.base_fee = node.chain.head.base_fee = 29 * GWEI // 2
         self.address = payouts.members.caller(payouts.instance, seed_type="hot", seed_data="0").call(
@@ -64,6 +64,11 @@ class Sender:
             "from": self.address, "to": TRANSACTION["to"], "value": hex(int(TRANSACTION["value"]))}))
         self.payouts.transfers += 1
 
+    def is_final(self, name: str) -> bool:
+        """Earlier releases have no field for that."""
+        payment = self.signer.ask(f"payments/{name}")[1]
+        return payment.get("final", payment["confirmations"] >= DEPTH)
+
     def turn(self, seconds: float, with_ids: bool) -> dict:
         """The first payment is not timed, because no other is ahead of it. With ids, every second one has one."""
         self.pay(False)
@@ -74,14 +79,13 @@ class Sender:
         return {"per_second": count / elapsed, "ms": 1000 * elapsed / count}
 
     def fill_journal(self, size: int) -> None:
-        """Make two payments, one of them with an id. When they are deep, copy their rows under later nonces."""
+        """Make two payments, one of them with an id. When they are final, copy their rows under later nonces."""
         with self.running():
             for has_id in False, True:
                 self.pay(has_id)
             self.node.mine()
             self.node.pass_blocks(DEPTH)
-            wait_until("both payments are deep", lambda: self.signer.ask(f"payments/{self.hashes[-1]}")[1][
-                "confirmations"] > DEPTH, 0.05)
+            wait_until("both payments are final", lambda: self.is_final(self.hashes[-1]), 0.05)
         with contextlib.closing(sqlite3.connect(self.state / "payments.sqlite")) as journal, journal:
             copy_payments(journal, size)
         with self.node.chain.edited() as state:
@@ -90,18 +94,18 @@ class Sender:
 
 def copy_payments(journal: sqlite3.Connection, size: int) -> None:
     """The journal has the nonces 0 and 1. Each copy has its own nonce, hash and id, and all else is equal."""
-    own = {"number": "copy + 1", "payment": "copy + 1", "nonce": "copy",
-           "id": "CASE WHEN id IS NOT NULL THEN hex(randomblob(18)) END",
-           "hash": "own_hash", "first_hash": "own_hash", "mined_hash": "own_hash"}
+    own = {"number": "copy + 1", "key": "copy + 1", "payment": "copy + 1", "slot": "copy", "hash": "own_hash",
+           "mined_hash": "own_hash", "id": "CASE WHEN id IS NOT NULL THEN hex(randomblob(18)) END"}
     journal.execute("CREATE TEMP TABLE copies (copy INTEGER PRIMARY KEY, own_hash BLOB)")
     journal.executemany("INSERT INTO copies VALUES (?, randomblob(32))", zip(range(2, size)))
-    for table in "payments", "nonces", "transactions":
+    for table, number in ("payments", "number"), ("attempts", "payment"):
         columns = [own.get(name, f"{table}.{name}") for _, name, *_ in journal.execute(f"PRAGMA table_info({table})")]
         added = journal.execute(f"INSERT INTO {table} SELECT {', '.join(columns)} FROM copies "
-                                f"JOIN {table} ON nonce = copy % 2 ORDER BY copy").rowcount
+                                f"JOIN {table} ON {number} = copy % 2 + 1 ORDER BY copy").rowcount
         if added != size - 2:
             raise Failure(f"the journal's table {table} does not have one row for each payment")
-    journal.execute("UPDATE senders SET next_nonce = ?1, known_count = ?1, mined_count = ?1, final_count = ?1", [size])
+    journal.execute("UPDATE accounts SET family = json_set(family, '$.explained_count', ?1, '$.mined_count', ?1, "
+                    "'$.final_count', ?1)", [size])
 
 
 @contextlib.contextmanager

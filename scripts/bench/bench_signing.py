@@ -14,6 +14,7 @@ import subprocess
 import unittest.mock
 
 import bench_audit
+import bench_lists
 import bench_payments
 import servers
 from bench_load import LEAST_CALLS, Load, compare, ratio
@@ -169,7 +170,7 @@ def memory(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:
 
 FIGURES = {"vault": beside_vault, "baseline": beside_baseline, "batch": batches, "wallets": wallets, "server": server,
            "latency": latency, "addresses": tenfold_addresses, "log": tenfold_log, "audit": bench_audit.reading,
-           "index": rule_index, "memory": memory, "payments": bench_payments.measure}
+           "index": rule_index, "memory": memory, "payments": bench_payments.measure, "lists": bench_lists.measure}
 
 
 def measure(chosen: argparse.Namespace, folder: pathlib.Path) -> dict:

@@ -2,7 +2,8 @@
 // Copyright (c) the renclave authors
 
 import FuzzKit
-import Signer
+
+@testable import Signer
 
 /// Reads a file as a list of payments, and as one amount. What is read keeps its digits, and reads the same again.
 @c(LLVMFuzzerTestOneInput)
@@ -17,6 +18,8 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     for row in list.rows {
         precondition(!row.id.isEmpty && !row.to.isEmpty, "an empty cell is paid")
         checkPlain(row.amount)
+        let id = PaymentID(row.id).text
+        precondition(SimilarIDs([id]).first(like: id) != nil, "an id is not similar to itself")
     }
     return 0
 }

@@ -13,6 +13,7 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = unsafe Array(FuzzInput(start, count).rest)
     _ = NodeAddress(String(decoding: bytes, as: UTF8.self))
     _ = DeepJSON.result(in: bytes)
+    readAsNodeReply(bytes)
     for call in (try? RPCMessage(bytes))?.calls ?? [] {
         _ = call.method.map(NodeMethod.isPassed)
         let answer = RPCCall.answer(call.identifier ?? .null, .failure(RPCCall.invalid))
@@ -27,4 +28,12 @@ package func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
         precondition(again?.encoded() == transaction.encoded())
     }
     return 0
+}
+
+private func readAsNodeReply(_ bytes: [UInt8]) {
+    let message = String(decoding: bytes.prefix(200), as: UTF8.self)
+    let isRejection = NodeRejection(message: message) != nil
+    precondition(!isRejection || !NodeReply.isOverload(code: nil, message: message), "an overload frees a nonce")
+    guard let receipt = try? Node.receipt(JSONNode(parsing: bytes), of: []) else { return }
+    precondition(receipt.block >= 0 && receipt.blockHash.count == 32)
 }

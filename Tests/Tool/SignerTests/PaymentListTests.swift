@@ -77,8 +77,8 @@ struct PaymentListTests {
     @Test("three digits after a point are decimals only if the other amounts prove it, and after a comma never")
     func evidence() throws {
         func badRows(_ amounts: String...) throws -> [Int] {
-            let rows = amounts.enumerated().map { "\n\($0);Ann;\($1) ETH" }
-            return try read("id;to;amount" + rows.joined()).faults.map(\.row)
+            let rows = amounts.enumerated().map { "\n\($0)\tAnn\t\($1) ETH" }
+            return try read("id\tto\tamount" + rows.joined()).faults.map(\.row)
         }
         #expect(try badRows("1.500", "0.5").isEmpty)
         #expect(try badRows("1.500", "2") == [2])
@@ -86,11 +86,38 @@ struct PaymentListTests {
         #expect(try badRows("1,500", "0,5") == [2])
     }
 
+    @Test("in a list with semicolons, three digits after a point are always ambiguous")
+    func semicolons() throws {
+        #expect(try read("id;to;amount\na;Ann;1.500 ETH\nb;Bob;0.5 ETH").faults.map(\.row) == [2])
+    }
+
+    @Test(
+        "other products' headings are read, also with the symbol in its own column",
+        arguments: [
+            "Reference,Address,Amount,Currency\na,Ann,1.5,ETH", "payment_id,Recipient Address,value\na,Ann,1.5 ETH",
+            "asset,amount,destination,Invoice Number\nETH,1.5 ETH,Ann,a",
+        ])
+    func otherHeadings(text: String) throws {
+        let list = try read(text)
+        #expect(list.faults.isEmpty)
+        #expect(cells(list) == [["a", "Ann", "1.5 ETH", nil]])
+    }
+
+    @Test(
+        "a row is bad if it has something that would decide the payment, but can't be obeyed",
+        arguments: ["currency\na,Ann,1 ETH,USDC", "nonce\na,Ann,1 ETH,7", "token_type\na,Ann,1 ETH,nft"])
+    func decidingColumns(rest: String) throws {
+        let list = try read("payment_id,to,amount,\(rest)")
+        #expect(list.rows.isEmpty)
+        #expect(list.faults.map(\.row) == [2])
+    }
+
     @Test(
         "a file without a usable header or without payments is refused whole",
         arguments: [
             ("", "The list has no header with the columns id, to and amount."),
-            ("id,amount\na,1 ETH", "The list has no header with the columns id, to and amount."),
+            ("id,amount\na,1 ETH", "The list has no column for to. Its headings are \"id\", \"amount\"."),
+            ("id,address,recipient,amount\n", "Both \"address\" and \"recipient\" could be the column to."),
             ("id,to,amount,Amount\na,Ann,1 ETH,2 ETH", "The header in row 1 has a column twice."),
             ("id,to,amount\n,,\n", "The list has no payments below its header."),
             ("PK\u{3}\u{4}", "The list is a spreadsheet's own file."),

@@ -73,7 +73,7 @@ extension Engine {
         for recovered in payments {
             if let earlier = recovered.earlier { book.adopt(earlier) }
             var payment = recovered.id.flatMap(book.payment(withID:)) ?? newPayment(recovered)
-            payment.attempts += recovered.attempts
+            payment.add(logged: recovered.attempts)
             let wasCancelled = recovered.attempts.last?.isCancellation == true
             if wasCancelled, [.waiting, .rejected].contains(payment.state.name) {
                 payment.phase = .cancelled(explanation: "The audit log shows that a cancellation was signed for it.")
@@ -89,10 +89,27 @@ extension Engine {
     }
 
     private mutating func newPayment(_ recovered: RecoveredPayment<Family>) -> Payment<Family> {
-        let refusal = Refusal(explanation: "The audit log shows that it was signed, but it is not mined.")
-        return Payment(
+        Payment(
             key: book.newKey(), id: recovered.id, effect: recovered.order?.effect ?? [], created: recovered.created,
             note: recovered.note, summary: recovered.summary, transfer: recovered.order?.transfer,
-            phase: recovered.id == nil ? .rejected(refusal) : .waiting(refusal, continues: false), since: now)
+            phase: recovered.id == nil ? .rejected(.onlyLogged) : .waiting(.onlyLogged, continues: false), since: now)
+    }
+}
+
+extension Refusal {
+    fileprivate static let onlyLogged = Refusal(
+        explanation: "The audit log shows that it was signed, but it is not mined.")
+}
+
+extension Payment {
+    /// A logged attempt in a later slot shows that the bytes of this journal are outdated. Without them, the payment
+    /// is where a recovery from an empty journal would put it, and a repeated request can continue it.
+    fileprivate mutating func add(logged: [Attempt<Chain>]) {
+        attempts += logged
+        guard let sent = attempts.last(where: \.isSent), logged.contains(where: { $0.slot > sent.slot }) else { return }
+        for place in attempts.indices {
+            if case .sent(let id, _) = attempts[place].signature { attempts[place].signature = .logged(id) }
+        }
+        phase = .waiting(.onlyLogged, continues: false)
     }
 }

@@ -9,6 +9,8 @@ import TextFormats
 extension Engine {
     /// The attempt reaches the journal in the same step, so before the request leaves.
     mutating func requestSignature(_ signing: Job<Family>.Signing, of payment: Payment<Family>) throws(SignerError) {
+        // A recovery can begin while a job waits for a node or for the gateway.
+        try requireCompleteJournal()
         var payment = payment
         let draft = signing.draft
         let attempt = Attempt<Family>(
