@@ -31,6 +31,13 @@ def test_a_signer_whose_first_node_is_dead_starts_pays_and_reads_through_the_sec
     assert payer.signer.result("eth_getTransactionReceipt", first)["status"] == "0x1"
 
 
+def test_a_node_whose_key_is_revoked_gives_way_although_it_responds_in_json_rpc(payer, second):
+    payer.start("--node", second.url)
+    payer.node.answer = lambda *_: (401, b'{"jsonrpc":"2.0","id":1,"error":{"code":-32600,"message":"Bad key"}}')
+    payer.pay("invoice")
+    assert payer.paid() == [1]
+
+
 def test_the_first_node_is_used_again_when_the_second_dies(payer, second):
     payer.node.faults |= DEAD
     payer.start("--node", second.url).pay("first", 1)

@@ -156,6 +156,35 @@ def test_a_recovered_payment_that_is_in_the_pool_is_not_called_cancelled_before_
     payer.reaches("invoice", "cancelled" if payer.paid() == [0] else "mined")
 
 
+def test_a_restored_backup_does_not_outbid_a_cancellation_that_only_the_log_has(payer):
+    payer.start().pay("invoice", 1)
+    payer.office.trial.run("", f"renclave payments backup backup.sqlite --force --state {payer.state}")
+    payer.cancel("invoice")
+    payer.until("the node has the cancellation", lambda: payer.node.pooled()[0].value == 0)
+    payer.kill()
+    shutil.copy(payer.office.folder / "backup.sqlite", payer.journal)
+    recover(payer.start("--bump", "--bump-after", "0", *MAX_FEE))
+    assert payer.payment("invoice")["cancelling"]
+    payer.pay("next", 2)
+    payer.is_watched()
+    assert payer.paid() == [0, 2] and payer.reaches("invoice", "cancelled")
+
+
+def test_a_confirmation_does_not_call_a_recovered_payment_rejected_while_it_is_in_the_pool(payer):
+    payer.start().pay("pooled", 1)
+    lose_disk(payer)
+    recover(payer.start())
+    payer.signer.ask("payments/recover", {})
+    payer.confirm()
+    assert "can still be mined" in payer.reaches("pooled", "waiting")["explanation"]
+    assert payer.paid() == [1] and payer.reaches("pooled", "mined")
+
+
+def test_a_recovery_with_a_mistyped_file_does_not_stop_the_signer(payer):
+    assert "does not exist" in run(payer.start(), "payments recover mistyped.jsonl", 1).stderr
+    payer.pay("invoice")
+
+
 def test_approved_bumped_and_failed_payments_are_recovered_with_their_outcomes(office, payer):
     payer.start("--bump", "--bump-after", "0", *MAX_FEE).mint()
     office.approve(payer.refusal("bumped", LARGE)["request"])
@@ -258,6 +287,8 @@ def test_a_recovery_while_the_node_tells_no_receipts_calls_no_paid_id_unpaid(pay
     ran = run(payer, "payments recover", 1)
     assert ran.stdout.count("UNKNOWN outcome") == 2, ran.stdout
     assert payer.refusal("second", 2)["reason"] == "outcome_unknown"
+    row = {"id": "second", "to": "Ann", "amount": "0.000000000000000002 ETH"}
+    assert payer.signer.ask("payments/check", {"payments": [row]})[1]["totals"] == []
     payer.node.faults.clear()
     assert not recover(payer)["unsettled"] and payer.paid() == [1, 2]
 

@@ -7,7 +7,7 @@ import json
 import pytest
 from evm_chain import FINALITY
 from geth_node import GethNode, HTTPFailure
-from payer import FUNDS
+from payer import FUNDS, raising
 
 
 def begin_again(payer, node):
@@ -53,6 +53,17 @@ def test_a_rehearsal_on_a_fork_is_not_sent_to_the_real_chain(payer, stack, has_s
     assert payer.payment(rehearsed)["state"] == "outcome_unknown"
     real = payer.pay("real", 2)
     assert payer.settle()[:-1] == earlier and {each.hash for each in payer.node.offered} == {real}
+
+
+def test_a_payment_that_still_waits_from_a_rehearsal_is_not_paid_on_the_real_chain(payer, stack):
+    payer.start().pay(value=5)
+    payer.node.faults["eth_estimateGas"] = raising(HTTPFailure(502))
+    assert payer.order("queued")["goes_on"]
+    change_node(payer, stack)
+    confirm(payer, "--reset")
+    assert payer.payment("queued")["state"] == "rejected"
+    payer.pay("real", 2)
+    assert payer.paid() == [2]
 
 
 def test_another_provider_gets_the_open_payments_only_after_confirm_resend(payer, stack):

@@ -62,6 +62,17 @@ def test_of_two_equal_transfers_in_a_block_the_one_that_moved_nothing_is_not_cal
     assert payer.dollars(ANN) == 5 * DOLLAR
 
 
+@pytest.mark.parametrize(("code", "state"), [("", "failed"), ("36604414600857fe5b00", "outcome_unknown")],
+                         ids=["no contract", "a contract that accepts only transfer"])
+def test_a_transfer_to_what_tells_no_balance_has_failed_only_if_no_contract_is_there(payer, code, state):
+    payer.start()
+    with payer.node.lock, payer.node.chain.edited() as edited:
+        edited.set_code(unhex(TOKEN), unhex(code))
+    payer.pay("invoice", **transfer(ANN, DOLLAR))
+    payer.settle()
+    assert payer.reaches("invoice", "mined", "failed", "outcome_unknown")["state"] == state
+
+
 def test_a_transfer_has_enough_gas_if_its_recipient_is_emptied_before_its_block(payer):
     payer.start().mint()
     call_token(payer, call_data("mint(address,uint256)", ANN, DOLLAR))

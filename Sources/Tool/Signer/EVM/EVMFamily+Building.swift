@@ -151,8 +151,7 @@ extension EVMFamily {
     ) throws(SignerError) {
         let token = transaction.tokenTransfer?.token
         var (coins, fees, tokens) = (Amount.zero, Amount.zero, Amount.zero)
-        for slot in reading.minedCount..<max(nonce, reading.minedCount) {
-            guard let earlier = book.newestTransaction(in: slot) else { continue }
+        for earlier in book.newestTransactions(in: reading.minedCount..<max(nonce, reading.minedCount)) {
             coins = earlier.unsigned.value + coins
             fees = earlier.highestFee + fees
             if let transfer = earlier.tokenTransfer, transfer.token == token { tokens = transfer.amount + tokens }

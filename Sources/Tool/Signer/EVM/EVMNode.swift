@@ -15,6 +15,7 @@ protocol EVMNode {
     func balance(
         of address: EthereumAddress, in token: EthereumAddress, at block: BlockTag
     ) async throws(SignerError) -> Amount?
+    func hasCode(_ address: EthereumAddress, at block: BlockTag) async throws(SignerError) -> Bool
     func gasPrice() async throws(SignerError) -> Amount
     func suggestedTip(over baseFee: Amount) async throws(SignerError) -> Amount
     func blobBaseFee() async throws(SignerError) -> Amount

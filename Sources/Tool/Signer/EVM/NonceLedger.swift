@@ -137,6 +137,8 @@ extension EVMFamily {
         switch (confirmation, stored.missing) {
         case (.byOperator(lacking: .reset), .some):
             result.findings = restart(genesis: quote.reading.genesis, in: book)
+            // They can be the rest of a rehearsal.
+            result.stopsWaitingPayments = true
         case (.byOperator(lacking: .resend), .otherNode):
             result.findings = book.mined.keys.filter { $0 >= count }.sorted().map { Finding(slot: $0, status: .open) }
             stored.minedCount = min(stored.minedCount, count)

@@ -44,10 +44,7 @@ struct TokenEvidence: Sendable {
     ) -> Receipt.Result {
         guard let before = recipient.before, let after = recipient.after, let had = sender.before,
             let has = sender.after
-        else {
-            // Without a balance, it is no token, such as an address that has no contract on this chain.
-            return recipient.after == nil && sender.after == nil ? .movedNothing : .unverified
-        }
+        else { return .unverified }
         if before == after, had == has, wanted.recipient != self.sender { return .movedNothing }
         let inBlock = mined.filter { $0.receipt.block == block && $0.receipt.succeeded }.compactMap(
             \.candidate.tokenTransfer
@@ -73,9 +70,10 @@ extension EVMNode {
             )
         }
         do {
-            return evidence.result(
-                of: wanted, inBlock: block, recipient: try await change(of: wanted.recipient),
-                sender: try await change(of: evidence.sender))
+            let (recipient, sender) = (try await change(of: wanted.recipient), try await change(of: evidence.sender))
+            // A contract that tells no balance is no token, and its `transfer` can have moved anything.
+            if sender.after == nil, try await !hasCode(wanted.token, at: .number(block)) { return .movedNothing }
+            return evidence.result(of: wanted, inBlock: block, recipient: recipient, sender: sender)
         } catch {
             // The node has pruned that state. One that only lags is asked again.
             guard error.isOfNode, try await header(of: .number(block)) != nil else { throw error }

@@ -62,8 +62,11 @@ struct Book<Chain: ChainTypes>: Sendable {
         return found.count > 1 ? found.sorted { $0.attempt.rank < $1.attempt.rank } : found
     }
 
-    /// Of the sent ones in a watched slot.
-    func newestTransaction(in slot: Slot) -> Chain.Transaction? { newestTransactions[slot] }
+    /// The last one that was sent in each watched slot, in any order. A client can make the range very long.
+    func newestTransactions(in slots: Range<Slot>) -> [Chain.Transaction] {
+        guard slots.count > newestTransactions.count else { return slots.compactMap { newestTransactions[$0] } }
+        return newestTransactions.filter { slots.contains($0.key) }.map(\.value)
+    }
 
     /// Whether the signer has sent a transaction in the slot, or knows one that is mined there.
     func isTaken(_ slot: Slot) -> Bool {

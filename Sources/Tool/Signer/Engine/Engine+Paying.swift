@@ -208,7 +208,9 @@ extension Engine {
     mutating func rejectOldPayments() {
         guard schedule.isTimeToExpire(at: now) else { return }
         for payment in book.payments.values where now.hasReached(payment.since.adding(Self.longestWait)) {
-            guard payment.state.name == .waiting, !jobs.contains(where: { $0.concerns(payment) }) else { continue }
+            guard case .waiting = payment.phase, payment.state.name == .waiting,
+                !jobs.contains(where: { $0.concerns(payment) })
+            else { continue }
             let refusal = Refusal(explanation: "It waited for three days. Send it again to pay it.")
             book.update(payment.key) { $0.phase = .rejected(refusal) }
         }

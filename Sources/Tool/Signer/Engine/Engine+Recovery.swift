@@ -102,11 +102,13 @@ extension Refusal {
 }
 
 extension Payment {
-    /// A logged attempt in a later slot shows that the bytes of this journal are outdated. Without them, the payment
-    /// is where a recovery from an empty journal would put it, and a repeated request can continue it.
+    /// A logged attempt in a later slot, or a logged cancellation, shows that the bytes of this journal are outdated.
+    /// Without them, the payment is where a recovery from an empty journal would put it.
     fileprivate mutating func add(logged: [Attempt<Chain>]) {
         attempts += logged
-        guard let sent = attempts.last(where: \.isSent), logged.contains(where: { $0.slot > sent.slot }) else { return }
+        guard let sent = attempts.last(where: \.isSent),
+            logged.contains(where: { $0.slot > sent.slot || $0.isCancellation && !sent.isCancellation })
+        else { return }
         for place in attempts.indices {
             if case .sent(let id, _) = attempts[place].signature { attempts[place].signature = .logged(id) }
         }

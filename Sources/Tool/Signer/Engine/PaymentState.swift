@@ -80,10 +80,12 @@ extension Payment {
         if let own { return isSettled ? Self.state(afterOwn: own) : .sent(sending) }
         switch phase {
         case .waiting(let refusal, let continues): return .waiting(refusal, continues: continues)
-        case .rejected(let refusal): return .rejected(refusal)
+        case .rejected(var refusal):
+            guard hasLiveSignature else { return .rejected(refusal) }
+            refusal.explanation = "\(refusal.explanation ?? "") An earlier transaction for it can still be mined."
+            return .waiting(refusal, continues: false)
         case .cancelled(let explanation):
-            let isSigned = attempts.contains { $0.id != nil && $0.status.isWatched }
-            return isSigned ? .sent(Self.cancellingAfterRecovery) : .withdrawn(explanation: explanation)
+            return hasLiveSignature ? .sent(Self.cancellingAfterRecovery) : .withdrawn(explanation: explanation)
         case .sending(let sending):
             guard isSettled, let other = attempts.last(where: \.isSent)?.status.receipt else { return .sent(sending) }
             return other.result == .cancellation ? .cancelled(by: other) : .replaced(by: other)
@@ -103,6 +105,8 @@ extension Payment {
     var sending: Sending {
         if case .sending(let sending) = phase { sending } else { Sending() }
     }
+
+    private var hasLiveSignature: Bool { attempts.contains { $0.id != nil && $0.status.isWatched } }
 
     /// The audit log shows a signature, but the signer has no bytes to send or to outbid.
     private static var cancellingAfterRecovery: Sending {

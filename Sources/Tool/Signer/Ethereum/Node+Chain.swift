@@ -68,6 +68,13 @@ extension Node: EVMNode {
         }
     }
 
+    func hasCode(_ address: EthereumAddress, at block: BlockTag) async throws(SignerError) -> Bool {
+        guard let code = try? await call("eth_getCode", .list([address.json, block.json]))?.string() else {
+            throw unavailable("did not return a contract's code")
+        }
+        return code != "0x"
+    }
+
     func gasPrice() async throws(SignerError) -> Amount { try await number("eth_gasPrice", bits: Self.priceBits) }
 
     func suggestedTip(over baseFee: Amount) async throws(SignerError) -> Amount {

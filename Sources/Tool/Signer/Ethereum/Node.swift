@@ -97,7 +97,11 @@ struct Node: Sendable {
         let answer = try? node?.members(["result", "error"])
         var failure: SignerError
         if let error = answer?["error"], error.kind == .object {
-            failure = SignerError(ofNode: error, isLimited: reply.status == SlowDown.status)
+            let isDenied = [401, 403].contains(reply.status)
+            failure =
+                isDenied
+                ? unavailable(Self.flaw(of: reply))
+                : SignerError(ofNode: error, isLimited: reply.status == SlowDown.status)
         } else if reply.status == 200, let result = answer?["result"] {
             return result
         } else if reply.status == 200, node?.hasNull("result") == true {

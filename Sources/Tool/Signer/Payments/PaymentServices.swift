@@ -72,7 +72,13 @@ struct PaymentServices: Sendable {
         if let accepted, let chainID { try await rules.names(on: chainID).requireUnchanged(accepted) }
         do {
             return try await nodes.withFailover { node throws(SignerError) in
-                let quote = try await node.quote(request)
+                let quote: EVMQuote
+                do throws(SignerError) {
+                    quote = try await node.quote(request)
+                } catch {
+                    if error.isOfNode, !error.isOfExecution, !error.lacksFunds { nodes.passOver(node) }
+                    throw error
+                }
                 if quote.reading.pendingCount < request.finalCount { nodes.passOver(node) }
                 if let balance = quote.reading.balances[nil], let transaction = request.pricing {
                     let price = quote.reading.market.prices(forType: transaction.type).most

@@ -29,15 +29,15 @@ struct Recovery: Sendable {
         var (conflicts, obstacles, isUpToDate) = ([String](), [WrittenJSON](), true)
         for account in payments.accounts.all {
             let own = signatures.filter { $0.from == account.address }.map(\.signature)
-            // Also without signatures, because this is what stops the account until its recovery is complete.
-            conflicts += try await add(own, to: account)
-            if try await payments.ask(account, { _, _, _ in .survey }) != .surveyed(isUpToDate: true) {
-                isUpToDate = false
-            }
-            guard isComplete else { continue }
             do {
-                _ = try await payments.confirm(account, .byAuditLog)
-            } catch let error as SignerError where error.isOf(.needsConfirmation) {
+                // Also without signatures, because this is what stops the account until its recovery is complete.
+                conflicts += try await add(own, to: account)
+                if try await payments.ask(account, { _, _, _ in .survey }) != .surveyed(isUpToDate: true) {
+                    isUpToDate = false
+                }
+                if isComplete { _ = try await payments.confirm(account, .byAuditLog) }
+            } catch let error as SignerError where error.isOf(.needsConfirmation) || error.isOf(.addressInUse) {
+                guard isComplete || error.isOf(.addressInUse) else { throw error }
                 obstacles.append(error.body)
             }
         }

@@ -121,7 +121,9 @@ struct ListCheck: Sendable {
         let named = try resolved.get()
         if let conflict { throw conflict }
         if let report {
-            return report.isSettled ? .settled(named.summary, report.json) : .toPay(named, earlier: report.json)
+            // A payment with an unknown outcome is never signed again, so it must not count against the balance.
+            let isSettled = report.isSettled || report.payment.state.name == .outcomeUnknown
+            return isSettled ? .settled(named.summary, report.json) : .toPay(named, earlier: report.json)
         }
         if let effect = order?.order.effect, let earlier = try others(effect).first(like: written.id.text) {
             throw SignerError(

@@ -97,6 +97,7 @@ final class SimulatedNode: EVMNode {
         try balance(of: address, at: block)
     }
 
+    func hasCode(_ address: EthereumAddress, at block: BlockTag) -> Bool { true }
     func gasPrice() -> Amount { Amount(chain.baseFee + 1) }
 
     func suggestedTip(over baseFee: Amount) -> Amount { Amount(1) }

@@ -39,8 +39,14 @@ struct PaymentsRecoverCommand: ToolCommand {
     @OptionGroup var signer: SignerAccessOptions
 
     func run(in session: CommandSession) async throws -> CommandStatus {
-        try await signer.withClient(in: session) { client in
+        // The first call stops the signer, so mistakes in the command line must show before it.
+        guard try !signer.access.own.manifests(in: session).isEmpty else { throw QuorumOptions.missing }
+        if let missing = files.first(where: { !MemberFiles.isStandardInput($0) && !MemberFiles.exists($0) }) {
+            throw CommandFailure.failed("The audit log \(missing.quoted) does not exist.")
+        }
+        return try await signer.withClient(in: session) { client in
             let accounts = try await client.recover([])
+            session.output.remark("The signer makes no payments until this recovery is complete.")
             var log = LoggedPayments(chainID: accounts.text("chain_id") ?? "", addresses: accounts.texts("addresses"))
             var obstacles = try await readLogs(into: &log, in: session)
             var conflicts: Set<String> = []
