@@ -55,8 +55,8 @@ FAULTS = {
     "a token is paid without a Transfer event": ("TokenEvidence", "wanted.amount != .zero", "false"),
     "a failure is reported before it is final": (
         "PaymentState", "isSettled ? Self.state(afterOwn: own) : .sent(sending)", "Self.state(afterOwn: own)"),
-    "a recovery forgets signatures that are not mined": (
-        "Engine+Recovery", "recovered.attempts\n", "recovered.attempts.filter { $0.slot % 2 == 0 }"),
+    "a recovery forgets every second signature": (
+        "RecoveryRows", "isOwner || !known.contains(where: { $0.slot == attempt.slot })", "attempt.slot % 2 == 0"),
     "transactions are broadcast during a freeze": ("Engine+Watching", "isFrozen ?? broadcaster.isFrozen", "false"),
 }
 
