@@ -1,0 +1,178 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The Solana node of these tests has the rules and the faults that they rely on."""
+
+import base64
+import json
+import struct
+
+import pytest
+import requests
+from solana_chain import TOKEN_2022, USDC
+from solana_cluster import ACCOUNTS, ANN, SOL, TOKEN, readable, writable
+from solana_node import MAINNET, SEND, SolanaNode
+from solana_rpc import BEHIND, CLEANED_UP, NO_HISTORY, NOT_AVAILABLE, NOT_IN_ARCHIVE, NOT_INDEXED, SKIPPED, RPCError
+from solders.hash import Hash
+from solders.instruction import Instruction
+from solders.keypair import Keypair
+from solders.message import Message
+from solders.pubkey import Pubkey
+from solders.rpc import responses
+from solders.signature import Signature
+from solders.transaction import VersionedTransaction
+
+OWNER, REFERENCE, FEE = Keypair.from_seed(b"\1" * 32), Pubkey(b"\7" * 32), 5000
+PAYER, BASE64, CONFIRMED = OWNER.pubkey(), {"encoding": "base64"}, {"commitment": "confirmed"}
+HEADER = {"transactionDetails": "none", "rewards": False}
+
+
+@pytest.fixture
+def node():
+    with SolanaNode() as node:
+        node.chain.fund(PAYER, 10 * SOL)
+        yield node
+
+
+def call(node, method, *parameters):
+    """Solders must be able to parse the response, with the types of Agave's client."""
+    result = node.honest(method, list(parameters))
+    parser = getattr(responses, f"{method[0].upper()}{method[1:]}Resp", None)
+    assert not parser or isinstance(parser.from_json(json.dumps({"jsonrpc": "2.0", "id": 1, "result": result})), parser)
+    return result
+
+
+def error_code(node, method, *parameters):
+    with pytest.raises(RPCError) as caught:
+        call(node, method, *parameters)
+    return caught.value.code
+
+
+def pay(lamports=SOL):
+    return Instruction(Pubkey.default(), struct.pack("<IQ", 2, lamports),
+                       [writable(PAYER, True), writable(ANN), readable(REFERENCE)])
+
+
+def signed(node, *instructions):
+    latest = Hash.from_string(call(node, "getLatestBlockhash")["value"]["blockhash"])
+    return VersionedTransaction(Message.new_with_blockhash(instructions, PAYER, latest), [OWNER])
+
+
+def text(transaction):
+    return base64.b64encode(bytes(transaction)).decode()
+
+
+def send(node, transaction):
+    return call(node, SEND, text(transaction), BASE64 | {"skipPreflight": True})
+
+
+def status(node, signature):
+    return call(node, "getSignatureStatuses", [signature], {"searchTransactionHistory": True})["value"][0]
+
+
+def history(node, **config):
+    return [each["signature"] for each in call(node, "getSignaturesForAddress", str(REFERENCE), config)]
+
+
+@pytest.mark.parametrize(("late", "paid"), [(0, SOL), (1, SOL), (2, 0)])
+def test_a_blockhash_works_until_one_block_after_its_last_valid_height(node, late, paid):
+    last, node.holds = call(node, "getLatestBlockhash")["value"]["lastValidBlockHeight"], True
+    send(node, signed(node, pay()))
+    node.pass_blocks(last + late - 1 - node.chain.head.height)
+    node.release()
+    node.pass_blocks()
+    assert (node.chain.head.height, node.chain.balance(ANN)) == (last + late, paid)
+
+
+def test_a_duplicate_is_executed_once_and_finalized_later(node):
+    transaction = signed(node, pay())
+    for _ in range(32):
+        signature = send(node, transaction)
+        node.pass_blocks()
+    assert (status(node, signature)["confirmationStatus"], history(node)) == ("confirmed", [])
+    assert call(node, "getMultipleAccounts", [str(ANN)])["value"] == [None]
+    assert call(node, "getMultipleAccounts", [str(ANN)], CONFIRMED)["value"][0]["lamports"] == SOL
+    node.pass_blocks()
+    assert (status(node, signature)["confirmationStatus"], history(node)) == ("finalized", [signature])
+
+
+def test_a_simulation_needs_no_signature_but_a_block_does(node):
+    send(node, signed(node, pay(6 * SOL)))
+    node.pass_blocks()
+    unsigned = VersionedTransaction.populate(signed(node, pay(5 * SOL)).message, [Signature.default()])
+    config = BASE64 | {"replaceRecentBlockhash": True}
+    assert call(node, "simulateTransaction", text(unsigned), config | CONFIRMED)["value"]["err"]
+    assert call(node, "simulateTransaction", text(unsigned), config)["value"]["err"] is None
+    send(node, unsigned)
+    node.pass_blocks()
+    assert (len(node.chain.mined()), node.chain.balance(ANN), node.chain.balance(PAYER)) == (1, 6 * SOL, 4 * SOL - FEE)
+
+
+def test_a_failed_transaction_is_mined_and_pays_its_fee(node):
+    signature = send(node, signed(node, pay(11 * SOL)))
+    node.finalize()
+    assert status(node, signature)["err"] == {"InstructionError": [0, {"Custom": 1}]}
+    assert node.chain.balance(PAYER) == 10 * SOL - FEE
+
+
+@pytest.mark.parametrize(("program", "fee", "received"), [(TOKEN, 0, 100), (TOKEN_2022, 0, 100), (TOKEN_2022, 500, 95)])
+def test_tokens_move_unless_the_account_is_frozen(node, program, fee, received):
+    node.chain.create_mint(USDC, 6, program, fee)
+    source, target = node.chain.give_tokens(PAYER, 1000), node.chain.token_account(ANN)
+    create = Instruction(ACCOUNTS, b"\1", [writable(PAYER, True), writable(target),
+                                           *map(readable, (ANN, USDC, Pubkey.default(), program))])
+    transfer = Instruction(program, struct.pack("<BQB", 12, 100, 6), [
+        writable(source), readable(USDC), writable(target), readable(PAYER, True), readable(REFERENCE)])
+    first = send(node, signed(node, create, transfer))
+    node.finalize()
+    balances = call(node, "getTransaction", first, BASE64)["meta"]["postTokenBalances"]
+    assert {each["owner"]: int(each["uiTokenAmount"]["amount"]) for each in balances} == {
+        str(PAYER): 900, str(ANN): received}
+    node.chain.freeze(ANN)
+    second = send(node, signed(node, create, transfer))
+    node.finalize()
+    assert status(node, second)["err"] == {"InstructionError": [1, {"Custom": 17}]}
+    assert (node.chain.token_balance(ANN), history(node)) == (received, [second, first])
+    assert (history(node, limit=1), history(node, before=second)) == ([second], [first])
+
+
+@pytest.mark.parametrize(("fault", "code"), [("pruned_below", CLEANED_UP), ("gap", SKIPPED)])
+def test_missing_history_is_silent_but_shows_in_the_block_heights(node, fault, code):
+    def last_height():
+        slots = call(node, "getBlocksWithLimit", latest["context"]["slot"], 153)
+        assert len(slots) == 153 < slots[-1] - slots[0]
+        return call(node, "getBlock", slots[-1], HEADER)["blockHeight"]
+
+    latest, signature = call(node, "getLatestBlockhash"), send(node, signed(node, pay()))
+    node.pass_blocks(400)
+    slot = status(node, signature)["slot"]
+    assert last_height() == latest["value"]["lastValidBlockHeight"] + 2
+    setattr(node, fault, slot + 1 if fault == "pruned_below" else range(slot, slot + 1))
+    assert (history(node), status(node, signature), call(node, "getTransaction", signature, BASE64)) == ([], None, None)
+    assert last_height() > latest["value"]["lastValidBlockHeight"] + 2
+    assert error_code(node, "getBlock", slot, HEADER) == error_code(node, "getBlockTime", slot) == code
+    node.has_archive, node.pruned_below, node.gap = True, slot + 1, range(slot, slot + 1)
+    assert error_code(node, "getBlock", slot, HEADER) == NOT_IN_ARCHIVE
+
+
+def test_only_some_methods_reveal_that_a_node_lags(node):
+    send(node, signed(node, pay()))
+    node.finalize()
+    slot, node.lag = call(node, "getEpochInfo")["absoluteSlot"], lambda: 1
+    assert history(node) == []
+    assert error_code(node, "getSignaturesForAddress", str(REFERENCE), {"minContextSlot": slot}) == BEHIND
+    assert error_code(node, "getBlock", slot, HEADER) == NOT_AVAILABLE
+    node.lag, node.index_lag = lambda: 0, 33
+    assert (history(node, minContextSlot=slot), error_code(node, "getBlock", slot, HEADER)) == ([], NOT_INDEXED)
+
+
+def test_errors_arrive_over_http(node):
+    def post(method, *parameters):
+        return session.post(node.url, json={"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters})
+
+    with node.running(), requests.Session() as session:
+        session.trust_env, node.has_history = False, False
+        assert post("getGenesisHash").json()["result"] == MAINNET
+        assert post("getSignaturesForAddress", str(REFERENCE)).json()["error"]["code"] == NO_HISTORY
+        assert post(SEND, "AAAA", BASE64).json()["error"]["code"] == -32602
+        node.http_status = 429
+        assert (post("getGenesisHash").status_code, node.count("getGenesisHash")) == (429, 2)
