@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: MIT
+# Copyright (c) the renclave authors
+"""The mock Tron node has the rules and the faults that the payment tests rely on."""
+
+import http.client
+import itertools
+import json
+import time
+
+import pytest
+from tron_account import TronAccount, call_data
+from tron_chain import DAY, GENESIS, NEW_HOLDER_ENERGY, REVERT_ENERGY, SLOT, TRANSFER_ENERGY, TRX, USDT, Token
+from tron_chain import Transaction as Parsed
+from tron_node import API_KEY_HEADER, BROADCAST, LITE_NODE, TronNode
+from tronpy.keys import to_hex_address
+
+OWNER, ANN, OTHER_TOKEN, SERIALS = TronAccount(), "41" + "a1" * 20, "41" + "70" * 20, itertools.count()
+
+
+@pytest.fixture
+def node():
+    with TronNode().running() as node:
+        node.fund(OWNER.address, 100 * TRX)
+        node.fund_tokens(OWNER.address, 1_000)
+        yield node
+
+
+def post(node, path, headers=None, **request):
+    connection = http.client.HTTPConnection(*node.server_address, timeout=10)
+    connection.request("POST", f"/{path}", json.dumps(request), headers or {})
+    response = connection.getresponse()
+    status, body = response.status, response.read()
+    connection.close()
+    return status, body
+
+
+def call(node, path, **request):
+    status, body = post(node, path, **request)
+    assert status == 200
+    return json.loads(body)
+
+
+def signed(node, amount=5, token=None, **fields):
+    contract = (OWNER.contract("TriggerSmartContract", contract_address=token,
+                               data=call_data("transfer(address,uint256)", ANN, amount))
+                if token else OWNER.contract("TransferContract", to_address=ANN, amount=amount))
+    reference = bytes.fromhex(node.solid.id)
+    raw = OWNER.transaction(contract, sequence=next(SERIALS), **{
+        "ref_block_bytes": reference[6:8], "ref_block_hash": reference[8:16], "expiration": node.head.time + 600_000,
+        "fee_limit": 20 * TRX if token else 0} | fields)
+    return Parsed(bytes.fromhex(OWNER.answer(raw)["signed_transaction"]))
+
+
+def send(node, transaction):
+    return call(node, BROADCAST, transaction=transaction.signed.hex())["code"]
+
+
+def info(node, transaction, service="wallet"):
+    return call(node, f"{service}/gettransactioninfobyid", value=transaction.id)
+
+
+def pay(node, *arguments, **fields):
+    assert send(node, transaction := signed(node, *arguments, **fields)) == "SUCCESS"
+    node.mine()
+    return info(node, transaction)
+
+
+def test_blocks_begin_in_the_past_and_solidity_serves_only_solid_ones(node):
+    before = time.time() * 1000
+    node.pass_blocks(300)
+    assert node.chain.blocks[1].time < before - 19 * 60_000 and node.head.time >= before
+    solid = call(node, "walletsolidity/getblock", detail=False)["block_header"]["raw_data"]["number"]
+    assert solid == node.head.number - 19
+    assert call(node, "walletsolidity/getblock", id_or_num=str(solid + 1)) == {}
+    first = call(node, "wallet/getblock", id_or_num="0")
+    assert first["blockID"] == GENESIS["tron"] and "number" not in first["block_header"]["raw_data"]
+
+
+def test_trx_activates_an_account_then_uses_free_bandwidth_then_burns(node):
+    assert call(node, "wallet/getaccount", address=ANN) == {}
+    size = signed(node).bandwidth
+    assert [(each.get("fee"), each["receipt"]) for each in (pay(node) for _ in range(4))] == [
+        (1_100_000, {"net_fee": 100_000}), (None, {"net_usage": size}), (None, {"net_usage": size}),
+        (size * 1_000, {"net_fee": size * 1_000})]
+    assert call(node, "wallet/getaccount", address=ANN)["balance"] == 20
+    assert node.balance(OWNER.address) == 100 * TRX - 20 - 1_100_000 - size * 1_000
+
+
+def test_usdt_returns_false_and_takes_staked_energy_first(node):
+    node.fund(OWNER.address, energy=NEW_HOLDER_ENERGY + 1)
+    first, second = pay(node, 5, USDT), pay(node, 5, USDT)
+    assert first["contractResult"] == ["00" * 32] and first["log"][0]["address"] == USDT[2:] and "fee" not in first
+    assert second["receipt"]["energy_fee"] == (TRANSFER_ENERGY - 1) * 100 and node.balance(ANN, USDT) == 10
+    assert call(node, "wallet/getaccountresource", address=ANN) == {}
+
+
+def test_failed_calls_are_mined_and_burn_their_fee(node):
+    starved = pay(node, 5, USDT, fee_limit=TRX)
+    assert (starved["result"], starved["receipt"]["result"], starved["fee"]) == ("FAILED", "OUT_OF_ENERGY", TRX)
+    node.blacklist(OWNER.address)
+    receipt = pay(node, 5, USDT)["receipt"]
+    assert (receipt["result"], receipt["energy_fee"], node.balance(ANN, USDT)) == ("REVERT", REVERT_ENERGY * 100, 0)
+    trial = call(node, "wallet/triggerconstantcontract", owner_address=to_hex_address(OWNER.address),
+                 contract_address=USDT, data=call_data("transfer(address,uint256)", ANN, 5).hex())
+    assert trial["result"]["result"] and trial["transaction"]["ret"] == [{"ret": "FAILED"}]
+
+
+def test_a_token_can_succeed_without_moving_anything(node):
+    node.add_contract(OTHER_TOKEN, Token(moves=False))
+    node.fund_tokens(OWNER.address, 5, OTHER_TOKEN)
+    outcome = pay(node, 5, OTHER_TOKEN)
+    assert outcome["receipt"]["result"] == "SUCCESS" and "log" not in outcome and not node.balance(ANN, OTHER_TOKEN)
+
+
+def test_invalid_broadcasts_are_rejected(node):
+    assert send(node, signed(node, ref_block_hash=bytes(8))) == "TAPOS_ERROR"
+    for expiration in node.head.time + SLOT - 1, node.head.time + DAY + 1:
+        assert send(node, signed(node, expiration=expiration)) == "TRANSACTION_EXPIRATION_ERROR"
+    assert send(node, signed(node, 99 * TRX)) == "CONTRACT_VALIDATE_ERROR"
+    assert node.submit(signed(node).signed[:-65] + signed(node).signatures[0]) == "SIGERROR"
+    assert "Error" in call(node, BROADCAST, transaction="ff") and not node.pooled()
+    transaction = signed(node)
+    assert [send(node, transaction), send(node, transaction)] == ["SUCCESS", "DUP_TRANSACTION_ERROR"]
+
+
+def test_the_last_block_for_a_transaction_can_be_later_than_its_expiration(node):
+    in_time, late = (signed(node, expiration=node.head.time + left) for left in (1, 0))
+    assert node.mine(in_time, late, missed_slots=5).time > in_time.raw.expiration
+    assert node.mined() == [in_time] and send(node, in_time) == "TRANSACTION_EXPIRATION_ERROR"
+
+
+def test_a_reorg_removes_only_blocks_that_are_not_solid(node):
+    send(node, transaction := signed(node))
+    replaced = node.mine()
+    assert info(node, transaction) and not info(node, transaction, "walletsolidity")
+    node.undo()
+    assert not info(node, transaction) and not node.balance(ANN) and node.mine().id != replaced.id
+    node.solidify()
+    block = call(node, "walletsolidity/getblock", id_or_num=str(replaced.number), detail=True)
+    assert [each["txID"] for each in block["transactions"]] == [info(node, transaction, "walletsolidity")["id"]]
+    with pytest.raises(AssertionError):
+        node.undo(20)
+
+
+def test_the_response_to_a_broadcast_proves_nothing(node):
+    node.reaches_peers, node.id_cache, transaction = False, set(), signed(node)
+    assert send(node, transaction) == "NOT_ENOUGH_EFFECTIVE_CONNECTION" and node.pooled()
+    node.drop()
+    assert send(node, transaction) == "DUP_TRANSACTION_ERROR" and not node.pooled()
+    node.reaches_peers = node.drops = True
+    assert send(node, signed(node)) == "SUCCESS" and not node.pooled()
+    node.drops, node.holds = False, True
+    assert send(node, signed(node)) == "SUCCESS" and not node.mine().receipts
+    assert node.release() == ["SUCCESS"] and node.mine().receipts
+
+
+def test_a_node_can_hide_a_mined_transaction(node):
+    block = node.mine(transaction := signed(node))
+    node.lag = lambda: 1
+    assert info(node, transaction) == {}
+    node.lag, node.has_history = lambda: 0, False
+    assert info(node, transaction) == {}
+    node.pruned_below = block.number + 1
+    assert post(node, "wallet/gettransactioninfobyid", value=transaction.id) == (200, LITE_NODE)
+    assert [bool(call(node, "wallet/getblock", id_or_num=str(number))) for number in (0, block.number)] == [True, False]
+
+
+def test_a_hosted_node_requires_its_key_and_limits_the_rate(node):
+    node.api_key, node.rate_limited, key = "key", 1, {API_KEY_HEADER: "key"}
+    assert [post(node, "wallet/getchainparameters", headers)[0] for headers in ({}, key, key)] == [401, 429, 200]
